@@ -146,7 +146,9 @@ class LevelStore implements OrderedStore {
 
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
     try {
-      return await this.level.get(key);
+      if (!this.headroom.isTight) return await this.level.get(key);
+      // LevelDB merges a table that a few hundred gets have searched in vain, outside of any loan. An iterator counts once for each MiB.
+      return (await this.level.values({ gte: key, lte: key, limit: 1 }).all())[0];
     } catch (error) {
       throw this.failure(error);
     }

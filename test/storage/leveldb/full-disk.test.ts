@@ -1,6 +1,6 @@
 /** If this fails, a batch after a full disk is lost with the next start, because LevelDB skips what follows a damaged record. */
 
-import { rmSync } from "node:fs";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
@@ -48,3 +48,26 @@ test.skipIf(isLeftOut(refusal))(
     }
   },
 );
+
+test("reads on a nearly full disk start no merge, after which LevelDB would refuse all writes", async () => {
+  const { members, directory } = await planCluster(1);
+  const { dataDir } = members[0]!;
+  const options = { create: true, shares: testMemory.shares, headroom: { ...ampleRoom, isTight: true } };
+  // Each start makes a table. The key 2 is in the range of the newer one, but not in it.
+  for (const keys of [[2], [1, 3]]) {
+    const store = await openLevelStore(dataDir, options);
+    await store.batch(keys.map((key) => ({ key: Uint8Array.of(key), value: Uint8Array.of(key) })));
+    await store.close();
+  }
+  const store = await openLevelStore(dataDir, options);
+  try {
+    const files = readdirSync(dataDir);
+    for (let count = 0; count < 1_000; count++)
+      expect(await store.get(Uint8Array.of(2))).toEqual(Buffer.of(2));
+    expect(await store.get(Uint8Array.of(2, 0))).toBeUndefined();
+    expect(readdirSync(dataDir)).toEqual(files);
+  } finally {
+    await store.close();
+    await directory.remove();
+  }
+});
