@@ -193,6 +193,7 @@ export interface SpaceRequest {
   member: bigint;
   clientRoomBytes: number;
   deleteRoomBytes: number;
+  applied: bigint;
 }
 
 export interface SpaceResponse {
@@ -1956,7 +1957,7 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
 };
 
 function createBaseSpaceRequest(): SpaceRequest {
-  return { member: 0n, clientRoomBytes: 0, deleteRoomBytes: 0 };
+  return { member: 0n, clientRoomBytes: 0, deleteRoomBytes: 0, applied: 0n };
 }
 
 export const SpaceRequest: MessageFns<SpaceRequest> = {
@@ -1972,6 +1973,12 @@ export const SpaceRequest: MessageFns<SpaceRequest> = {
     }
     if (message.deleteRoomBytes !== 0) {
       writer.uint32(25).double(message.deleteRoomBytes);
+    }
+    if (message.applied !== 0n) {
+      if (BigInt.asIntN(64, message.applied) !== message.applied) {
+        throw new globalThis.Error("value provided for field message.applied of type int64 too large");
+      }
+      writer.uint32(32).int64(message.applied);
     }
     return writer;
   },
@@ -2011,6 +2018,14 @@ export const SpaceRequest: MessageFns<SpaceRequest> = {
             }
 
             message.deleteRoomBytes = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.applied = reader.int64() as bigint;
             continue;
           }
         }

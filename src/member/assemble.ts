@@ -92,7 +92,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   // The store and the log.
   const joining = new Joining(core, knownPeers);
   const backlog = new LogBacklog();
-  const space = new QuorumSpace(own, context);
+  const space = new QuorumSpace(own, { ...context, pendingBytes: (): number => requests.pendingBytes });
   const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, space, rebuild });
   const snapshots = new ArrivedSnapshots({ ...context, keeper });
   const output = new RaftOutput(own, { ...context, backlog, ...withFailpoints({ ...context, snapshots }) });

@@ -275,7 +275,7 @@ export class StoreKeeper {
     this.ticksPending = 0;
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
     const { headroom, backlog } = this.deps;
-    const fits = (): boolean => headroom.fits(this.current.flushBytes, "used");
+    const fits = (): boolean => headroom.fits(this.current.pendingBytes, "used");
     if (!fits()) return Promise.resolve();
     const flush = headroom
       .measure()

@@ -154,7 +154,7 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   get clientRoomBytes(): number {
     if (this.reason !== undefined) return 0;
-    return Math.max(0, this.roomBytes - marginOf(this.space.totalBytes) - this.acceptedBytes);
+    return Math.max(0, this.roomBytes - marginOf(this.space.totalBytes) - this.unmeasuredBytes);
   }
 
   admitEntries(bytes: number, reserve: "kept" | "used"): boolean {
@@ -171,8 +171,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   get deleteRoomBytes(): number {
-    // A lease may have ended since the measurement.
-    const dueBytes = Math.max(this.space.flushBytes + this.acceptedBytes, this.needs().flushBytes);
+    const dueBytes = this.space.flushBytes + this.unmeasuredBytes;
     // The compaction must be recorded afterwards, and LevelDB may turn its log into a table for that.
     return this.usableBytes - dueBytes - recordBytes - this.files.levelLogBytes;
   }
@@ -194,8 +193,8 @@ export class ReservedHeadroom implements DiskHeadroom {
     this.settledBytes = undefined;
     if (this.space.storeFreeBytes >= plentyBytes + (bytes === "merge" ? 0 : bytes)) return work();
     await (bytes === "merge" ? this.measure() : this.measureSpace());
-    // Of a merge, only the table for the log is certain.
-    while (!this.fits(bytes === "merge" ? this.files.levelLogBytes : bytes, "used"))
+    // Of a merge, only the table for the log is certain. A batch adds its size to the share of the next start.
+    while (!this.fits(bytes === "merge" ? this.files.levelLogBytes : 2 * bytes, "used"))
       if (!(await this.waitForSpace())) break;
     const { loans, files } = this;
     const loanBytes = slackBytes + (bytes === "merge" ? files.levelLogBytes + files.tableBytes : bytes);
@@ -275,6 +274,11 @@ export class ReservedHeadroom implements DiskHeadroom {
     this.space = { ...space, reservedBytes: this.disk.reservedBytes, ...needs };
     this.acceptedBytes -= acceptedBytes;
     this.judge();
+  }
+
+  /** What was accepted or applied since the measurement. The end of a lease is only applied. */
+  private get unmeasuredBytes(): number {
+    return Math.max(this.acceptedBytes, this.needs().flushBytes - this.space.flushBytes);
   }
 
   /** The share of the reserve that only a start gets. */

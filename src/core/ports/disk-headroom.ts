@@ -22,7 +22,7 @@ export interface DiskHeadroom {
   /** Measures the disk again. */
   measure(): Promise<void>;
   /**
-   * Runs `work`, which writes `bytes` to the store, or has LevelDB merge its tables. The reserve lends what the disk lacks for that.
+   * Runs `work`, which writes `bytes` to LevelDB, or has it merge its tables. The reserve lends what the disk lacks for that.
    * While that does not suffice, `work` waits.
    */
   lend<Result>(bytes: number | "merge", work: () => Promise<Result>): Promise<Result>;

@@ -70,6 +70,8 @@ export type PeerAnswers = {
 
 export interface SpaceReport extends Pick<DiskHeadroom, "clientRoomBytes" | "deleteRoomBytes"> {
   readonly member: MemberId;
+  /** Later entries will take from that space. */
+  readonly applied: Index;
 }
 
 export interface LeaseTimesRequest {

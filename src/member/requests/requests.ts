@@ -97,6 +97,11 @@ export class MemberRequests implements Requests {
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
 
+  /** Of the writes that have no outcome yet. */
+  get pendingBytes(): number {
+    return this.window.bytes;
+  }
+
   /** Writes on their way through the log. */
   get proposalsPending(): number {
     return this.proposals.size;

@@ -5,7 +5,7 @@
  * A write is admitted only if the leader and a quorum have room for it. Otherwise its entry could not be committed, and neither could the
  * delete after it. Example: A leads, and has room. While only B is full, puts continue. When C is full too, A refuses them.
  */
-import type { MemberId } from "../../base/brand.js";
+import type { Index, MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
 import { copiesWritten } from "../../core/ports/disk-headroom.js";
 import type { SpaceReport } from "../../core/ports/peer-rpcs.js";
@@ -18,7 +18,7 @@ const ampleBytes = 1024 ** 3;
 /** A report is repeated after each election timeout, and counts for so many: its member may come back with an older release. */
 const reportElections = 5;
 
-/** A report, less what this member has admitted since. */
+/** A report, less what was on its way to its sender, and what this member has admitted since. */
 interface Room {
   clientRoomBytes: number;
   deleteRoomBytes: number;
@@ -26,14 +26,17 @@ interface Room {
 }
 
 export class QuorumSpace {
-  /** Only of the other members that have little space. */
+  /** Only of the members that have little space, also of this one. */
   private readonly rooms = new Map<MemberId, Room>();
   /** The last own report, if it was of little space. */
   private sent: Room | undefined;
 
   constructor(
     private readonly options: Settings<"memberId"> & Timers,
-    private readonly deps: PartContext<"core" | "driver" | "peers" | "headroom">,
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "headroom"> & {
+      /** As `MemberRequests.pendingBytes`. */
+      readonly pendingBytes: () => number;
+    },
   ) {
     deps.driver.onTick(() => {
       for (const [id, room] of this.rooms) if (--room.ticksLeft === 0) this.rooms.delete(id);
@@ -41,9 +44,21 @@ export class QuorumSpace {
     });
   }
 
-  hear({ member, ...room }: SpaceReport): void {
-    if (room.clientRoomBytes >= ampleBytes) this.rooms.delete(member);
-    else this.rooms.set(member, { ...room, ticksLeft: reportElections * this.options.electionTicks });
+  hear({ member, applied, clientRoomBytes, deleteRoomBytes }: SpaceReport): void {
+    this.rooms.delete(member);
+    if (clientRoomBytes >= ampleBytes) return;
+    const { core, pendingBytes } = this.deps;
+    const { memory } = core.raft.state.log;
+    const bytesAfter = (index: Index): number => memory.dataBytes(index, memory.lastIndex());
+    const loggedBytes = copiesWritten * bytesAfter(applied);
+    const room = {
+      clientRoomBytes: clientRoomBytes - loggedBytes,
+      deleteRoomBytes: deleteRoomBytes - loggedBytes,
+      ticksLeft: reportElections * this.options.electionTicks,
+    };
+    this.rooms.set(member, room);
+    // The writes of this member that are not in its log yet.
+    this.count(copiesWritten * Math.max(0, pendingBytes() - bytesAfter(core.applied)), [room]);
   }
 
   /** As `DiskHeadroom.shortage`, for this member, the leader and a quorum. */
@@ -81,7 +96,7 @@ export class QuorumSpace {
     return others.length >= this.quorum ? others : [];
   }
 
-  /** The disk space that one request may take at another member. It may reach into the margin, as at that member itself. */
+  /** The disk space that one request may take at a member. It may reach into the margin. */
   private putRoomOf(id: MemberId): number {
     const room = this.rooms.get(id);
     if (room === undefined) return Number.POSITIVE_INFINITY;
@@ -98,17 +113,21 @@ export class QuorumSpace {
   }
 
   private activeVoters(): readonly MemberId[] {
-    const { core, peers } = this.deps;
-    return core.raft.state.tracker.config.voters.filter((id) => peers.about(id).isActive);
+    return this.voters.filter((id) => this.deps.peers.about(id).isActive);
+  }
+
+  private get voters(): readonly MemberId[] {
+    return this.deps.core.raft.state.tracker.config.voters;
   }
 
   private get quorum(): number {
-    return quorumOf(this.deps.core.raft.state.tracker.config.voters.length);
+    return quorumOf(this.voters.length);
   }
 
-  private count(bytes: number): void {
-    for (const room of this.rooms.values()) {
-      room.clientRoomBytes -= bytes;
+  /** All voters admit writes against the same reports, so each may use its share. */
+  private count(bytes: number, rooms: Iterable<Room> = this.rooms.values()): void {
+    for (const room of rooms) {
+      room.clientRoomBytes -= this.voters.length * bytes;
       room.deleteRoomBytes -= bytes;
     }
   }
@@ -130,10 +149,8 @@ export class QuorumSpace {
       const { isActive, isUncallable } = peers.about(id);
       return isActive && !isUncallable;
     });
-    void askOthers("space", { member: memberId, ...room }, electionTicks * heartbeatMs, {
-      memberId,
-      members,
-      peers,
-    });
+    const report = { member: memberId, applied: core.applied, ...room };
+    if (this.voters.length > 1) this.hear(report);
+    void askOthers("space", report, electionTicks * heartbeatMs, { memberId, members, peers });
   }
 }

@@ -221,8 +221,8 @@ const forms: {
   },
   space: {
     asker: "member",
-    toRequest: (report) => report,
-    fromRequest: (report) => report,
+    toRequest: (report) => ({ ...report, applied: BigInt(report.applied) }),
+    fromRequest: (report) => ({ ...report, applied: Number(report.applied) }),
     toAnswer: () => ({}),
     fromAnswer: () => undefined,
   },
