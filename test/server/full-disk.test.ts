@@ -212,8 +212,12 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
 
   test("of long keys refuses a delete whose tombstones would not fit, and is freed in parts", async () => {
     await start();
-    const keys = await putUntilRefused("a".repeat(mib), 0);
-    expect(keys.length).toBeGreaterThan(15);
+    // With half of the disk, their tombstones cannot fit. A refusal may come earlier, while the store lags.
+    const keys: string[] = [];
+    while (keys.length < diskMib / 2) {
+      await member.healthy();
+      keys.push(...(await putUntilRefused(`${"a".repeat(mib)}${keys.length}/`, 0)));
+    }
     const refused = { code: StatusCode.ResourceExhausted, message: expect.stringContaining("in parts") };
     await expect(deleteAll("a")).rejects.toMatchObject(refused);
     // As many parts as the member takes without a compaction must leave it able to start and to compact.

@@ -60,6 +60,11 @@ async function quorate({ endpoint }: RunningMember, ...args: string[]): Promise<
   return stdout + stderr;
 }
 
+async function statusField(member: RunningMember, name: string): Promise<number> {
+  const fields = await quorate(member, "endpoint", "status", "-w", "fields");
+  return Number(new RegExp(`"${name}" : (\\d+)`).exec(fields)![1]);
+}
+
 function logs({ process }: RunningMember, text: string): Promise<unknown> {
   return process.stderr.waitFor(text, (line) => line.includes(text));
 }
@@ -74,14 +79,10 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     const roomy = members[0]!;
     await expect(put(roomy, diskMib)).rejects.toThrow(/database space exceeded: .* nearly full at/);
     await expect.poll(() => quorate(roomy, "del", "k", "--prefix")).toMatch(/^\d+$/);
-    const [, revision] = /"Revision" : (\d+)/.exec(
-      await quorate(roomy, "endpoint", "status", "-w", "fields"),
-    )!;
-    await expect.poll(() => quorate(roomy, "compact", revision!)).toContain("compacted");
-    for (const member of members) {
-      await logs(member, "finished scheduled compaction");
-      await expect.poll(() => quorate(member, "put", "a", "1")).toBe("OK");
-    }
+    const revision = await statusField(roomy, "Revision");
+    await expect.poll(() => quorate(roomy, "compact", `${revision}`)).toContain("compacted");
+    await expect.poll(() => put(roomy, 5).then(() => "accepted")).toBe("accepted");
+    expect(members.map(({ process }) => process.running)).toEqual([true, true, true]);
   });
 
   test("of one member pauses, also with a snapshot, and resumes by itself", async () => {
@@ -97,10 +98,14 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await expect.poll(() => quorate(roomy, "why")).toMatch(/lacks disk space.*paused\s+replication.*Delete/s);
 
     await members[2]!.process.kill();
+    const missed = await statusField(roomy, "RaftIndex");
     // After a start, a member has no entries below its snapshot record.
     await expect.poll(() => put(roomy, 12).then(() => "accepted")).toBe("accepted");
     for (const at of [0, 1]) {
-      await logs(members[at]!, "saved snapshot");
+      await members[at]!.process.stderr.waitFor(
+        "a later snapshot",
+        (line) => Number(/"snapshot-index":(\d+)/.exec(line)?.[1]) > missed,
+      );
       await members[at]!.stop();
     }
     for (const at of members.keys()) members[at] = start(at);

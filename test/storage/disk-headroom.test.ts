@@ -138,6 +138,13 @@ describe("requests that add data", () => {
     }
   });
 
+  test("take no room from deletes if they are refused", async () => {
+    await headroom.prepare();
+    const { deleteRoomBytes } = headroom;
+    expect(headroom.shortage(30 * mib)).toContain("nearly full");
+    expect(headroom.deleteRoomBytes).toBe(deleteRoomBytes);
+  });
+
   test("are not accepted and refused in turns at the limit", async () => {
     for (let at = 0; at < 20; at++) {
       disk.usedBytes = (at % 2 === 0 ? 57 : 55) * mib;

@@ -84,7 +84,7 @@ export class Compactor {
   }
 
   private async run(revision: Revision): Promise<void> {
-    const { keeper, clock, logger } = this.deps;
+    const { keeper, clock, logger, headroom } = this.deps;
     const state = this.deps.core.state;
     const startedMs = clock.monotonicMs();
     const { compactedBefore } = state.mvcc;
@@ -114,6 +114,8 @@ export class Compactor {
       },
       (run) => hash?.takeRun(run),
     );
+    // The next part of a large delete counts on the freed space.
+    await headroom.measure();
     if (this.stopped || state !== this.deps.core.state) return;
     const hashed = hash?.result();
     if (hashed !== undefined) state.mvcc.compactionHashes.keep(hashed);
