@@ -39,6 +39,8 @@ const firstWithProcesses = [
 ];
 
 const sources = resolve(import.meta.dirname, "../src");
+/** It only ends the processes that a test has left. */
+const preparation = join(import.meta.dirname, "support/prepare-modules.ts");
 
 /** The modules that a file imports. Those of src/ are left out, because they start processes only if a test wants it. */
 function importsOf(file: string): readonly string[] {
@@ -47,7 +49,7 @@ function importsOf(file: string): readonly string[] {
     .map(([, name]) =>
       name!.startsWith(".") ? resolve(dirname(file), name!).replace(/\.js$/, ".ts") : name!,
     )
-    .filter((name) => !name.startsWith(sources));
+    .filter((name) => !name.startsWith(sources) && name !== preparation);
 }
 
 function startsProcesses(test: string): boolean {
