@@ -17,8 +17,8 @@ export interface IndexedBlock extends StoredBlockKey {
   directory: PairDirectory | undefined;
   /** Set by `BlockIndex.mark`. */
   dead: DeadRecords | undefined;
-  /** True if the key index has dropped one of its revisions that is not marked yet. */
-  hasNotedDead: boolean;
+  /** Set while the key index has dropped revisions that are not marked yet (noted-dead.ts). */
+  noted: number[] | undefined;
   /** Its live revisions, once a compaction has examined all of them. Later ones skip the block. */
   liveRun: LiveRun | undefined;
   /** True if it was read since the cache has last looked. */
@@ -124,7 +124,7 @@ export function indexedBlock(
     cached: undefined,
     cachedPairs: undefined,
     dead: undefined,
-    hasNotedDead: false,
+    noted: undefined,
     liveRun: undefined,
     wasRead: false,
   };

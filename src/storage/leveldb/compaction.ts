@@ -13,6 +13,7 @@ import { damagedStore } from "./damage.js";
 import { isDead, withDead } from "./dead-records.js";
 import type { DurableContent } from "./durable-content.js";
 import { decodeStoredKey, endOfKind, lowestBlockKey, recordKinds, startOfKind } from "./keys.js";
+import { mayBeNoted } from "./noted-dead.js";
 import type { KeyRange } from "./ordered-store.js";
 import { pairCount } from "./pair-directory.js";
 import { blocksWithoutHeads, type NeedsBlock, storedEntries } from "./stored-entries.js";
@@ -22,7 +23,7 @@ export interface CompactionOptions {
   readonly alive: RevisionAlive;
   /** See `RevisionStore.compact`. */
   readonly skipped?: ((run: LiveRun) => void) | undefined;
-  /** Skips all blocks of which `noteDead` has named no revision. */
+  /** The revisions that `noteDead` has not named are alive. */
   readonly isOnlyNoted?: true;
   /** See RevisionStoreDeps. */
   readonly yieldTurn: () => Promise<unknown>;
@@ -83,12 +84,13 @@ export class Compaction {
   }
 
   private examine(indexed: IndexedBlock, heads: Block): void {
-    const { upTo, alive, skipped } = this.options;
+    const { upTo, alive, skipped, isOnlyNoted } = this.options;
     const living: RevisionRecord[] = [];
     const died: number[] = [];
     const end = heads.firstFrom(upTo + 1);
     for (let position = 0; position < end; position++) {
       if (isDead(indexed.dead, position)) continue;
+      if (isOnlyNoted && !mayBeNoted(indexed, heads.mainAt(position), heads.subAt(position))) continue;
       const record = heads.recordAt(position);
       if (this.isDecided(record)) continue;
       if (alive(record)) living.push(record);
@@ -99,7 +101,7 @@ export class Compaction {
     this.index.mark(indexed, withDead(indexed.dead, heads, died, this.index.compactedRevision));
     const isWhole = end === heads.count && !this.isDecided(indexed);
     indexed.liveRun = isWhole && skipped !== undefined ? liveRunOf(living) : undefined;
-    indexed.hasNotedDead = false;
+    indexed.noted = undefined;
   }
 
   /** True if an earlier slice has decided on the revision. */
@@ -108,9 +110,9 @@ export class Compaction {
   }
 
   private isSkipped(position: number): boolean {
-    const { hasNotedDead, liveRun } = this.index.at(position);
+    const { noted, liveRun } = this.index.at(position);
     const { isOnlyNoted, skipped } = this.options;
-    return !hasNotedDead && (isOnlyNoted ?? (skipped !== undefined && liveRun !== undefined));
+    return noted === undefined && (isOnlyNoted ?? (skipped !== undefined && liveRun !== undefined));
   }
 
   private isEnd(position: number): boolean {

@@ -48,6 +48,7 @@ import { ContentView } from "./content-view.js";
 import { originsOfBlock } from "./deferred-values.js";
 import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
+import { noteDead } from "./noted-dead.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { Reclaimer } from "./reclaimer.js";
@@ -264,7 +265,7 @@ export class LevelRevisionStore implements RevisionStore {
 
   noteDead(main: Revision, sub: number): void {
     const indexed = this.content.blocks.index.holderOf(main, sub);
-    if (indexed !== undefined) indexed.hasNotedDead = true;
+    if (indexed !== undefined) noteDead(indexed, main, sub);
   }
 
   noteReplaced(main: Revision, sub: number): void {
