@@ -399,15 +399,16 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   "memory-used-again-too-early": {
     openedStore: (store) => {
       const { pending } = inside<{ pending: PendingUnits }>(store);
-      const columns = inside<{ ends: Uint32Array; buffers: { first: number; memory: ValueMemory }[] }>(
-        pending.revisions,
-      );
+      const columns = inside<{
+        rows: { end(position: number): number };
+        buffers: { first: number; memory: ValueMemory }[];
+      }>(pending.revisions);
       const nextBatch = pending.nextBatch.bind(pending);
       pending.nextBatch = () => {
         const batch = nextBatch();
         const last = batch.recordCount - 1;
         const buffer = columns.buffers.findLast(({ first }) => first <= last);
-        if (buffer !== undefined) buffer.memory.bytes[columns.ends[last]! - 1]! ^= 1;
+        if (buffer !== undefined) buffer.memory.bytes[columns.rows.end(last) - 1]! ^= 1;
         return batch;
       };
       return store;
