@@ -21,8 +21,19 @@ export class WallTime {
    * was suspended.
    */
   originMs(): number {
-    const offsetMs = this.clock.nowMs() - this.clock.monotonicMs();
-    if (!(Math.abs(offsetMs - this.offsetMs) <= this.toleranceMs)) this.offsetMs = offsetMs;
+    const offsetMs = this.measure();
+    if (this.isCurrent(offsetMs)) return this.offsetMs;
+    // A thread that is preempted between the two clocks measures too little.
+    const confirmedMs = Math.max(offsetMs, this.measure());
+    if (!this.isCurrent(confirmedMs)) this.offsetMs = confirmedMs;
     return this.offsetMs;
+  }
+
+  private measure(): number {
+    return this.clock.nowMs() - this.clock.monotonicMs();
+  }
+
+  private isCurrent(offsetMs: number): boolean {
+    return Math.abs(offsetMs - this.offsetMs) <= this.toleranceMs;
   }
 }
