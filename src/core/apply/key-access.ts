@@ -84,9 +84,9 @@ export class KeyAccess {
   checkAllLeasesRead(identity: Identity): void {
     if (isAdmin(this.deps.auth, identity)) return;
     let grants: Grants | undefined;
-    const mayRead = (key: string): boolean => {
+    const mayRead = (range: KeyInterval): boolean => {
       grants ??= grantsFor(this.deps.auth, identity);
-      return grants.mayRead(keyAlone(key));
+      return grants.mayRead(range);
     };
     for (const lease of this.deps.leases.all())
       if (!this.deps.store.leased.everyKey(lease, mayRead)) throw storeError("PermissionDenied");
@@ -153,7 +153,7 @@ export class KeyAccess {
   private checkLeaseKeys(lease: Lease, grants: Grants): void {
     if (
       grants.mayWrite(clientKeys) ||
-      this.deps.store.leased.everyKey(lease, (key) => grants.mayWrite(keyAlone(key)))
+      this.deps.store.leased.everyKey(lease, (range) => grants.mayWrite(range))
     )
       return;
     throw storeError("PermissionDenied");

@@ -4,6 +4,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
+import { type KeyInterval, keyAfter, keyAlone } from "../../base/key-interval.js";
 import type { KeyId, KeyRing, LeaseBook } from "./contract.js";
 import type { KeyIndex } from "./key-index.js";
 import type { KeyTable } from "./key-table.js";
@@ -71,10 +72,14 @@ export class LeasedKeys {
     return ids;
   }
 
-  /** True if `holds` is true for each key (latin1) of a lease, after the part of a transaction that has run. */
-  everyKey(ring: KeyRing, holds: (key: string) => boolean): boolean {
+  /**
+   * True if each key of a lease lies in a range that `holds`, after the part of a transaction that has run. To copy every key out of the
+   * index is slow, and usually one permission covers them all.
+   */
+  everyKey(ring: KeyRing, holds: (range: KeyInterval) => boolean): boolean {
+    if (ring.keyCount > 1 && holds(this.boundsOf(ring))) return true;
     for (let id = ring.firstKey, left = ring.keyCount; left > 0; id = this.rows.get(id, column.next), left--)
-      if (!holds(this.index.keyOf(id))) return false;
+      if (!holds(keyAlone(this.index.keyOf(id)))) return false;
     return true;
   }
 
@@ -95,6 +100,18 @@ export class LeasedKeys {
 
   private get rows(): KeyTable {
     return this.index.leaseRows;
+  }
+
+  /** The smallest interval with all keys of a lease, which must have one. */
+  private boundsOf(ring: KeyRing): KeyInterval {
+    const { index, rows } = this;
+    let lowest = ring.firstKey;
+    let highest = rows.get(lowest, column.previous);
+    for (let id = ring.firstKey, left = ring.keyCount; left > 0; id = rows.get(id, column.next), left--) {
+      if (index.compare(id, lowest) < 0) lowest = id;
+      if (index.compare(id, highest) > 0) highest = id;
+    }
+    return { start: index.keyOf(lowest), end: keyAfter(index.keyOf(highest)) };
   }
 
   private attach(id: KeyId, lease: LeaseId): void {
