@@ -177,6 +177,13 @@ export class BlockFiles {
     };
   }
 
+  /** Bytes that only a rewrite gives back. A file without blocks goes by itself, once no view holds it. */
+  get garbageBytes(): number {
+    let bytes = this.sizeBytes - this.liveBytes;
+    for (const file of this.unused) bytes -= this.sizeOf(file);
+    return bytes;
+  }
+
   sizeOf(file: number): number {
     return this.uses.get(file)!.sizeBytes;
   }

@@ -87,7 +87,7 @@ export function oldestPin(
     if (block.dead.pinsFrom < pins.from) file = block.location?.file;
     pins.pass(block);
   }
-  const storedBytes = index.sizeBytes + files.sizeBytes - files.liveBytes;
+  const storedBytes = index.sizeBytes + files.garbageBytes;
   if (pinned === 0 || (pinned <= liveRevisions && index.liveBytes >= storedBytes * livePart))
     return undefined;
   return file === undefined ? levelBlocks(index, liveParts.all) : rewriteOf(index, file, inFile(index, file));

@@ -226,9 +226,11 @@ export class Reclaimer {
     return this.deps.headroom.isTight ? liveParts.tight : liveParts.usual;
   }
 
-  /** An emptied file returns more than its copy borrows from the reserve, unless a view holds it. */
+  /** An emptied file returns more than its copy borrows from the reserve, unless a view holds it: then clients come first. */
   private fits(copyBytes: number): boolean {
-    return this.deps.headroom.fits(copyBytes, this.store.content.hasViews ? "kept" : "used");
+    const { headroom } = this.deps;
+    if (!this.store.content.hasViews) return headroom.fits(copyBytes, "used");
+    return !headroom.isTight && headroom.fits(copyBytes, "kept");
   }
 
   private async fitsNow(copyBytes: number): Promise<boolean> {

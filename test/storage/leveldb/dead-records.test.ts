@@ -131,6 +131,20 @@ test("one dead put in a dense file does not keep all later tombstones for ever",
   expect((await start(ordered)).keys()).toHaveLength(200);
 });
 
+test("empty files that a snapshot holds cause no copy of dense ones", async () => {
+  changeLimits({ blockBytesMax: 6_400, blockInFileBytesMin: 3_200, blockFileBytes: 60_000 });
+  const { mvcc, log, ordered, remove, compact } = await start();
+  const value = "v".repeat(1_000);
+  for (let key = 0; key < 500; key++) mvcc.put(put(`${key % 20 === 0 ? "gone" : "kept"}/${key}`, value));
+  remove("gone/", "gone0");
+  for (let write = 0; write < 500; write++) mvcc.put(put("busy", value));
+  await log.openView();
+  await compact();
+  const append = vi.spyOn(ordered.blockDisk, "append");
+  await reclaimAll(log);
+  expect(Buffer.concat(append.mock.calls.flat(2).flatMap(({ parts }) => parts)).length).toBeLessThan(60_000);
+});
+
 test("over ten compactions, reclaiming writes at most twice what died, and the files hold at most twice the live data", async () => {
   changeLimits({ blockBytesMax: 6_400, blockInFileBytesMin: 3_200, blockFileBytes: 60_000 });
   const { mvcc, log, ordered, remove, compact } = await start();

@@ -42,7 +42,14 @@ async function storeWith(spareBytes: number) {
     expect((await storedRecords(store)).map(({ main }) => main)).toEqual(kept);
     expect(disk.leastFreeBytes).toBeGreaterThanOrEqual(0);
   };
-  return { store, blockDisk, disk, compact, garbageBytes: () => usedBytes() - store.sizeInUseBytes };
+  return {
+    store,
+    blockDisk,
+    disk,
+    headroom,
+    compact,
+    garbageBytes: () => usedBytes() - store.sizeInUseBytes,
+  };
 }
 
 test.each([2, 6])("with the space for one file, one revision of %i is reclaimed", async (deadEvery) => {
@@ -68,8 +75,9 @@ test("the emptiest file goes first, and makes room for the others", async () => 
   expect(garbageBytes()).toBeLessThan(fileBytes / 2);
 });
 
-test("while a snapshot holds the files, nothing is borrowed from the reserve", async () => {
-  const { store, disk, compact, garbageBytes } = await storeWith(3 * fileBytes);
+test("while a snapshot holds the files, no copy takes the space that clients need", async () => {
+  const { store, disk, headroom, compact, garbageBytes } = await storeWith(3 * fileBytes);
+  vi.spyOn(headroom, "fits").mockReturnValue(true);
   const snapshot = await store.openSnapshot();
   await compact(({ main }) => main % 2 > 0);
   expect(disk.leastFreeBytes).toBe(3 * fileBytes);
