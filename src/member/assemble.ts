@@ -123,9 +123,9 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // Degraded and dead members.
   const health = new MemberHealth(own, { requests });
-  const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster });
-  const election = new EarlyElection(own, context);
   const intake = new DiskIntake(own, { ...context, space, cluster });
+  const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster, intake });
+  const election = new EarlyElection(own, context);
   replaceStalledLeader(own, context);
 
   // Upkeep.

@@ -95,6 +95,16 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await logs(members[2]!, "the disk is nearly full");
     await expect.poll(() => put(roomy, 2).then(() => "accepted")).toBe("accepted");
     await logs(members[2]!, "paused replication");
+    // It notices that without a request that waits, so that its watches move.
+    await expect.poll(async () => (await members[2]!.get("/metrics")).body).toContain('{cause="lagging"} 1');
+    const advised = /revision\s+from\s+etcdctl\s+([^.]+)/;
+    await expect
+      .poll(async () => {
+        const command = advised.exec(await quorate(roomy, "why"))![1]!.split(/\s+/);
+        const fields = await quorate(members[2]!, ...command);
+        return fields.includes(`"Revision" : ${await statusField(roomy, "Revision")}\n`);
+      })
+      .toBe(true);
     await expect.poll(() => quorate(roomy, "why")).toMatch(/lacks disk space.*paused\s+replication.*Delete/s);
 
     await members[2]!.process.kill();

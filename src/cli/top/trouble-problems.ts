@@ -9,9 +9,9 @@ export interface TroubleProblem extends Problem {
   readonly kind: Kind["$case"];
 }
 
-/** The procedure with which docs/operate/space.md opens. */
+/** The procedure with which docs/operate/space.md opens. `endpoint status` would show an old revision at a member that has paused. */
 const fullDiskAdvice =
-  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl endpoint status -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
+  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl get any -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
 
 /** What several members say of another cluster is one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {

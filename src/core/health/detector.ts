@@ -55,6 +55,8 @@ export interface Symptoms {
   readonly writeAgeMs: number;
   /** True if what waits for the disk takes half of the memory that it may. At the bound, the member stops applying. */
   readonly isNearBound: boolean;
+  /** True if its disk has no room for the leader's entries. It learns of no commit then, so its watches would stall unnoticed. */
+  readonly isPaused: boolean;
   readonly cpuWaitMs: number;
   /** Steps for which the oldest request has waited, or a committed entry for being applied. */
   readonly waitSteps: number;
@@ -94,6 +96,7 @@ export class HealthDetector {
     return (
       this.degradation !== undefined ||
       !own.hasContact ||
+      own.isPaused ||
       own.waitSteps >= healthFigures.waitSteps ||
       Math.max(own.syncMs, own.writeAgeMs) >= healthFigures.slowSyncMs ||
       own.cpuWaitMs >= healthFigures.starvedMs

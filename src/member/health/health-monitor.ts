@@ -15,6 +15,7 @@ import type { LogBacklog } from "../log-backlog.js";
 import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import type { DiskIntake } from "../space/disk-intake.js";
 import { CpuWaitGauge, RecentSamples } from "./gauges.js";
 import type { MemberHealth } from "./member-health.js";
 import { PeerProbes } from "./peer-probes.js";
@@ -35,6 +36,7 @@ export interface HealthMonitorDeps
   readonly output: RaftOutput;
   readonly requests: MemberRequests;
   readonly cluster: ClusterControl;
+  readonly intake: Pick<DiskIntake, "isPaused">;
 }
 
 export class HealthMonitor {
@@ -164,6 +166,7 @@ export class HealthMonitor {
       isNearBound:
         2 * log.memory.unsyncedBytes > this.deps.memory.shares.unsyncedBytesMax ||
         2 * core.state.records.pendingBytes > this.deps.memory.shares.pendingRevisionBytesMax,
+      isPaused: this.deps.intake.isPaused,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

@@ -33,11 +33,14 @@ export class DiskIntake {
     });
   }
 
+  get isPaused(): boolean {
+    return this.pausedAt !== undefined;
+  }
+
   /** What the operator should know of the disk of this member; undefined if it has room. */
   get problem(): string | undefined {
     const { headroom } = this.deps;
-    if (this.pausedAt !== undefined)
-      return "it has no room for the leader's data, and has paused replication";
+    if (this.isPaused) return "it has no room for the leader's data, and has paused replication";
     return headroom.clientRoomBytes > 0 ? undefined : headroom.shortage(0);
   }
 
@@ -58,7 +61,7 @@ export class DiskIntake {
   /** Entries or a snapshot did not fit. */
   pause(): void {
     const { core, logger } = this.deps;
-    if (this.pausedAt === undefined) logger.warn(caller, "paused replication until the disk has free space");
+    if (!this.isPaused) logger.warn(caller, "paused replication until the disk has free space");
     this.pausedAt = core.raft.state.log.lastIndex();
   }
 
@@ -76,7 +79,7 @@ export class DiskIntake {
 
   private noteProgress(): void {
     const { core, logger } = this.deps;
-    if (this.pausedAt === undefined || this.pausedAt === core.raft.state.log.lastIndex()) return;
+    if (!this.isPaused || this.pausedAt === core.raft.state.log.lastIndex()) return;
     this.pausedAt = undefined;
     logger.info(caller, "resumed replication");
   }

@@ -15,6 +15,7 @@ const follower: Symptoms = {
   writeAgeMs: 0,
   isNearBound: false,
   cpuWaitMs: 0,
+  isPaused: false,
   waitSteps: 0,
   applied: 100,
 };
@@ -184,4 +185,9 @@ describe("a member lags", () => {
       "lagging",
     );
   });
+});
+
+test("a member that has paused replication probes the others, although no request waits", () => {
+  const wants = (isPaused: boolean): boolean => new HealthDetector().wantsProbes({ ...follower, isPaused });
+  expect([false, true].map(wants)).toEqual([false, true]);
 });

@@ -33,6 +33,7 @@ async function stalledLeader(degradedMitigation = true) {
     output: { onSynced: nothing },
     backlog: { writing: [{ startedMs: 0 }] },
     requests: { longestWaitMs: () => 0 },
+    intake: { isPaused: false },
     health: { update: nothing },
     cluster: { handOver: async () => seen.transfers++ },
     logger: silentLogger,
