@@ -202,6 +202,16 @@ describe("the reserve", () => {
     expect(disk.freeBytes).toBeGreaterThan(disk.levelLog);
   });
 
+  test("gives a write that found the disk full only what it needs, and never the share of the next start", async () => {
+    await headroom.prepare();
+    disk.fill();
+    await headroom.giveUp(1);
+    expect(disk.freeBytes).toBe(1 + 2 * limits.walFillBytes);
+    disk.fill();
+    await headroom.giveUp(disk.reservedBytes - mib);
+    expect(disk.reservedBytes).toBe(mib);
+  });
+
   test("that is too small for a write makes it wait for free space", async () => {
     await headroom.prepare();
     disk.fill();
