@@ -161,6 +161,8 @@ export interface Leases {
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
   /** Latin1, sorted. A linearizable read, with its errors. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;
+  /** Call it before `keys`. Compactions then wait for the list as for a range, until the result is called. */
+  holdKeys(): () => void;
   /** All leases that this member knows of. Where it leads, those that end first come first; then by id. */
   list(): Promise<readonly LeaseId[]>;
 }

@@ -87,6 +87,12 @@ export class LeaseRouter implements Leases {
     return leases.find(id) === undefined ? "gone" : inSteps(mvcc.keysOf(id).sorted());
   }
 
+  holdKeys(): () => void {
+    const { held, revision } = this.deps.core.state.mvcc;
+    const hold = held.hold(revision);
+    return () => held.release(hold);
+  }
+
   async list(): Promise<readonly LeaseId[]> {
     await this.deps.requests.applyAnnounced();
     return inSteps(listLeases(this.deps.core.state.leases, this.deps.clock.monotonicMs()));
@@ -138,7 +144,7 @@ export class LeaseRouter implements Leases {
     const lease = leases.find(id);
     if (lease === undefined) return "gone";
     const remainingSeconds = this.secondsLeft(lease);
-    const keys = options.keys ? await inSteps(encodeKeys(mvcc.keysOf(id))) : [];
+    const keys = options.keys ? await inSteps(encodeKeys(mvcc.keysOf(id))).finally(this.holdKeys()) : [];
     return { remainingSeconds, grantedSeconds: lease.ttlSeconds, keys };
   }
 

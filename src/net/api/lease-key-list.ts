@@ -13,15 +13,16 @@ const keysField = 5;
 /** Of a key in the list. Its text belongs to the index. */
 const referenceBytes = 8;
 
-/** `head`: the other fields. `keys`: latin1, none empty. */
+/** `head`: the other fields. `keys`: latin1, none empty. A long message calls `release` when it is closed. */
 export async function withKeys(
   head: Uint8Array,
   keys: KeyList,
   account: MemoryAccount,
+  release: () => void,
 ): Promise<Answered<readonly Uint8Array[]>> {
   let bytes = head.length;
   for await (const part of inParts(keys)) for (const { length } of part) bytes += bytesFieldSize(length);
-  if (bytes > limits.answerStepBytes) return new LongKeyList(head, keys, bytes, account);
+  if (bytes > limits.answerStepBytes) return new LongKeyList(head, keys, bytes, account, release);
   const writer = new ProtoWriter(bytes).raw(head);
   for (const key of keys) writer.bytesFieldAlways(keysField, latin1ToBytes(key));
   return [writer.finish()];
@@ -36,6 +37,7 @@ class LongKeyList extends LongMessage {
     private readonly keys: KeyList,
     readonly bytes: number,
     account: MemoryAccount,
+    private readonly release: () => void,
   ) {
     super();
     this.tally = new Tally(account, MemoryUse.Reads);
@@ -57,5 +59,6 @@ class LongKeyList extends LongMessage {
 
   close(): void {
     this.tally.set(0);
+    this.release();
   }
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { LeaseId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { LongMessage } from "../../base/long-message.js";
 import { inParts } from "../../base/next-turn.js";
 import { clampedNumber, ProtoWriter } from "../../base/protowire.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../core/apply/lease-requests.js";
@@ -117,18 +118,26 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     encode: (parts) => parts,
     handle: async ({ ID, keys }, caller, call) => {
       if (keys) await turnOf(call, limits.listingBytes);
-      const [found, attached] = await Promise.all([
-        member.leases.times(ID, caller),
-        keys ? member.leases.keys(ID, caller) : [],
-      ]);
-      const times = attached === "gone" ? "gone" : found;
-      const listed = times === "gone" || attached === "gone" ? [] : attached;
-      const [TTL, grantedTTL] =
-        times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
-      const header = generatedHeader(member);
-      for await (const part of inParts(listed)) member.access.keys.checkKeysRead(caller.identity, part);
-      const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
-      return withKeys(head, listed, call.account);
+      const release = keys ? member.leases.holdKeys() : () => {};
+      try {
+        const [found, attached] = await Promise.all([
+          member.leases.times(ID, caller),
+          keys ? member.leases.keys(ID, caller) : [],
+        ]);
+        const times = attached === "gone" ? "gone" : found;
+        const listed = times === "gone" || attached === "gone" ? [] : attached;
+        const [TTL, grantedTTL] =
+          times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
+        const header = generatedHeader(member);
+        for await (const part of inParts(listed)) member.access.keys.checkKeysRead(caller.identity, part);
+        const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
+        const answer = await withKeys(head, listed, call.account, release);
+        if (!(answer instanceof LongMessage)) release();
+        return answer;
+      } catch (error) {
+        release();
+        throw error;
+      }
     },
   };
 }

@@ -291,6 +291,7 @@ test("the keys of a lease are named only to callers who may read them", async ()
     leases: {
       times: async () => ({ remainingSeconds: 9, grantedSeconds: 60 }),
       keys: async () => [Buffer.from(key).toString("latin1")],
+      holdKeys: () => () => {},
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
