@@ -115,6 +115,29 @@ test("a store with dead revisions equals one without, also after a crash at any 
   await fc.assert(property, { numRuns: runs(25) });
 });
 
+test("a flush keeps the marks of the small block before it", async () => {
+  const { mvcc, log, compact } = await start();
+  mvcc.put(put("a", "dead"));
+  mvcc.put(put("a", "live"));
+  await compact();
+  mvcc.put(put("b", "v".repeat(1_000)));
+  log.seal({ index: 4, term: 1 });
+  await log.flush();
+  expect(names(await storedRecords(log))).toEqual(["3.0", "4.0"]);
+});
+
+test("a put pins its tombstone right after the compaction that kept it", async () => {
+  changeLimits({ blockBytesMax: 1_000, blockInFileBytesMin: 500 });
+  const { mvcc, ordered, remove, compact } = await start();
+  mvcc.put(put("gone", ""));
+  mvcc.put(put("kept", "v".repeat(600)));
+  await compact();
+  remove("gone");
+  mvcc.put(put("later", "v".repeat(1_000)));
+  await compact();
+  expect((await start(ordered)).keys()).toEqual(["kept", "later"]);
+});
+
 test("one dead put in a dense file does not keep all later tombstones for ever", async () => {
   changeLimits({ blockFileBytes: 1_000_000 });
   const { mvcc, log, ordered, remove, compact } = await start();
