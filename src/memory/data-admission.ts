@@ -1,5 +1,5 @@
 /**
- * Gives `hasRoom` (admission.ts) the figures of one member, and explains its refusals.
+ * Gives `hasRoom` (admission.ts) the figures of the process, and explains the refusals of one member.
  *
  * The data is counted for each request. The rest comes from the gauge, and contains garbage. So it may refuse something only after a
  * collection has confirmed it.
@@ -25,13 +25,13 @@ export interface DataSizes extends CountedData {
 interface MeasuredMemory {
   readonly readings: Omit<MemoryReadings, "refresh" | "heapBytes" | "residentBytes">;
   readonly budget: MemoryBudget;
+  dataSizes(): DataSizes;
 }
 
 export class DataAdmission {
   private readonly refused = new Set<DataKind>();
   /** The lowest since the last collection. */
   private confirmed = noRest;
-  private sizes: (() => DataSizes) | undefined;
 
   constructor(
     private readonly owner: ProcessOwner,
@@ -39,15 +39,9 @@ export class DataAdmission {
     private readonly logger: Pick<Logger, "info" | "warn">,
   ) {}
 
-  /** Each put calls `sizes`, so it must be cheap. */
-  watch(sizes: () => DataSizes): void {
-    this.sizes = sizes;
-  }
-
   /** The reason why memory has no room for more data of this kind; undefined if it has. */
   shortage(kind: DataKind): string | undefined {
-    if (this.sizes === undefined) return undefined;
-    const data = this.sizes();
+    const data = this.memory.dataSizes();
     const isRefused = !this.admits(kind, data);
     if (isRefused !== this.refused.has(kind)) this.noteChange(kind, data);
     if (isRefused) return this.reason(kind, data);
@@ -64,7 +58,7 @@ export class DataAdmission {
   }
 
   private readonly noteCollected = (): void => {
-    if (this.isMeasurable) this.confirmed = this.restBeside(this.sizes!());
+    if (this.isMeasurable) this.confirmed = this.restBeside(this.memory.dataSizes());
   };
 
   private admits(kind: DataKind, data: DataSizes): boolean {

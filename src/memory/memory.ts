@@ -7,6 +7,7 @@ import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js
 import { sharedInterval } from "../base/shared-interval.js";
 import { MemoryBudget, MemoryUse } from "./budget.js";
 import { BufferPool } from "./buffer-pool.js";
+import type { DataSizes } from "./data-admission.js";
 import type { MemorySource } from "./gauge.js";
 import type { MemoryLimits, MemoryPort } from "./port.js";
 import type { MemoryReadings } from "./readings.js";
@@ -21,8 +22,15 @@ const socketKernelPart = 1 / 4;
 export interface Tenant {
   /** `emptyCache` is called when the container is full, before any client is refused. */
   onShortage(emptyCache: () => void): void;
+  /** Adds its data to `Memory.dataSizes`. Each put calls `sizes`, so it must be cheap. */
+  holds(sizes: () => DataSizes): void;
   /** Leaves its part to the others. */
   close(): void;
+}
+
+interface TenantHooks {
+  emptyCache?: () => void;
+  sizes?: () => DataSizes;
 }
 
 export class Memory implements MemoryPort, MemorySource {
@@ -31,7 +39,7 @@ export class Memory implements MemoryPort, MemorySource {
   readonly budget: MemoryBudget;
   /** Stored data that other threads keep a copy of. Their heaps cannot be collected from here, so they count it themselves. */
   copiedBytes = 0;
-  private readonly tenants = new Set<{ emptyCache?: () => void }>();
+  private readonly tenants = new Set<TenantHooks>();
   private stopRefreshing: (() => void) | undefined;
 
   constructor(
@@ -54,7 +62,7 @@ export class Memory implements MemoryPort, MemorySource {
 
   /** To be called before a member opens its store. The shares of all others shrink. */
   join(): Tenant {
-    const tenant: { emptyCache?: () => void } = {};
+    const tenant: TenantHooks = {};
     if (this.tenants.size === 0)
       this.stopRefreshing = sharedInterval(refreshIntervalMs, () => this.refresh());
     this.tenants.add(tenant);
@@ -63,11 +71,37 @@ export class Memory implements MemoryPort, MemorySource {
       onShortage: (emptyCache) => {
         tenant.emptyCache = emptyCache;
       },
+      holds: (sizes) => {
+        tenant.sizes = sizes;
+      },
       close: () => {
         if (this.tenants.delete(tenant) && this.tenants.size === 0) this.stopRefreshing!();
         this.refresh();
       },
     };
+  }
+
+  /** Of all members together: they share one room for data, and may all delete their keys at once. */
+  dataSizes(): DataSizes {
+    const sum = {
+      keys: 0,
+      keyBytes: this.copiedBytes,
+      deletionBytes: 0,
+      recordBytes: 0,
+      storedBytes: 0,
+      cachedBytes: 0,
+    };
+    for (const tenant of this.tenants) {
+      const sizes = tenant.sizes?.();
+      if (sizes === undefined) continue;
+      sum.keys += sizes.keys;
+      sum.keyBytes += sizes.keyBytes;
+      sum.deletionBytes += sizes.deletionBytes;
+      sum.recordBytes += sizes.recordBytes;
+      sum.storedBytes += sizes.storedBytes;
+      sum.cachedBytes += sizes.cachedBytes;
+    }
+    return sum;
   }
 
   private refresh(): void {

@@ -35,6 +35,7 @@ import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { OpenedParts } from "./opened-parts.js";
+import { dataSizes } from "./process/member-memory.js";
 import { prepareResources } from "./process/resources.js";
 import { safeguardsOf } from "./safeguards.js";
 import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
@@ -144,6 +145,7 @@ async function openAll(
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
   const { member, bootstrap, storeDeps, dialers } = opened.add(await openMember(config, common));
   tenant.onShortage(() => member.parts.keeper.store.emptyCache());
+  tenant.holds(() => dataSizes(member.parts.core, member.parts.keeper.store));
   await checkData(config, member, logger);
 
   const tokens = instances.reduce(

@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { appliedNotes, dataSizes, showMemory } from "./process/member-memory.js";
+import { appliedNotes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -118,7 +118,6 @@ function memberObserver({
           quorumIndex: Math.max(committed, decided),
         };
       };
-      host.admission?.watch(() => dataSizes(parts.core, parts.keeper.store, host.memory.copiedBytes));
       showMemory(registry, parts.core, host.memory.budget);
       noteApplied = appliedNotes(parts.core, host.memory);
     },

@@ -68,8 +68,7 @@ function memberWith(owner: ProcessOwner, sizes: Partial<DataSizes>, plannedMib =
   };
   const logged: string[] = [];
   const log = (_caller: string, text: string): void => void logged.push(text);
-  const admission = new DataAdmission(owner, { readings, budget }, { info: log, warn: log });
-  admission.watch(() => ({
+  const dataSizes = () => ({
     keys: 100,
     keyBytes: 0,
     deletionBytes: 0,
@@ -77,7 +76,8 @@ function memberWith(owner: ProcessOwner, sizes: Partial<DataSizes>, plannedMib =
     storedBytes: 0,
     cachedBytes: 0,
     ...sizes,
-  }));
+  });
+  const admission = new DataAdmission(owner, { readings, budget, dataSizes }, { info: log, warn: log });
   const shortage = (): string | undefined => {
     budget.gauge.measure();
     return admission.shortage("keys");

@@ -1,6 +1,8 @@
 /** If this fails, the members of one program outgrow its container together, or a member outgrows a container that has shrunk. */
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { silentLogger } from "../../src/base/logger.js";
+import { DataAdmission } from "../../src/memory/data-admission.js";
 import { Pressure } from "../../src/memory/gauge.js";
 import { Memory } from "../../src/memory/memory.js";
 import { divideMemory } from "../../src/memory/shares.js";
@@ -33,6 +35,27 @@ test("members divide the container, and get the part of one that stops", () => {
   expect(vi.getTimerCount()).toBe(1);
   tenants[2]!.close();
   expect(vi.getTimerCount()).toBe(0);
+});
+
+test("members share one room for data, in which the copies of other threads count once", () => {
+  using three = container(996, 3);
+  const { memory, tenants } = three;
+  const each = {
+    keys: 1,
+    keyBytes: 80 * mib,
+    deletionBytes: 80 * mib,
+    recordBytes: 20 * mib,
+    storedBytes: 0,
+    cachedBytes: 0,
+  };
+  for (const tenant of tenants) tenant.holds(() => each);
+  const admission = new DataAdmission("program", memory, silentLogger);
+  memory.copiedBytes = 59 * mib;
+  expect(admission.shortage("keys")).toBeUndefined();
+  memory.copiedBytes = 61 * mib;
+  expect(admission.shortage("keys")).toContain("nearly full: 3 keys");
+  tenants[0]!.close();
+  expect(admission.shortage("keys")).toBeUndefined();
 });
 
 test("shares, budget and pressure of an idle member follow the limit down and up", () => {

@@ -17,16 +17,11 @@ const tombstoneBytes = 32;
 /** A key with a lease is also listed on the heap while it is deleted. */
 const listedKeyBytes = 48;
 
-/** `copiedBytes`: of the data that other threads keep a copy of. */
-export function dataSizes(
-  core: Pick<MemberCore, "state">,
-  store: RevisionStore,
-  copiedBytes: number,
-): DataSizes {
+export function dataSizes(core: Pick<MemberCore, "state">, store: RevisionStore): DataSizes {
   const { mvcc, auth } = core.state;
   return {
     keys: mvcc.index.live,
-    keyBytes: mvcc.pageBytes + copiedBytes,
+    keyBytes: mvcc.pageBytes,
     deletionBytes: tombstoneBytes * mvcc.index.live + listedKeyBytes * mvcc.leased.count,
     recordBytes: recordBytes(core) + snapshotNameCopies * auth.nameCharacters,
     storedBytes: store.sizeInUseBytes + store.pendingBytes,
