@@ -6,8 +6,6 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { MemoryBudget } from "../src/memory/budget.js";
-import type { BufferPool } from "../src/memory/port.js";
 
 const root = resolve(import.meta.dirname, "..");
 
