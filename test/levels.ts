@@ -2,8 +2,8 @@
  * The two levels of tests. The first is `npm test`: it needs Node.js alone, and minutes. The second is the rest of
  * `npm run test:all`: real peers, browsers, packages, and long runs.
  *
- * The first level has all tests that start no process, because neither they nor their helpers import `node:child_process`. And it
- * has those below.
+ * The first level has all tests that start no process, because neither they nor their helpers import `node:child_process`. The
+ * exceptions stand below.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -38,6 +38,12 @@ const firstWithProcesses = [
   ...(presentScripts() === undefined ? [] : ["core/raft/conformance.test.ts"]),
 ];
 
+/** These start none, but take most of a minute each. */
+const secondWithoutProcesses = [
+  "replication/standby/restored-sites.test.ts",
+  "replication/standby/standby.test.ts",
+];
+
 const sources = resolve(import.meta.dirname, "../src");
 /** It only ends the processes that a test has left. */
 const preparation = join(import.meta.dirname, "support/prepare-modules.ts");
@@ -65,9 +71,10 @@ const tests = readdirSync(import.meta.dirname, { recursive: true, encoding: "utf
   .filter((name) => name.endsWith(".test.ts"))
   .map((name) => join(import.meta.dirname, name));
 const chosen = new Set(firstWithProcesses.map((name) => join(import.meta.dirname, name)));
+const slow = new Set(secondWithoutProcesses.map((name) => join(import.meta.dirname, name)));
 
 export const levels = {
-  first: tests.filter((test) => chosen.has(test) || !startsProcesses(test)),
+  first: tests.filter((test) => chosen.has(test) || !(slow.has(test) || startsProcesses(test))),
   get second(): readonly string[] {
     const first = new Set(this.first);
     return tests.filter((test) => !first.has(test));
