@@ -241,7 +241,7 @@ take 60 % of it. On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-ol
 | the block cache | ${share("blockCacheBytesMax")} | | Values are read from disk. |
 | the values of all reboot groups | ${share("rebootGroupBytesMax")} | | Their metrics and warnings are missing. |
 
-All memory means resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its limit. An
+All memory means resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its three thresholds. An
 embedded member measures the whole program, and counts the data of all its members. The [metrics](metrics.md) \`quorate_client_memory_*\` show what clients hold, and count refusals.
 
 Leave headroom for what a member cannot refuse:
