@@ -33,6 +33,8 @@ export interface CompactionOptions {
 const pairHeadBytes = 256;
 /** A pass over LevelDB ends before so many blocks that are skipped. To begin another one costs as much as their keys. */
 const gapBlocksMax = 32;
+/** Each record is decoded, searched for in the key index and hashed, which costs several times as much as a key of a range. */
+const turnRecordsMax = limits.sliceKeysMax / 4;
 
 export class Compaction {
   /** The revisions that it has found alive so far, and those that it has marked. */
@@ -121,8 +123,8 @@ export class Compaction {
 
   /** A block of short revisions has thousands of them. */
   private isTurnOver(records: number): boolean {
-    this.looked = (this.looked >= limits.sliceKeysMax ? 0 : this.looked) + records;
-    return this.looked >= limits.sliceKeysMax;
+    this.looked = (this.looked >= turnRecordsMax ? 0 : this.looked) + records;
+    return this.looked >= turnRecordsMax;
   }
 
   /** The end of the blocks from `first` on whose heads are read in one pass. */
