@@ -5,7 +5,7 @@ import * as pb from "../../src/gen/etcdserver.js";
 import { TestProcess } from "../support/child-process.js";
 import { advertisedPeerUrl, clientEndpoint, memberArgs, planCluster } from "../support/cluster.js";
 import { requireOurBinary } from "../support/server-binary.js";
-import { logMessage } from "../support/server-log.js";
+import { logMessage, savesSnapshotAfter } from "../support/server-log.js";
 
 const usersMax = 1_000;
 
@@ -45,8 +45,7 @@ test("a member whose heap is full of users replaces its store by a snapshot", as
   await (await start(1, "existing", "applied snapshot")).kill();
   const { raftIndex } = await root.call(pb.MaintenanceDefinition, "status", {});
   // The leader keeps 8 MiB of its log.
-  const isLongAfter = (line: string): boolean =>
-    logMessage(line) === "saved snapshot" && JSON.parse(line)["snapshot-index"] > Number(raftIndex) + 15;
+  const isLongAfter = savesSnapshotAfter(Number(raftIndex) + 15);
   const writeMib = () => root.call(pb.KVDefinition, "deleteRange", { key: new Uint8Array(2 ** 20) });
   for (let at = 0; at < 30; at++) await writeMib();
   await leader.stderr.waitFor("a log compaction", isLongAfter);

@@ -17,6 +17,7 @@ import { keysAndHash, leaveDeadSecret } from "../support/dead-secret.js";
 import { postJson } from "../support/http-post.js";
 import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary, type ServerBinary } from "../support/server-binary.js";
+import { savesSnapshotAfter } from "../support/server-log.js";
 
 /** Registers tests that need the server of an old commit. It is built once. */
 function testsWith(
@@ -79,7 +80,12 @@ testsWith(lastReleaseCommit, {
         await victims.healthy(0);
         await using client = victims.connectTo(0);
         await leaveDeadSecret(client);
-        for (let entry = 0; entry < 30; entry++) await client.kv.put("later", "");
+        const isLater = savesSnapshotAfter(Number((await client.maintenance.status()).raftIndex));
+        while (![0, 1].every((at) => victims.process(at).stderr.lines.some(isLater)))
+          await client.kv.put("later", "");
+        // A leader keeps entries for a follower that was active lately. After a start it has none below its snapshot record.
+        await Promise.all([0, 1].map((at) => victims.stop(at)));
+        for (const at of [0, 1]) victims.restart(at);
         const expected = await stateOf(0);
         for (const [at, binary] of [
           [2, old],

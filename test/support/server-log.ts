@@ -25,3 +25,11 @@ export function parseServerLogLine(line: string): ServerLogLine | undefined {
 export function logMessage(line: string): string | undefined {
   return parseServerLogLine(line)?.msg;
 }
+
+/** Matches the line of a log compaction beyond the Raft index `index`. */
+export function savesSnapshotAfter(index: number): (line: string) => boolean {
+  return (line) => {
+    const logged = parseServerLogLine(line);
+    return logged?.msg === "saved snapshot" && Number(logged["snapshot-index"]) > index;
+  };
+}

@@ -6,7 +6,7 @@ import { type RunningCluster, type RunningMember, startCluster } from "../../sup
 import { httpGet } from "../../support/http-get.js";
 import { postJson } from "../../support/http-post.js";
 import { requireOurBinary } from "../../support/server-binary.js";
-import { parseServerLogLine } from "../../support/server-log.js";
+import { savesSnapshotAfter } from "../../support/server-log.js";
 import { facts, RawClient, recordedAnswer, type WatchSession } from "./watch-session.js";
 
 /** Entries that the leader keeps when it cuts its log (--snapshot-catchup-entries). */
@@ -112,10 +112,7 @@ async function pauseUntilCut(
   const metrics = async (): Promise<string> => (await httpGet(leader.url("/metrics"))).body;
   await expect.poll(metrics).toMatch(new RegExp(`^etcd_network_active_peers\\{.*Remote="${id}"\\} 0$`, "m"));
   const firstMissed = Number((await statusOf(leader)).raftIndex) + 1;
-  const isCut = (line: string): boolean => {
-    const logged = parseServerLogLine(line);
-    return logged?.msg === "saved snapshot" && Number(logged["snapshot-index"]) > firstMissed + keptEntries;
-  };
+  const isCut = savesSnapshotAfter(firstMissed + keptEntries);
   let revision = 0;
   for (let n = 0; !leader.process.stderr.lines.some(isCut); n++)
     revision = await writer.put(`k${n % 5}`, `${n}`);
