@@ -56,7 +56,7 @@ export class FetchAhead {
     this.started = this.started.filter(({ lastIndex }) => lastIndex > appliedIndex);
     // More would evict what the next entries need.
     if (this.started.reduce((sum, { bytes }) => sum + bytes, 0) > mvcc.log.cacheBytesMax / 4) return;
-    const guess = new ValueGuess(mvcc, "member");
+    const guess = new ValueGuess(mvcc, "entries");
     const { fetch } = guess;
     this.decodedOps = 0;
     while (this.lookedIndex < last && !guess.isFull && this.decodedOps < limits.sliceKeysMax) {

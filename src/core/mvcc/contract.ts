@@ -65,9 +65,10 @@ export interface RevisionLog {
 
 /**
  * "member": for work of which little runs at a time, and for which all clients wait: an entry, a flush, the sweep of the watches. It goes
- * first. "client": any number of them may run at once, so they share a bound.
+ * first. "entries": the same for many entries at once, whose keys are unrelated. "client": any number of them may run at once, so they share
+ * a bound.
  */
-export type FetchPurpose = "member" | "client";
+export type FetchPurpose = "member" | "entries" | "client";
 
 /**
  * Brings values into memory without blocking. Add revisions, wait, and then `read` finds them in the cache. A fetch never fails: `read`

@@ -236,9 +236,9 @@ export class ValueFetch implements Fetch {
     return index.sizeBytes <= cache.bytesMax;
   }
 
-  /** Many values of a store that fits into the cache: the others of each block will be wanted too, and cost next to nothing. */
+  /** A range of a store that fits into the cache: the others of each block will be wanted too, and cost next to nothing. */
   private get readsBlocks(): boolean {
-    return (this.isScan || this.wanted.length > 1) && this.fitsInCache;
+    return this.purpose !== "entries" && (this.isScan || this.wanted.length > 1) && this.fitsInCache;
   }
 
   private count(indexed: IndexedBlock): void {
@@ -272,7 +272,7 @@ export class ValueFetch implements Fetch {
     let { wanted } = this;
     for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
       const reads = this.readsOf(wanted);
-      const isUrgent = this.purpose === "member" || (reads.length === 1 && !this.isScan);
+      const isUrgent = this.purpose !== "client" || (reads.length === 1 && !this.isScan);
       await shared.files.reads.run(reads, { isUrgent }, ({ indexed, extent }) => {
         const cached = indexed.cached ?? (extent && cachedPair(indexed, extent.main, extent.sub));
         return cached !== undefined || this.isReleased ? undefined : shared.cache(indexed, extent);

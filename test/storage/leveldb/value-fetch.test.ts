@@ -15,11 +15,11 @@ afterEach(() => void Object.assign(limits, usual));
 
 const pairBytes = 10_000;
 
-/** Revisions 2 to 121 after a restart, with room for a tenth of them in the cache. `reads` has the size of each read from a file. */
-async function coldStore() {
+/** Revisions 2 to 121 after a restart, by default with room for a tenth of them in the cache. `reads` has the size of each read from a file. */
+async function coldStore(cacheBytes = 130_000) {
   const ordered = new MemoryOrderedStore();
   await fill(await openOn(ordered), 2, 121, pairBytes);
-  const store = await openOn(ordered, 130_000);
+  const store = await openOn(ordered, cacheBytes);
   for await (const _ of store.heads());
   const reads: number[] = [];
   const { blockDisk } = ordered;
@@ -74,6 +74,17 @@ describe("a long value", () => {
     expect(isPair(store.peek(10, 0), 10)).toBe(true);
     expect(isPair(store.read(50, 0), 50)).toBe(true);
     expect(reads).toEqual([pairBytes, pairBytes]);
+  });
+
+  it.for([
+    ["member", true],
+    ["entries", false],
+  ] as const)("among others for %s brings its block into a roomy cache: %s", async ([purpose, hasBlock]) => {
+    const { store } = await coldStore(10_000_000);
+    const fetch = store.fetch(purpose);
+    for (const main of [10, 50]) fetch.add(main, 0);
+    await waitOver(fetch);
+    expect([store.isInMemory(10, 0), store.isInMemory(11, 0)]).toEqual([true, hasBlock]);
   });
 
   it("that a put has replaced stays for the turn in which its entry ends, and then leaves the cache", async () => {
