@@ -93,20 +93,50 @@ export class BlockIndex {
     return this.holderOf(block.main, block.sub) === block;
   }
 
-  /** Replaces the blocks from `from` (included) to `to` (excluded). */
-  replace(from: number, to: number, added: readonly IndexedBlock[]): void {
-    const removed = this.blocks.splice(from, to - from, ...added);
-    this.mains.splice(from, to - from, ...added.map(({ main }) => main));
-    for (const { sizeBytes } of added) this.bytes += sizeBytes;
+  /**
+   * Returns the removed blocks. The ranges are in ascending order and do not overlap. They are joined into one, because each splice
+   * moves all later blocks: thousands of them would take seconds in a large store.
+   */
+  replace(ranges: readonly ReplacedRange[]): readonly IndexedBlock[] {
+    const start = ranges[0]?.from ?? 0;
+    const joined: IndexedBlock[] = [];
+    const removed: IndexedBlock[] = [];
+    let end = start;
+    for (const { from, to, added } of ranges) {
+      assert(end <= from && from <= to, "ranges are in ascending order and do not overlap");
+      while (end < from) joined.push(this.at(end++));
+      while (end < to) removed.push(this.at(end++));
+      for (const block of added) {
+        joined.push(block);
+        this.bytes += block.sizeBytes;
+      }
+    }
     for (const { sizeBytes, dead } of removed) {
       this.bytes -= sizeBytes;
       this.deadBytes -= dead?.bytes ?? 0;
     }
-    for (let at = Math.max(from, 1); at <= Math.min(from + added.length, this.length - 1); at++) {
+    // Only the difference in length is spliced: a call takes no unbounded number of arguments.
+    const overwritten = Math.min(joined.length, end - start);
+    for (let at = 0; at < overwritten; at++) {
+      this.blocks[start + at] = joined[at]!;
+      this.mains[start + at] = joined[at]!.main;
+    }
+    const [restFrom, rest] = [start + overwritten, joined.slice(overwritten)];
+    this.blocks.splice(restFrom, end - restFrom, ...rest);
+    this.mains.splice(restFrom, end - restFrom, ...rest.map(({ main }) => main));
+    for (let at = Math.max(start, 1); at <= Math.min(start + joined.length, this.length - 1); at++) {
       const [before, block] = [this.blocks[at - 1]!, this.blocks[at]!];
       assert((block.main - before.main || block.sub - before.sub) > 0, "blocks are in ascending order");
     }
+    return removed;
   }
+}
+
+/** The positions from `from` (included) to `to` (excluded), and the blocks that take their place. */
+interface ReplacedRange {
+  readonly from: number;
+  readonly to: number;
+  readonly added: readonly IndexedBlock[];
 }
 
 export function indexedBlock(

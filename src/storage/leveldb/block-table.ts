@@ -1,5 +1,4 @@
 /** The durable blocks for reads: an index, a cache, and behind them LevelDB and the files of large blocks. */
-import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
@@ -187,22 +186,18 @@ export class BlockTable {
    * that lie in files. Returns the replaced blocks.
    */
   apply(splices: readonly BlockSplice[], placed: ReadonlyMap<Block, PlacedBlock>): readonly IndexedBlock[] {
-    const replaced: IndexedBlock[] = [];
-    let laterFrom = this.index.length;
-    for (const { from, to, blocks, dead } of [...splices].reverse()) {
-      assert(from <= to && to <= laterFrom, "splices are in ascending order and do not overlap");
-      laterFrom = from;
-      for (let at = from; at < to; at++) {
-        this.cache.remove(this.index.at(at));
-        replaced.push(this.index.at(at));
-      }
-      const isLast = to === this.index.length;
-      const added = blocks.map((block) => indexedOf(block, placed.get(block)));
-      this.index.replace(from, to, added);
+    const end = this.index.length;
+    const ranges = splices.map((splice) => ({
+      ...splice,
+      added: splice.blocks.map((block) => indexedOf(block, placed.get(block))),
+    }));
+    const replaced = this.index.replace(ranges);
+    for (const indexed of replaced) this.cache.remove(indexed);
+    for (const { to, blocks, added, dead } of ranges) {
       for (const [at, marks] of dead?.entries() ?? []) this.index.mark(added[at]!, marks);
       // The next flush may merge the small ones at the end. The others are read less often than what clients already asked for.
       blocks.forEach((block, at) => {
-        if (isLast && !placed.has(block)) this.cache.add(added[at]!, block);
+        if (to === end && !placed.has(block)) this.cache.add(added[at]!, block);
       });
     }
     return replaced;
@@ -211,7 +206,7 @@ export class BlockTable {
   /** Adds a durable block in a file. */
   insert(key: StoredBlockKey): void {
     const position = this.index.floor(key.main, key.sub) + 1;
-    this.index.replace(position, position, [indexedBlock(key, key.location)]);
+    this.index.replace([{ from: position, to: position, added: [indexedBlock(key, key.location)] }]);
   }
 }
 

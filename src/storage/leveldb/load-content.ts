@@ -111,6 +111,6 @@ async function loadBlockKeys(
       keys.push(indexedBlock(key, key.location));
       content.addBlock(withoutLocation(bytes));
     }
-    blocks.index.replace(blocks.index.length, blocks.index.length, keys);
+    blocks.index.replace([{ from: blocks.index.length, to: blocks.index.length, added: keys }]);
   }
 }

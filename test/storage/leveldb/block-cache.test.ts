@@ -20,7 +20,7 @@ function cacheOf(bytesMax: number, count: number) {
   const keys = Array.from({ length: count }, (_, main) => {
     return indexedBlock({ main, sub: 0, sizeBytes: blockBytes, checksum: 0 }, undefined);
   });
-  index.replace(0, 0, keys);
+  index.replace([{ from: 0, to: 0, added: keys }]);
   return {
     cache,
     share,
