@@ -23,7 +23,7 @@ export interface LeaseMassReport {
   /** From the expiry of the last lease until all are revoked. */
   readonly goneMs: number;
   /**
-   * CPU time of the leader from the first expiry until all are revoked, puts included. On a busy machine it
+   * CPU time of the leader from the first expiry until all are revoked, puts included. On a busy host it
    * says more than `goneMs`.
    */
   readonly leaderCpuMs: number;

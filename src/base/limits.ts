@@ -127,7 +127,7 @@ export const limits = {
   blockFileBytes: 64 * mib,
   /**
    * In a small store, a file is full earlier: at a sixteenth of all files, and at least at this size. Space comes back only
-   * with a whole file, and a full disk has little room for what must move out of it first.
+   * with a whole file, and a full disk has little space for what must move out of it first.
    */
   blockFileBytesMin: 4 * mib,
   /**

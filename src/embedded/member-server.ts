@@ -26,7 +26,7 @@ export interface ServerEvents {
   leader: [memberId: bigint | undefined];
   /** All alarms that are raised now, after a change. */
   alarm: [alarms: readonly Alarm[]];
-  /** The member was removed from its cluster. It has stopped, and its data is of no more use. A self-managed one waits for a place instead. */
+  /** The member was removed from its cluster. It has stopped, and its data is of no more use. A self-managed one waits to rejoin instead. */
   removed: [];
   /** The member cannot continue, for example because its disk failed. It has stopped. Without a listener this ends the program. */
   error: [error: Error];

@@ -109,7 +109,7 @@ export const http2Limits = {
   connectionSendBytesMax: 256 * mib,
   /** Data that may wait on one stream before its handler has to pause. */
   streamSendBytesMax: 256 * kib,
-  /** So much more may wait if the peer's windows have room for it: the largest send buffer that Linux gives a socket by default. */
+  /** So much more may wait if the peer's windows allow it: the largest send buffer that Linux gives a socket by default. */
   burstBytesMax: 4 * mib,
   /** Bytes in one write to a socket: enough to fill the kernel's buffer, few enough to keep the event loop responsive. */
   outputFlushBytes: 256 * kib,

@@ -248,7 +248,7 @@ export type DeleteAdmission = "ample" | "refused" | { readonly release: () => vo
 export interface Upkeep {
   status(): MemberStatus;
   alarms(): readonly AlarmRecord[];
-  /** The reason why there is no room for `bytes` more of a client, in this member's memory or on the disks; undefined if there is. */
+  /** The reason why there is no space for `bytes` more of a client, in this member's memory or on the disks; undefined if there is. */
   shortage(bytes: number): string | undefined;
   /** The same for memory alone. */
   memoryShortage(kind: DataKind): string | undefined;

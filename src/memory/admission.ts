@@ -1,5 +1,5 @@
 /**
- * Decides whether memory has room for more data. Applying an entry and starting a member cannot refuse anything, so data stops early
+ * Decides whether there is memory for more data. Applying an entry and starting a member cannot refuse anything, so data stops early
  * enough for both, and for deleting all of it at once.
  *
  * Example: Node.js takes 96 MiB of a container of 1 GiB, and the reserve a third of the remainder. That leaves 618 MiB for data: 11 million
@@ -10,7 +10,7 @@ import { dividedBytesOf } from "./shares.js";
 
 /** For queues, caches, clients and garbage. */
 const reservePart = 1 / 3;
-/** Data below this part of its room is not the cause of a shortage, and refusing it would save nothing. */
+/** Data below this part of its limit is not the cause of a shortage, and refusing it would save nothing. */
 const negligiblePart = 1 / 8;
 /** A refusal ends only this far below its limit, so that it does not come and go with each request. */
 const resumePart = 0.95;

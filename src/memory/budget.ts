@@ -95,7 +95,7 @@ export class MemoryBudget {
     return this.isCongested && this.passingBytes >= this.roomBytes;
   }
 
-  /** Bursts get half of the room, so that they alone cause no congestion. */
+  /** Bursts get half of the capacity, so that they alone cause no congestion. */
   get allowsBursts(): boolean {
     return this.passingBytes - this.stalledBytes < this.roomBytes / 2;
   }

@@ -39,7 +39,7 @@ export class DataAdmission {
     private readonly logger: Pick<Logger, "info" | "warn">,
   ) {}
 
-  /** The reason why memory has no room for more data of this kind; undefined if it has. */
+  /** The reason why more data of this kind does not fit into memory; undefined if it fits. */
   shortage(kind: DataKind): string | undefined {
     const data = this.memory.dataSizes();
     const isRefused = !this.admits(kind, data);

@@ -81,7 +81,7 @@ export class Memory implements MemoryPort, MemorySource {
     };
   }
 
-  /** Of all members together: they share one room for data, and may all delete their keys at once. */
+  /** Of all members together: they share one limit for data, and may all delete their keys at once. */
   dataSizes(): DataSizes {
     const sum = {
       keys: 0,

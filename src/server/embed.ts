@@ -28,7 +28,7 @@ interface EmbedDeps extends Pick<Host, "clock" | "holdsProcess" | "turned" | "re
   readonly alone: boolean;
   /** Refuses requests that add data when the memory of the program is nearly full. */
   readonly guardsMemory: boolean;
-  /** Ends the wait of a self-managed member for its place. */
+  /** Ends the wait of a self-managed member that cannot bootstrap or join yet. */
   readonly stopSignal?: AbortSignal;
 }
 

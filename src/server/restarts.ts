@@ -1,4 +1,4 @@
-/** A process outlives its member: after a repair, `member force`, or the loss of a self-managed member's place, it starts the next one. */
+/** A process outlives its member: after a repair, `member force`, or a self-managed member's removal or damage, it starts the next one. */
 import { DamageError, isStoreError } from "../base/etcd/errors.js";
 import type { Logger } from "../base/logger.js";
 import type { Unusable } from "./auto/start-managed.js";

@@ -115,7 +115,7 @@ async function runMember(
   }
 }
 
-/** Resolves when the member has been stopped for a restart; with undefined if the process ends. */
+/** Resolves when the member has been stopped for a restart; with undefined if the process exits. */
 async function serveUntilEnd(
   server: RunningServer,
   config: ServerConfig,

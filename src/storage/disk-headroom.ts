@@ -149,7 +149,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     if (this.acceptedBytes > bytesMax) this.judge();
     // Early enough that the next measurement comes before the rest is used up.
     else if (2 * this.acceptedBytes > leftBytes) void this.measureSpace();
-    // A refused request must not take the room of the delete that follows it.
+    // A refused request must not take the space of the delete that follows it.
     if (this.reason !== undefined) this.acceptedBytes -= copiesWritten * bytes;
     return this.reason;
   }

@@ -6,7 +6,7 @@ import { QuorumSpace } from "../../src/member/space/quorum-space.js";
 const entryBytes = 100;
 const lastIndex = 50;
 
-/** Member 1 of three, which has room itself. */
+/** Member 1 of three, which has free space itself. */
 function cluster({ leader = 1n, down = [] as bigint[], pendingBytes = 0 } = {}) {
   const voters = [1n, 2n, 3n];
   const memory = {

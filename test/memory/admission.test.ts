@@ -7,7 +7,7 @@ import type { ProcessOwner } from "../../src/memory/readings.js";
 import { FakeMemory } from "../support/fake-memory.js";
 
 const mib = 2 ** 20;
-/** In MiB. The room for data is 600. */
+/** In MiB. The limit for data is 600. */
 const usual = {
   keys: 0,
   deletion: 0,

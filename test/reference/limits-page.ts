@@ -232,7 +232,7 @@ take 60 % of it. On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-ol
 
 | Threshold | Of the container | Of the heap | Beyond it |
 |---|---|---|---|
-| keys, leases, users and roles, with room to delete them | ${dataRoom(256)} of 256 MiB, and two thirds of the rest | ${percent(pressureParts.heap[1])} | Requests that add data are refused. A connection that keeps adding leases, users or roles is refused a tenth earlier. |
+| keys, leases, users and roles, with headroom to delete them | ${dataRoom(256)} of 256 MiB, and two thirds of the rest | ${percent(pressureParts.heap[1])} | Requests that add data are refused. A connection that keeps adding leases, users or roles is refused a tenth earlier. |
 | requests and answers in transit | | ${percent(member.passingPart)}, at most ${size(member.passingBytesMax)} | Requests from ${size(member.turnBytesMin)}, long ranges and snapshots take turns. |
 | all memory: tight | ${pressureCells(0)} | The same. |
 | full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call or watch. |

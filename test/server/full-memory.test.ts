@@ -1,5 +1,5 @@
 /**
- * A member with a small heap, and so with little room for data, gets more keys than it can hold. If this fails, too many keys end the member, and end it again
+ * A member with a small heap, and so with little memory for data, gets more keys than it can hold. If this fails, too many keys crash the member, and again
  * at each start.
  */
 

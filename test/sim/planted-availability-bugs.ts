@@ -41,7 +41,7 @@ export const availabilitySabotages: Readonly<
     parts: ({ requests }) => void Object.assign(requests, { givenUp: () => [] }),
   },
 
-  /** A member admits puts as long as it has room itself. */
+  /** A member admits puts as long as it has free space itself. */
   "only-own-disk-counted": {
     parts: ({ space }) => void Object.assign(space, { commonRoom: () => Number.POSITIVE_INFINITY }),
   },

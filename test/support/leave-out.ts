@@ -20,7 +20,7 @@ export function leaveOut(titles: readonly string[], reason: string): void {
   console.warn(`left out ${titles.length} tests: ${reason}`);
 }
 
-/** The condition for `skipIf` and `skip`: true if there is a reason why a test cannot run on this machine. In CI it throws instead. */
+/** The condition for `skipIf` and `skip`: true if there is a reason why a test cannot run on this host. In CI it throws instead. */
 export function isLeftOut(reason: string | undefined): boolean {
   if (reason === undefined) return false;
   if (isCi()) throw new Error(`no test may be skipped in CI: ${reason}`);
@@ -28,7 +28,7 @@ export function isLeftOut(reason: string | undefined): boolean {
   return true;
 }
 
-/** Tries whether this machine can do something. */
+/** Tries whether this host can do something. */
 export function succeeds(attempt: () => unknown): boolean {
   try {
     attempt();

@@ -29,7 +29,7 @@ export function prepareModules(): void {
     return isHeard;
   };
 
-  // The defaults of a client are for users. A busy machine can take longer.
+  // The defaults of a client are for users. A busy host can take longer.
   Object.assign(clientLimits, { clientCallMs: 60_000, clientDialMs: 60_000 });
 
   // Otherwise another file would fail, and only in some orders.

@@ -75,7 +75,7 @@ export const powerLoss: FaultKind<OfMember & Lost> = {
   },
 };
 
-/** For a standby, which then takes the whole store again. A member of the primary needs `replace`. */
+/** For a standby, which then does a full resync. A member of the primary needs `replace`. */
 export const emptyDisk: FaultKind<OfMember> = {
   name: "empty-disk",
   draw: freeMember,

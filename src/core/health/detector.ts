@@ -55,7 +55,7 @@ export interface Symptoms {
   readonly writeAgeMs: number;
   /** True if what waits for the disk takes half of the memory that it may. At the bound, the member stops applying. */
   readonly isNearBound: boolean;
-  /** True if its disk has no room for the leader's entries. It learns of no commit then, so its watches would stall unnoticed. */
+  /** True if its disk has no space for the leader's entries. It learns of no commit then, so its watches would stall unnoticed. */
   readonly isPaused: boolean;
   readonly cpuWaitMs: number;
   /** Steps for which the oldest request has waited, or a committed entry for being applied. */

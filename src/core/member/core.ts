@@ -54,7 +54,7 @@ export interface CoreDeps {
   readonly awaited: Awaited;
   /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
   readonly carriesEntries: (peer: MemberId) => boolean;
-  /** The part of an append for which the disk has room; undefined for none. */
+  /** The part of an append for which the disk has space; undefined for none. */
   readonly admitAppend: (message: AppendMessage) => AppendMessage | undefined;
   /** Those of these requests that are cancelled or past their deadline. Their clients may have written newer values since. */
   readonly givenUp: (ids: readonly RequestId[]) => readonly RequestId[];

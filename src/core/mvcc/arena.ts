@@ -1,6 +1,6 @@
 /**
  * The memory of the key index, outside V8's heap. An extent has a multiple of 256 bytes. Extents of one size lie in slabs without a gap:
- * when one is freed, the last one moves into its place. So the arena never fragments, and shrinks with its content.
+ * when one is freed, the last one moves into its position. So the arena never fragments, and shrinks with its content.
  *
  * Example with two extents in a slab: (a b) (c). After `free(a)` it has (c b), and the second slab is free for any size.
  */

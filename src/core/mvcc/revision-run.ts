@@ -103,7 +103,7 @@ export class RevisionRun {
   *takeSorted(): Steps<Int32Array> {
     const { count } = this;
     if (count > this.order.length) {
-      // Room for a full run, so that this leaves no garbage.
+      // Capacity for a full run, so that this leaves no garbage.
       const countMax = Math.floor(this.bytes.length / field.key);
       this.order = new Int32Array(countMax);
       this.words = new Int32Array(countMax);

@@ -74,7 +74,7 @@ export class ReplicationState implements Replication, KeptRecord {
   /** True while this member holds keep-alives (replication/standby/role-machine.ts). */
   holdsLeases = false;
   /**
-   * The timeline for which `standby follow` has given up writes of this store; "" if none. Not stored, because the stores of all releases
+   * The timeline for which `standby follow` may discard diverged writes; "" if none. Not stored, because the stores of all releases
    * must agree. So it ends with the resync, and a member that restarts before then waits for the command again.
    */
   chosenTimeline = "";

@@ -1,6 +1,6 @@
 /**
- * Keeps replication from filling the disk of this member. A follower or learner without room ignores entries that add data, and Raft
- * sends them again. A leader without room transfers leadership, if the others can continue without it.
+ * Keeps replication from filling the disk of this member. A follower or learner without free space ignores entries that add data, and Raft
+ * sends them again. A leader without free space transfers leadership, if the others can continue without it.
  */
 import type { MemberId } from "../../base/brand.js";
 import { dataBytes } from "../../core/raft/entry-page.js";
@@ -37,7 +37,7 @@ export class DiskIntake {
     return this.pausedAt !== undefined;
   }
 
-  /** What the operator should know of the disk of this member; undefined if it has room. */
+  /** What the operator should know of the disk of this member; undefined if it has free space. */
   get problem(): string | undefined {
     const { headroom } = this.deps;
     if (this.isPaused) return "it has no room for the leader's data, and has paused replication";
@@ -70,7 +70,7 @@ export class DiskIntake {
     return headroom.admitEntries(bytes, "kept") || (this.isNeeded() && headroom.admitEntries(bytes, "used"));
   }
 
-  /** True if no quorum has room without this member. Clients can add nothing then, but no delete commits before what they have added. */
+  /** True if no quorum has free space without this member. Clients can add nothing then, but no delete commits before what they have added. */
   private isNeeded(): boolean {
     const { core, space } = this.deps;
     const isVoter = core.raft.state.tracker.config.voters.includes(this.options.memberId);

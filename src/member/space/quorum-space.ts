@@ -2,8 +2,8 @@
  * The free disk space of the cluster. A member with little of it reports it to the others. One without a report counts as having
  * enough: etcd and release 0.3 send none.
  *
- * A write is admitted only if the leader and a quorum have room for it. Otherwise its entry could not be committed, and neither could the
- * delete after it. Example: A leads, and has room. While only B is full, puts continue. When C is full too, A refuses them.
+ * A write is admitted only if the leader and a quorum have space for it. Otherwise its entry could not be committed, and neither could the
+ * delete after it. Example: A leads, and has free space. While only B is full, puts continue. When C is full too, A refuses them.
  */
 import type { Index, MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
@@ -13,7 +13,7 @@ import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Settings, Timers } from "../settings.js";
 
-/** A member with so much room sends no report: it is more than the largest backlog of uncommitted entries takes. */
+/** A member with so much free space sends no report: it is more than the largest backlog of uncommitted entries takes. */
 const ampleBytes = 1024 ** 3;
 /** A report is repeated after each election timeout, and counts for so many: its member may come back with an older release. */
 const reportElections = 5;
@@ -90,7 +90,7 @@ export class QuorumSpace {
     this.count(bytes);
   }
 
-  /** The other voters that have room for new data, if they are a quorum without this member. Otherwise none. */
+  /** The other voters that have space for new data, if they are a quorum without this member. Otherwise none. */
   quorumOfOthers(): readonly MemberId[] {
     const others = this.activeVoters().filter((id) => id !== this.options.memberId && this.putRoomOf(id) > 0);
     return others.length >= this.quorum ? others : [];

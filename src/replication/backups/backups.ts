@@ -69,7 +69,7 @@ const lookMs = 5_000;
 /** A member that has failed leaves the backups to others for this long. */
 const retryMs = 600_000;
 const answerMsMax = 2_000;
-/** A member ends in time although its archive hangs. An upload gets as long as it has in normal work. */
+/** A member stops in time although its archive hangs. An upload gets as long as it has in normal work. */
 const stopMsMax = 500;
 /** Entries wait as long for a disk that works. */
 const behindMsMax = 60_000;

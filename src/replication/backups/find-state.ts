@@ -114,7 +114,7 @@ async function candidatesIn(
   });
 }
 
-/** Describes a log that went on after `reach` in a series whose only snapshot has failed or is lost. */
+/** Describes a log that continued after `reach` in a series whose only snapshot has failed or is lost. */
 async function orphanedLog(
   all: readonly Series[],
   candidate: Candidate,

@@ -49,7 +49,7 @@ const reconnectMs = 50;
 
 type Answers = AsyncIterable<StandbyTakeResponse>;
 
-/** The disks of this standby have no room for more data. */
+/** The disks of this standby have no space for more data. */
 class NoRoom extends Error {}
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {

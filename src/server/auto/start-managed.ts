@@ -1,4 +1,4 @@
-/** Starts a member with --initial-cluster-state=auto: on its data if they are usable, and otherwise after a wait for its place. */
+/** Starts a member with --initial-cluster-state=auto: on its data if they are usable, and otherwise once it can bootstrap or join. */
 import { join } from "node:path";
 import { DamageError, isStoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";

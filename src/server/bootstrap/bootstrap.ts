@@ -41,7 +41,7 @@ export const joinTimeoutMs = 10_000;
 /** Who a member without a log is. `dataId`: if it has told the others one. */
 export type NewIdentity = MemberIdentity & { readonly dataId?: string };
 
-/** A self-managed member has no log, and must wait for its place (auto/start-managed.ts). */
+/** A self-managed member has no log, and must wait to bootstrap or join (auto/start-managed.ts). */
 export class NoIdentity extends Error {}
 
 export class Bootstrap {

@@ -154,7 +154,7 @@ export class Block implements BlockKey, RevisionSlice {
 }
 
 /**
- * Encodes the revisions from position `from` (included) to `to` (excluded). With `pool`, a value with room around it stays where it is
+ * Encodes the revisions from position `from` (included) to `to` (excluded). With `pool`, a value with space around it stays where it is
  * (`ValueMemory`), and the block becomes an owner of that memory. Give back the memory of a large block.
  */
 export function encodeBlock(revisions: RevisionColumns, from: number, to: number, pool?: BufferPool): Block {

@@ -7,7 +7,7 @@
  * one, the next is written: otherwise the disk would wait for a copy of megabytes. After a
  * failed write or sync the content of the disk is unknown, and a second fsync would not reveal it. The log then
  * refuses all further calls, and the process is expected to stop. There is one exception: a write that finds the disk
- * full is repeated when there is space, because it has changed nothing but its own place.
+ * full is repeated when there is space, because it has changed nothing but its own byte range.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";

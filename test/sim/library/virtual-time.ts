@@ -24,7 +24,7 @@ export function inVirtualTime(
 ): void {
   const usual = replaced.map((name) => [name, globalThis[name]] as const);
   const [usualNow, usualRandom] = [Date.now, Math.random];
-  // No owner: a program can go on in the event of a member, and its timer must not end with that member.
+  // No owner: a program can continue in the event of a member, and its timer must not end with that member.
   const { running, ...timers } = virtualTimers((us, fire) => scheduler.after(us / rate, undefined, fire));
   const nowMs = (): number => (scheduler.nowUs / 1_000) * rate;
   Object.assign(globalThis, timers);

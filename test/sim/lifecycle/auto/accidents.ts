@@ -88,7 +88,7 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
     await this.rebuild(pod);
   }
 
-  /** Nothing may be touched, so that an expert can still mend the files. */
+  /** Nothing may be touched, so that an expert can still repair the files. */
   async corruptAll(): Promise<void> {
     const { set, checks } = this;
     const mends = set.hosts.map((pod) => this.corrupt(pod));

@@ -22,7 +22,7 @@ export class Process implements Owner {
   readonly pausedUntilUs = 0;
   /** Resolves with the exit status. */
   readonly ended = new Later<number>();
-  /** Its sockets, which close when it ends. */
+  /** Its sockets, which close when it exits. */
   readonly handles = new Set<{ release(): void }>();
   /** It is killed just before this many further syncs, renames or deletions are done. */
   diskStepsLeft = Number.POSITIVE_INFINITY;
@@ -39,7 +39,7 @@ export class Process implements Owner {
     });
   }
 
-  /** Runs `work` after the time that a disk takes, unless the process ends before. */
+  /** Runs `work` after the time that a disk takes, unless the process exits before. */
   inPool<Result>(work: () => Result): Promise<Result> {
     return this.deps.scheduler.sleep(this.deps.dice.exponential(500), this).then(work);
   }
