@@ -5,6 +5,7 @@
  * looks for a shorter plan that fails too, for at most `--shrink-minutes`.
  * `npm run cluster-test -- mix --etcd 1` has one member of etcd, and only faults that such a cluster can have.
  * `npm run cluster-test -- mix --standby` has a standby that follows the cluster, and takes its place in the end.
+ * `npm run cluster-test -- mix --self-managed` also wipes volumes, which the cluster must rebuild by itself.
  * `npm run cluster-test -- mix --faults kill,cut` chooses from these kinds of faults alone.
  * `npm run cluster-test -- mix --link-delay-ms <n>` delays all data between members by so much, in each direction.
  * `npm run cluster-test -- mix --plan <file>` runs a saved plan again.
@@ -37,6 +38,7 @@ const { positionals, values } = parseArgs({
     members: { type: "string" },
     etcd: { type: "string" },
     standby: { type: "boolean", default: false },
+    "self-managed": { type: "boolean", default: false },
     seed: { type: "string" },
     faults: { type: "string" },
     "link-delay-ms": { type: "string" },
@@ -76,6 +78,7 @@ if (wanted === "list") {
     members: positive("--members", values.members),
     etcd: positive("--etcd", values.etcd),
     standby: values.standby,
+    selfManaged: values["self-managed"],
     seed: positive("--seed", values.seed),
     faults: replacement ?? values.faults?.split(","),
     linkDelayMs: positive("--link-delay-ms", values["link-delay-ms"]),

@@ -12,6 +12,7 @@ export interface ScenarioContext {
   readonly members: number | undefined;
   readonly etcd: number | undefined;
   readonly standby: boolean;
+  readonly selfManaged: boolean;
   readonly seed: number | undefined;
   /** Kinds of faults, by name. Undefined: all. */
   readonly faults: readonly string[] | undefined;

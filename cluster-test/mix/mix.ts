@@ -13,6 +13,7 @@ import type { CheckedWorkload } from "./chapters.js";
 import { MixFailure } from "./failure.js";
 import type { Field } from "./faults/kind.js";
 import { Restores } from "./faults/restores.js";
+import { expectRebuilds } from "./faults/wipe.js";
 import { MixGround } from "./ground.js";
 import { HistoryFile } from "./history-file.js";
 import { type FaultSpan, Nemesis } from "./nemesis.js";
@@ -45,6 +46,8 @@ export interface MixReport {
   /** Under load and faults, without the start and the last checks. */
   readonly minutes: number;
   readonly faults: number;
+  /** Members of the cluster that were rebuilt from an empty disk. */
+  readonly lostDisks: number;
   readonly revision: number;
   /** Snapshots that were restored elsewhere. */
   readonly restores: number;
@@ -92,7 +95,14 @@ async function runWith(
     ...["--max-request-bytes", String(requestBytesMax), ...(users?.args ?? [])],
   ];
   const both = { binary, users, withTls: setting.tls === true };
-  await using field = await startField(options.old ?? binary, { ...both, clockRates, other, extraArgs });
+  const isSelfManaged = setting.selfManaged === true;
+  await using field = await startField(options.old ?? binary, {
+    ...both,
+    clockRates,
+    other,
+    isSelfManaged,
+    extraArgs: [...extraArgs, ...(isSelfManaged ? selfManagedArgs(options.plan) : [])],
+  });
   const { victims, ground } = field;
   if (ground.disks === undefined) options.log("no disk will be full: this system cannot mount small ones");
   if (ground.faultyDisks === undefined)
@@ -110,6 +120,7 @@ async function runWith(
       clockRates: [standby.clockRate],
       extraArgs: [...extraArgs, ...argsToFollow(victims)],
       isStandby: true,
+      isSelfManaged: false,
     }));
   const { auth } = victims.access;
   if (auth !== undefined) second?.victims.logInAs(auth);
@@ -122,8 +133,14 @@ async function runWith(
   }
 }
 
+/** Clients and peers share a CA here, so only the names keep clients from joining. */
+function selfManagedArgs({ setting, clockRates }: MixPlan): readonly string[] {
+  const names = clockRates.map((_, at) => `m${at + 1}`).join();
+  return ["--initial-cluster-state", "auto", ...(setting.tls ? ["--peer-cert-allowed-cn", names] : [])];
+}
+
 interface FieldOptions
-  extends Pick<Field, "binary" | "users">,
+  extends Pick<Field, "binary" | "users" | "isSelfManaged">,
     Pick<VictimOptions, "extraArgs" | "other" | "withTls" | "isStandby"> {
   readonly clockRates: readonly number[];
 }
@@ -131,7 +148,7 @@ interface FieldOptions
 /** Starts a member for each clock, with the server `first`. */
 async function startField(
   first: ServerBinary,
-  { binary, users, clockRates, ...options }: FieldOptions,
+  { binary, users, isSelfManaged, clockRates, ...options }: FieldOptions,
 ): Promise<Field & AsyncDisposable> {
   let ground: MixGround | undefined;
   let running: Victims | undefined;
@@ -152,6 +169,7 @@ async function startField(
     ground: ground!,
     users,
     binary,
+    isSelfManaged,
     ...records,
     [Symbol.asyncDispose]: () => victims.destroy(),
   };
@@ -210,6 +228,7 @@ class MixRun {
       cluster: describeCluster(this.options.plan),
       minutes: Math.round((endedMs - (this.boutsBegunMs[0] ?? endedMs)) / 6_000) / 10,
       faults: this.spans.length,
+      lostDisks: this.field.ground.lostDisks,
       revision,
       restores: this.field.restores.operations.length,
       judgedRequests: availability.timeline.total,
@@ -252,9 +271,11 @@ class MixRun {
       // The clients need the whole time, also in a bout with few faults.
       const run = () =>
         Promise.all([this.nemesis.bout(here), this.standby?.nemesis.bout(there), delay(boutMs)]);
+      const checkRebuilds = this.field.isSelfManaged ? await expectRebuilds(this.field) : undefined;
       const window = windowOf(here, plan);
       await (window === undefined ? run() : availability.observe(window, run));
       await this.nemesis.recover(here);
+      await checkRebuilds?.();
       await this.writers.acknowledge(putsBetween);
       await this.standby?.recover(bout);
       if (this.workloads?.isBroken || availability.breaches.length > 0) {

@@ -53,6 +53,8 @@ export interface PlanOptions {
   readonly etcd?: number | undefined;
   /** A standby follows the cluster. The faults of the cluster stay the same. */
   readonly standby?: boolean | undefined;
+  /** Adds the faults that only a self-managed cluster survives. Not with `from` or `etcd`. */
+  readonly selfManaged?: boolean | undefined;
   /** Kinds of faults to choose from. Undefined: all. */
   readonly faults?: readonly string[] | undefined;
 }
@@ -73,6 +75,8 @@ export function drawPlan(options: PlanOptions): MixPlan {
     users,
     signedTokens: users && signedTokens,
     upgrades: options.from !== undefined,
+    // With users, automatic joins need peer certificates.
+    ...(options.selfManaged && { selfManaged: true, tls: tls || users }),
   };
   return {
     from: options.from,
@@ -186,6 +190,7 @@ export function describeCluster({ clockRates, setting, etcd, from, standby, link
   const parts = [
     `${clockRates.length} members`,
     etcd !== undefined && `${etcd} of etcd`,
+    setting.selfManaged && "self-managed",
     setting.tls && "TLS",
     setting.users && "users",
     from !== undefined && `upgraded from ${from}`,

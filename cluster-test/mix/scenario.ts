@@ -76,13 +76,14 @@ async function choosePlan({
   members = 3,
   etcd,
   standby,
+  selfManaged,
   from,
   seed = Date.now() % 1_000_000_000,
   faults,
   linkDelayMs,
 }: Pick<
   ScenarioContext,
-  "linkDelayMs" | "plan" | "members" | "etcd" | "standby" | "from" | "seed" | "faults"
+  "linkDelayMs" | "plan" | "members" | "etcd" | "standby" | "selfManaged" | "from" | "seed" | "faults"
 > & {
   readonly minutes: number;
 }): Promise<{
@@ -91,14 +92,27 @@ async function choosePlan({
 }> {
   if (plan !== undefined) return { plan: JSON.parse(await readFile(plan, "utf8")) as MixPlan, source: plan };
   // Throws if there is no such kind.
-  faults?.forEach(kindNamed);
+  const managedKind = faults?.map(kindNamed).find(({ needs }) => needs === "selfManaged");
+  if (managedKind !== undefined && !selfManaged) throw new Error(`${managedKind.name} needs --self-managed`);
+  if (selfManaged && (etcd !== undefined || from !== undefined))
+    throw new Error("--self-managed excludes --etcd and --from: all members must run this release");
   if (members !== 3 && members !== 5) throw new Error(`--members must be 3 or 5, not ${members}`);
   if (etcd !== undefined && etcd >= members) throw new Error(`--etcd must be less than ${members}`);
   if (etcd !== undefined && standby)
     throw new Error("--standby and --etcd exclude each other: no standby can follow etcd");
   return {
     plan: {
-      ...drawPlan({ members, seed, bouts: boutsPerMinute * minutes, boutMs, from, etcd, standby, faults }),
+      ...drawPlan({
+        members,
+        seed,
+        bouts: boutsPerMinute * minutes,
+        boutMs,
+        from,
+        etcd,
+        standby,
+        selfManaged,
+        faults,
+      }),
       linkDelayMs,
     },
     source: `seed ${seed}`,

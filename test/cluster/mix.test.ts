@@ -32,11 +32,14 @@ describe("a plan of mixed faults", () => {
   test("has every kind of fault, and stops no member twice at a time", () => {
     const kinds = new Set<string>();
     const upgrading = drawPlan({ ...options, from: "an older commit" });
-    for (const bout of [...plan.bouts, ...upgrading.bouts]) {
+    const selfManaged = drawPlan({ ...options, selfManaged: true });
+    for (const bout of [...plan.bouts, ...upgrading.bouts, ...selfManaged.bouts]) {
       const stopped = bout.flatMap(({ fault }) => membersStopped(fault));
       expect(new Set(stopped).size).toBe(stopped.length);
       // With two of three disks, data may be lost.
-      expect(bout.filter(({ fault }) => fault.kind === "replace").length).toBeLessThanOrEqual(1);
+      expect(
+        bout.filter(({ fault }) => ["replace", "wipe", "wipe-leader"].includes(fault.kind)).length,
+      ).toBeLessThanOrEqual(1);
       expect(bout.filter(({ fault }) => fault.kind === "change-passwords").length).toBeLessThanOrEqual(1);
       for (const { fault, startMs, lastsMs } of bout) {
         kinds.add(fault.kind);
@@ -46,6 +49,10 @@ describe("a plan of mixed faults", () => {
     expect([...kinds].sort()).toEqual(
       [...new Set([...stoppingKinds, ...otherKinds].map(({ name }) => name))].sort(),
     );
+  });
+
+  test("wipes no volume unless the cluster is self-managed", () => {
+    expect(plan.bouts.flat().filter(({ fault }) => fault.kind.startsWith("wipe"))).toEqual([]);
   });
 
   test("has only the chosen kinds of faults", () => {

@@ -13,6 +13,7 @@ import { upgrade } from "./restarts.js";
 import { restore } from "./restore.js";
 import { compact, defragment, moveLeader, snapshot } from "./upkeep.js";
 import { changePasswords, exchangeTokenKey } from "./users.js";
+import { wipe, wipeLeader } from "./wipe.js";
 
 /** The kinds that stop members. Each bout begins with one of them, because most errors need that. */
 export const stoppingKinds: readonly FaultKind[] = [
@@ -32,6 +33,11 @@ export const stoppingKinds: readonly FaultKind[] = [
   powerLoss,
   powerLoss,
   powerLossAll,
+  wipe,
+  wipe,
+  wipe,
+  wipeLeader,
+  wipeLeader,
 ];
 
 export const otherKinds: readonly FaultKind[] = [

@@ -31,6 +31,8 @@ export interface Setting {
   readonly signedTokens?: boolean;
   /** The members begin with an older release. */
   readonly upgrades?: boolean;
+  /** The members have --initial-cluster-state=auto. */
+  readonly selfManaged?: boolean;
 }
 
 export interface FaultKind<Data extends object = object> {
@@ -76,6 +78,7 @@ export interface Field {
   readonly users: Users | undefined;
   /** The server under test. Members may begin with an older one. */
   readonly binary: ServerBinary;
+  readonly isSelfManaged: boolean;
   readonly restores: Restores;
   readonly compactions: Compactions;
   /** Members whose files a fault is changing (`whileDown`). Nobody else may start them. */
@@ -103,6 +106,16 @@ export function allMembers(_: Dice, { members, free }: DrawingField): object | u
   if (free.length < members) return undefined;
   free.length = 0;
   return {};
+}
+
+/** For kinds in which one member loses all its data. */
+export function losingDisk<Data extends object>(draw: FaultKind<Data>["draw"]): FaultKind<Data>["draw"] {
+  return (dice, field) => {
+    if (field.disksToLose === 0) return undefined;
+    const drawn = draw(dice, field);
+    if (drawn !== undefined) field.disksToLose--;
+    return drawn;
+  };
 }
 
 /** Kills the members, and lets nobody else start them until `change` has ended. On a busy machine that can be long after the bout. */

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Member } from "../../../src/client/index.js";
 import { callMs, unlessRefused } from "./calls.js";
-import { type FaultKind, type Field, freeMember, type OfMember, whileDown } from "./kind.js";
+import { type FaultKind, type Field, freeMember, losingDisk, type OfMember, whileDown } from "./kind.js";
 
 const retryMs = 200;
 /** A replacement waits for the end of the other faults, and then for a healthy cluster. */
@@ -11,19 +11,14 @@ const timeoutMs = 120_000;
 
 export const replace: FaultKind<OfMember> = {
   name: "replace",
-  draw(dice, field) {
-    if (field.disksToLose === 0) return undefined;
-    const drawn = freeMember(dice, field);
-    if (drawn !== undefined) field.disksToLose--;
-    return drawn;
-  },
+  draw: losingDisk(freeMember),
   async begin({ member }, field) {
     await whileDown(field, [member], () => rebuild(member, field));
     return undefined;
   },
 };
 
-async function rebuild(at: number, { victims, ground }: Field): Promise<void> {
+async function rebuild(at: number, { victims, ground, isSelfManaged }: Field): Promise<void> {
   const { name } = victims.member(at);
   await ground.loseData(victims.member(at));
   await using client = victims.connect();
@@ -48,7 +43,7 @@ async function rebuild(at: number, { victims, ground }: Field): Promise<void> {
   }
   // The member ends if no other one answers at its start. Then it is started again, as a service manager does.
   do {
-    victims.restart(at, {}, ["--initial-cluster-state", "existing"]);
+    victims.restart(at, {}, isSelfManaged ? [] : ["--initial-cluster-state", "existing"]);
     await victims.healthy(at).catch(() => undefined);
   } while (!victims.process(at).running && performance.now() < deadline);
 }
