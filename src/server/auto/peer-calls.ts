@@ -62,7 +62,7 @@ export function peerCalls(
         const peerUrls = config.advertisePeerUrls;
         const repaired = findSuccessor({ peerUrls, own, data: "empty", isDamaged: false }, [directory]);
         if (repaired !== undefined) return { kind: "admitted", memberId: repaired.identity.memberId };
-        const reason = `${at.address ?? at.url} runs an older release, so it takes "quorate member repair"`;
+        const reason = `${at.address ?? at.url} runs an older release; finish the upgrade before you add members, and use "quorate member repair" for a lost one`;
         return { kind: "wait", reason };
       }),
   };
