@@ -8,10 +8,16 @@ export function isSecret(flag: string): boolean {
   return /password|user/i.test(flag);
 }
 
-/** Other tools take credentials in the URL of a bucket. Such a URL is refused here, but only after it was logged. */
+/** Of an age private key. */
+export const privateKeyPrefix = /AGE-SECRET-KEY-/i;
+
+/** Other tools take credentials in a URL, or a private key in place of its file. Neither works here, but flags are logged before their use. */
 export function withoutCredentials(text: string): string {
+  const keyAt = text.search(privateKeyPrefix);
+  if (keyAt >= 0) return text.slice(0, keyAt) + hidden;
   const at = text.search(/\bs3:\/\//i);
-  return at >= 0 && /[@?]/.test(text.slice(at)) ? `${text.slice(0, at)}s3://${hidden}` : text;
+  if (at >= 0 && /[@?]/.test(text.slice(at))) return `${text.slice(0, at)}s3://${hidden}`;
+  return text.replace(/(https?:\/\/).*@/i, `$1${hidden}@`);
 }
 
 /** Flags as `--name=value` or `--name value`. */

@@ -36,3 +36,11 @@ test("credentials in the URL of a bucket are hidden", () => {
   const args = ["--backup-dir=s3://id:se/cret@bucket", "s3://bucket?key=secret", "s3://bucket/prefix"];
   expect(shownArguments(args)).toEqual(["--backup-dir=s3://(not shown)", "s3://(not shown)", args[2]]);
 });
+
+test.each([
+  ["--backup-identity-file=AGE-SECRET-KEY-1ABC", "--backup-identity-file=(not shown)"],
+  ["# created: today\nAGE-SECRET-KEY-1ABC\nAGE-SECRET-KEY-1DEF", "# created: today\n(not shown)"],
+  ["--backup-dir=https://id:se/cret@host/bucket", "--backup-dir=https://(not shown)@host/bucket"],
+])("the misplaced secret in %j is hidden", (argument, shown) => {
+  expect(shownArguments([argument])).toEqual([shown]);
+});

@@ -33,3 +33,8 @@ test.each<Record<string, string>>([
 ])("%j is an error, and no reason to begin empty", async (files) => {
   await expect(requestIn(files)).rejects.toThrow('needs a location in the file "from"');
 });
+
+test("a private key in place of the location is refused, and not quoted", async () => {
+  const request = requestIn({ from: "# created: today\nAGE-SECRET-KEY-1ABC\n" });
+  await expect(request).rejects.toThrow(/has a private key in the file "from"; it belongs in "identity"$/);
+});

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { privateKeyPrefix } from "../../base/shown-arguments.js";
 import type { ServerConfig } from "../flags/server-config.js";
 
 export interface RestoreRequest {
@@ -28,5 +29,8 @@ export async function readRestoreRequest({
     throw new Error(
       `${directory} needs a location in the file "from", and at most "identity" beside it, but has: ${names.join(", ")}`,
     );
+  // Later errors quote the location, and /readyz shows them to anybody.
+  if (privateKeyPrefix.test(location))
+    throw new Error(`${directory} has a private key in the file "from"; it belongs in "identity"`);
   return { location, identityFile: names.includes("identity") ? join(directory, "identity") : undefined };
 }

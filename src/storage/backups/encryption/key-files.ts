@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { fileErrorText } from "../../../base/file-error.js";
 import { toUtf8 } from "../../../base/given-text.js";
+import { privateKeyPrefix } from "../../../base/shown-arguments.js";
 import { backupThread } from "../thread/backup-thread.js";
 import type { KeyKind } from "../thread/jobs.js";
 import { BackupKeyError } from "./key-error.js";
@@ -36,7 +37,6 @@ export async function readIdentities(file: string): Promise<Identities> {
   return { file, privateKeys: () => keys };
 }
 
-const privateKeyPrefix = /AGE-SECRET-KEY-/i;
 const expected = { recipient: "age public key (age1...)", identity: "age private key (AGE-SECRET-KEY-1...)" };
 
 async function readKeys(file: string, keyKind: KeyKind): Promise<readonly string[]> {
