@@ -204,8 +204,13 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
       stream.write(pb.SnapshotRequest.encode({ name: "file", receivedBytes: 0n }).finish());
       stream.end();
     });
-    await fillDisk(other);
-    await putUntilRefused("a");
+    // No put may probe for the shortage: one that is accepted would take the reserve, which the compaction needs.
+    await expect
+      .poll(async () => {
+        await fillDisk(other);
+        return (await member.get("/health")).body;
+      })
+      .toContain("NOSPACE: the disk");
     await deleteAll("a");
     await member.healthy();
   });

@@ -225,7 +225,7 @@ test("a get is answered beside paused watches of its connection, although they c
   const create = pb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish();
   await Promise.all(Array.from({ length: 8 }, () => once(call("Watch/Watch", create), "response")));
   await modest.call(pb.KVDefinition, "put", { key: large(1), value: Buffer.alloc(1_000_000) });
-  expect(await metric('used_bytes{use="answers"}')).toBeGreaterThan(6_000_000);
+  await expect.poll(() => metric('used_bytes{use="answers"}')).toBeGreaterThan(6_000_000);
   const get = call(
     "KV/Range",
     pb.RangeRequest.encode(newMessage(pb.RangeRequest, { key: large(2) })).finish(),
