@@ -10,7 +10,10 @@
 /** A member that runs. */
 export interface LinkedMember<Id> {
   readonly id: Id;
-  /** The members that it is known not to reach directly. The word of one end is enough: etcd reports none. */
+  /**
+   * The members that it is known not to reach directly. The word of one end is enough: etcd reports none. A member that has paused
+   * replication on a full disk helps no quorum, so it names all members, itself included.
+   */
   readonly brokenLinks: readonly Id[];
 }
 
@@ -34,6 +37,10 @@ export function faultTolerance<Id>(running: readonly LinkedMember<Id>[], voterCo
   let failures = 0;
   while (survive(running, failures, 0)) failures++;
   return failures - 1;
+}
+
+export function isPaused<Id>({ id, brokenLinks }: LinkedMember<Id>): boolean {
+  return brokenLinks.includes(id);
 }
 
 export function areLinked<Id>(one: LinkedMember<Id>, other: LinkedMember<Id>): boolean {

@@ -12,6 +12,7 @@ import type { Change, Surroundings } from "../extensions/reboots/rules/slots.js"
 import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
 import type { Session } from "./session.js";
+import { lagsOnFullDisk } from "./top/trouble-problems.js";
 
 export const groupFlag: FlagSpec = {
   name: "group",
@@ -106,7 +107,7 @@ async function votersOf(session: Session): Promise<readonly Voter[]> {
       const asked = clientURLs.map(async (endpoint) => {
         const own = session.client([endpoint]);
         const options = { timeoutMs: upTimeoutMs };
-        await own.maintenance.status(options);
+        if (lagsOnFullDisk(await own.maintenance.status(options))) return undefined;
         // etcd reports no links.
         const load = await own.load.member(options).catch(() => undefined);
         return load?.brokenLinks.map(({ member }) => member.toString(16)) ?? [];

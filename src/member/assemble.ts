@@ -110,7 +110,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const timelines = new MemberTimelines({ ...context, requests });
 
   // The members of the cluster.
-  const cluster = new ClusterControl(own, { ...context, leaders });
+  const cluster = new ClusterControl(own, { ...context, leaders, isPaused: (): boolean => intake.isPaused });
   const identity = new ClusterIdentity(own, { ...context, knownPeers, requests });
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });

@@ -64,7 +64,7 @@ export function peerAnswers(
     },
     knows: (id) => core.state.membership.member(id) !== undefined,
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
-    vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.brokenLinks() }),
+    vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void space.hear(report),
     clock: () => clock.nowMs(),
     ...lifecycle.answers,

@@ -101,6 +101,7 @@ class Leader {
             : { isActive: true, activeMs: this.newcomers.has(id) ? 1_000 : 60_000, ...this.states[`${id}`] },
         ask: async (id: bigint) => ({ brokenLinks: this.reports[`${id}`] ?? [] }),
       },
+      isPaused: () => false,
       leaveStalledDisk: async () => {
         if (this.hasStalledDisk) this.role = "follower";
       },
@@ -355,6 +356,27 @@ test("too many changes that wait are refused, so that memory is bounded", async 
     (one) => one.status === "rejected" && isStoreError(one.reason, "RequestTooManyRequests"),
   );
   expect(refused).toHaveLength(16);
+});
+
+test("a learner that has paused replication gets no vote, although the others would be a quorum", async () => {
+  const leader = new Leader([{}, {}, {}, learner]);
+  leader.reports = { 4: [1n, 2n, 3n, 4n] };
+  expect(await leader.decide({ kind: "promote", id: 4n })).toBe("LearnerNotReady");
+  leader.reports = {};
+  expect(await leader.decide({ kind: "promote", id: 4n })).toMatchObject({ kind: "done" });
+});
+
+test("a voter that has paused replication counts for no quorum, and may be removed", async () => {
+  const leader = new Leader([{}, {}, {}]);
+  const deps = {
+    core: { state: { membership: leader.membership } },
+    peers: { about: () => ({ isActive: true }) },
+    isPaused: () => true,
+  };
+  const paused = new ClusterControl({ ...defaultTimers, memberId: 3n, requestTimeoutMs: 1 }, deps as never);
+  leader.reports = { 3: paused.unusableLinks() };
+  expect(await leader.decide({ kind: "remove", id: 2n })).toBe("Unhealthy");
+  expect(await leader.decide({ kind: "remove", id: 3n })).toMatchObject({ kind: "done" });
 });
 
 describe("with a broken link", () => {

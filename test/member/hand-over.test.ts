@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import { ClusterControl } from "../../src/member/cluster/cluster-control.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import { defaultTimers, type Parts } from "./fakes.js";
+import { defaultTimers } from "./fakes.js";
 
 /** Member 1 leads. Members take over if they are in `answering`; raft still counts those in `ended` as active. */
 function leaderOf(members: {
@@ -51,7 +51,7 @@ function leaderOf(members: {
         return () => {};
       },
     },
-  } as unknown as Parts;
+  } as unknown as ConstructorParameters<typeof ClusterControl>[1];
   const control = new ClusterControl({ ...defaultTimers, memberId: 1n, requestTimeoutMs: 5_000 }, deps);
   return { control, asked, waitsMs };
 }

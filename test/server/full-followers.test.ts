@@ -81,7 +81,9 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await expect.poll(() => quorate(roomy, "del", "k", "--prefix")).toMatch(/^\d+$/);
     const revision = await statusField(roomy, "Revision");
     await expect.poll(() => quorate(roomy, "compact", `${revision}`)).toContain("compacted");
-    await expect.poll(() => put(roomy, 5).then(() => "accepted")).toBe("accepted");
+    // One by one: a fast series is refused until the next reports of space, and its repetitions would fill the disks again.
+    for (let count = 0; count < 5; count++)
+      await expect.poll(() => put(roomy, 1).then(() => "accepted")).toBe("accepted");
     expect(members.map(({ process }) => process.running)).toEqual([true, true, true]);
   });
 
@@ -105,7 +107,9 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
         return fields.includes(`"Revision" : ${await statusField(roomy, "Revision")}\n`);
       })
       .toBe(true);
-    await expect.poll(() => quorate(roomy, "why")).toMatch(/lacks disk space.*paused\s+replication.*Delete/s);
+    await expect
+      .poll(() => quorate(roomy, "why"))
+      .toMatch(/lacks disk space.*paused\s+replication.*Delete.*No further member may fail/s);
 
     await members[2]!.process.kill();
     const missed = await statusField(roomy, "RaftIndex");

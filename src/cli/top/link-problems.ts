@@ -1,7 +1,7 @@
 /** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
 import { faultTolerance, quorumOf } from "../../base/quorum.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
-import { isApart } from "./trouble-problems.js";
+import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
 export interface Tolerance {
   readonly voters: number;
@@ -15,7 +15,9 @@ export function toleranceOf(members: readonly MemberView[]): Tolerance {
   const cutOff = cutOffMembers(members);
   const voters = members.filter(({ isLearner }) => !isLearner);
   const running = voters
-    .filter((member) => !isLost(member, members) && !cutOff.includes(member))
+    .filter(
+      (member) => !isLost(member, members) && !cutOff.includes(member) && !lagsOnFullDisk(member.status),
+    )
     .map(({ id, brokenLinks }) => ({ id, brokenLinks: [...(brokenLinks?.keys() ?? [])] }));
   // A learner may relay between voters that are no quorum by themselves.
   const isWorking = running.length >= quorumOf(voters.length) && isLed(members);

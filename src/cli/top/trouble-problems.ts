@@ -37,6 +37,12 @@ export function isApart(status: MemberStatus): boolean {
   return kindsIn(status).some(({ $case }) => $case === "apart");
 }
 
+/** True if a member lags on a full disk. It answers, but helps no quorum. */
+export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefined): boolean {
+  const kinds = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
+  return kinds.includes("disk") && kinds.includes("degraded");
+}
+
 function kindsIn(status: MemberStatus | undefined): readonly Kind[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;

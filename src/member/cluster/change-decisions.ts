@@ -8,6 +8,7 @@ import type { MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { InOrder } from "../../base/in-order.js";
+import { isPaused } from "../../base/quorum.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, otherMember, ownServer } from "../../core/auth/caller.js";
 import {
@@ -145,7 +146,7 @@ export class ChangeDecisions {
     if (this.isStrict(change)) checkStrictly(change, this.view(steadyElsewhere));
   }
 
-  /** Errors: Unhealthy if the voters would not reach each other after the change. */
+  /** Errors: Unhealthy if the voters would not reach each other after the change; LearnerNotReady for a paused learner. */
   async checkLinks(change: VoterChange): Promise<void> {
     if (this.isStrict(change)) await this.requireLinks(change);
   }
@@ -163,6 +164,9 @@ export class ChangeDecisions {
     const { core, cluster } = this.deps;
     if (!dependsOnLinks(change)) return;
     const running = await cluster.surveyLinks();
+    const getsVote = change.kind === "promote" || change.kind === "replace";
+    if (getsVote && running.some((one) => one.id === change.id && isPaused(one)))
+      throw storeError("LearnerNotReady");
     if (splitsQuorum(change, core.state.membership.members(), running)) throw storeError("Unhealthy");
   }
 

@@ -22,6 +22,8 @@ export class ClusterControl implements Cluster {
     private readonly options: Settings<"memberId" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
       readonly leaders: LeaderWatch;
+      /** As `DiskIntake.isPaused`. */
+      readonly isPaused: () => boolean;
     },
   ) {}
 
@@ -68,6 +70,11 @@ export class ClusterControl implements Cluster {
     });
   }
 
+  /** As `LinkedMember.brokenLinks`, for the checks that protect the quorum. */
+  unusableLinks(): readonly MemberId[] {
+    return this.deps.isPaused() ? this.members().map(({ id }) => id) : this.brokenLinks();
+  }
+
   async surveyLinks(): Promise<readonly LinkedMember<MemberId>[]> {
     const { memberId } = this.options;
     const members = this.members().filter(({ id }) => this.about(id).isActive);
@@ -78,7 +85,7 @@ export class ClusterControl implements Cluster {
       // A member that is slow, or of release 0.3.0, reports nothing. Its relay still knows.
       return { id, brokenLinks: [...reported, ...(this.about(id).relayedTo ?? [])] };
     });
-    return [{ id: memberId, brokenLinks: this.brokenLinks() }, ...others];
+    return [{ id: memberId, brokenLinks: this.unusableLinks() }, ...others];
   }
 
   async moveLeader(target: MemberId, caller: Caller): Promise<void> {

@@ -7,7 +7,7 @@
  * Each grant to a member's machine writes the second key, on the condition that it has not changed. So two such grants never
  * count on each other's machine, even in different groups.
  */
-import { areLinked, formQuorum, type LinkedMember, quorumOf } from "../../../base/quorum.js";
+import { areLinked, formQuorum, isPaused, type LinkedMember, quorumOf } from "../../../base/quorum.js";
 import type { Pair } from "./group.js";
 import { airlockPrefix, groupOfKey, parseAirlock } from "./semaphore.js";
 
@@ -45,7 +45,9 @@ export function quorumProblem(
   const others = voters.filter((voter) => machineId(voter, pairs) !== id);
   if (others.length === voters.length || others.length < needed) return undefined;
   const holders = new Set(pairs.flatMap(holdersOf));
-  const gone = others.filter((voter) => !voter.isUp || holders.has(machineId(voter, pairs) ?? ""));
+  const gone = others.filter(
+    (voter) => !voter.isUp || isPaused(voter) || holders.has(machineId(voter, pairs) ?? ""),
+  );
   const left = others.filter((voter) => !gone.includes(voter));
   if (formQuorum(left, voters.length)) return undefined;
   const apart = left.filter((one) => left.some((other) => !areLinked(one, other)));
