@@ -1,5 +1,6 @@
 /** Whom the checks accuse. If this fails, an operator deletes the data of a good member, or a bad one serves on. */
 import { expect, test } from "vitest";
+import { DamageError, RefusalError } from "../../src/base/etcd/errors.js";
 import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import type { AlarmRecord } from "../../src/core/apply/alarms.js";
@@ -17,16 +18,13 @@ type Answer = "equal" | "other" | "older" | "behind" | "compacted" | "down" | "e
 const revision = 3;
 const compactRevision = 2;
 
-/**
- * Member 1 leads and compares a compaction with members 2, 3, … that answer so. Returns the members that have the alarm then, if
- * `raised` had it before.
- */
-async function accusedBy(
+/** Member 1 leads, and members 2, 3, … answer so. `raised`: those that have the alarm. */
+function setUp(
   answers: readonly Answer[],
   isComparable = true,
   logger: Logger = silentLogger,
   raised: readonly bigint[] = [],
-): Promise<bigint[]> {
+) {
   const { store: mvcc } = freshStore();
   mvcc.put(put("a", "1"));
   mvcc.put(put("b", "1"));
@@ -67,7 +65,9 @@ async function accusedBy(
         return Later.of<ApplyResult>({ kind: "alarm", alarms: [] });
       },
     },
+    hashes: { keysAt: async () => mvcc.compactionHashes.at(revision) },
     clock: {
+      monotonicMs: () => 0,
       every: (intervalMs: number, fire: () => void) => {
         if (intervalMs === options.compactHashCheckMs) check = fire;
         return () => {};
@@ -78,7 +78,13 @@ async function accusedBy(
       throw error;
     },
   };
-  new CorruptionChecks(options, deps as unknown as Parts).start();
+  return { checks: new CorruptionChecks(options, deps as unknown as Parts), check: () => check(), accused };
+}
+
+/** The members that have the alarm after a compaction was compared. */
+async function accusedBy(...scenario: Parameters<typeof setUp>): Promise<bigint[]> {
+  const { checks, check, accused } = setUp(...scenario);
+  checks.start();
   check();
   await new Promise(setImmediate);
   return accused;
@@ -121,4 +127,10 @@ test("a check ends with its line in the log, also if a member has no hash becaus
   const logger: Logger = { ...silentLogger, info: (_caller, message) => void lines.push(message) };
   expect(await accusedBy(["equal", "compacted"], true, logger)).toEqual([]);
   expect(lines).toContain("finished compaction hash check");
+});
+
+test("at a start, only a majority proves damage, for which a self-managed member gives up its data", async () => {
+  await setUp(["other", "equal"]).checks.checkAtStart();
+  await expect(setUp(["other", "other"]).checks.checkAtStart()).rejects.toThrow(DamageError);
+  await expect(setUp(["other", "down"]).checks.checkAtStart()).rejects.toThrow(RefusalError);
 });

@@ -8,7 +8,7 @@
  */
 
 import type { MemberId, Revision } from "../../base/brand.js";
-import { DamageError, StoreError } from "../../base/etcd/errors.js";
+import { DamageError, RefusalError, StoreError } from "../../base/etcd/errors.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
 import type { LogFields } from "../../base/logger.js";
@@ -71,7 +71,7 @@ export class CorruptionChecks {
 
   /**
    * Compares this member with those that answer, before it serves anybody. Rejects with DamageError if its keys differ from
-   * theirs, unless it agrees with the majority.
+   * the majority's, and with RefusalError if keys differ and no majority agrees.
    */
   async checkAtStart(): Promise<void> {
     const { logger } = this.deps;
@@ -90,11 +90,16 @@ export class CorruptionChecks {
         ...fields,
       });
     }
-    const isWrong = judge(found).deviating.some((group) => group.some((one) => this.isOwn(one)));
-    if (isWrong) {
+    const { deviating, hasMajority } = judge(found);
+    if (deviating.flat().some((one) => this.isOwn(one))) {
       const error = `${formatId(this.options.memberId)} found data inconsistency with peers`;
       logger.error(caller, "checkInitialHashKV failed", { error });
-      throw new DamageError(error);
+      if (hasMajority) throw new DamageError(error);
+      // Damaged data are rebuilt and deleted, but these may be the right ones.
+      throw new RefusalError(
+        `${error}, and no majority agrees. Keep the data, and start again when the other members run. ` +
+          'Use "etcdctl member repair" only for a member that is known to be wrong',
+      );
     }
     logger.info(caller, "initial corruption checking passed; no corruption", this.ownFields());
   }
