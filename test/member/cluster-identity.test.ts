@@ -35,11 +35,14 @@ interface Scenario {
   readonly third?: MemberRecord;
   readonly caughtUp?: MemberRecord;
   readonly lastIndex?: number;
+  readonly later?: readonly MemberRecord[];
+  readonly about?: (id: bigint) => object;
 }
 
 /** m1, after it has asked its peers once. */
-async function firstMember({ answers, record, third = awaited, caughtUp = third, lastIndex = 9 }: Scenario) {
-  const members = [m1, m2, third];
+async function firstMember({ later = [], about = () => withoutLink, ...scenario }: Scenario) {
+  const { answers, record, third = awaited, caughtUp = third, lastIndex = 9 } = scenario;
+  const members = [m1, m2, third, ...later];
   const membership = {
     members: () => members,
     member: (id: bigint) => members[Number(id) - 1],
@@ -53,7 +56,7 @@ async function firstMember({ answers, record, third = awaited, caughtUp = third,
   const deps = {
     core: { state: { membership }, raft: { state: { log: { lastIndex: () => lastIndex } } } },
     driver: { onTick: queueMicrotask.bind(globalThis) },
-    peers: { about: () => withoutLink },
+    peers: { about },
     requests: { linearize: async () => members.splice(2, 1, caughtUp), withdraw() {} },
     describeAt: async (url: string) => {
       if (!(url in answers)) throw new Error("no answer");
@@ -123,3 +126,19 @@ test.each([
   await identity.hearRemoval(3n, "p3");
   expect(removed).toHaveBeenCalledTimes(removals);
 });
+
+test.each([
+  ["its own data if it is alone", [1n], [1n]],
+  ["their data if it has a quorum", [1n, 4n, 5n], [2n, 3n]],
+])(
+  "beside two of another cluster of three, one of five offers to delete %s",
+  async (_what, linked, named) => {
+    const { identity } = await firstMember({
+      answers: { p2: { clusterId: 8n }, p3: { clusterId: 8n } },
+      third: m3,
+      later: [joined(4n), joined(5n)],
+      about: (id) => (linked.includes(id) ? { isActive: true } : { problem: { isRefusal: true } }),
+    });
+    expect(identity.conflicts().map(({ member }) => member)).toEqual(named);
+  },
+);

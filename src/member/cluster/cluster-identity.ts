@@ -97,8 +97,7 @@ export class ClusterIdentity implements IdentityChecks {
     if (survivors.length > 0) return survivors.map((member) => survivorConflict(member, members, origin));
     const foreign = members.filter(({ id }) => this.foreign.has(id));
     const originOf = ({ id }: MemberRecord) => this.foreign.get(id)!.origin;
-    if (2 * votersIn(foreign) > votersIn(members))
-      return [foreignConflict(own, origin, originOf(foreign[0]!))];
+    if (this.isOutvotedBy(foreign)) return [foreignConflict(own, origin, originOf(foreign[0]!))];
     return foreign.map((member) => foreignConflict(member, originOf(member), origin));
   }
 
@@ -143,6 +142,16 @@ export class ClusterIdentity implements IdentityChecks {
     const own = this.membership.member(this.options.memberId);
     if (!this.isNew || own === undefined) return false;
     return members.some((member) => member.isLearner && !hasJoined(member) && sharesUrl(member, own));
+  }
+
+  /** An old volume can list more voters than the cluster has today, so a quorum of the peers' own list counts too. */
+  private isOutvotedBy(foreign: readonly MemberRecord[]): boolean {
+    const members = this.membership.members();
+    const areQuorumOf = (list: readonly MemberRecord[]): boolean => 2 * votersIn(foreign) > votersIn(list);
+    if (areQuorumOf(members)) return true;
+    const linked = members.filter(({ id }) => this.deps.peers.about(id).isActive);
+    if (votersIn(foreign) <= votersIn(linked)) return false;
+    return foreign.every(({ id }) => areQuorumOf(this.foreign.get(id)!.members));
   }
 
   private get survivors(): readonly MemberRecord[] {
