@@ -93,6 +93,8 @@ test("a leader with the alarm CORRUPT is rebuilt, which ends the alarm", async (
   await cluster.clients[0]!.kv.put("key", "value");
   const status = await fetch(first!.url("/v3/maintenance/status"), { method: "POST", body: "{}" });
   // The dashboard reads these names.
-  const changes = [{ atMs: expect.any(Number), text: expect.stringMatching(/^rebuilding m3/) }];
+  const change = { atMs: expect.any(Number), text: expect.stringMatching(/^rebuilding m3/) };
+  // A change is logged again if an election interrupts it.
+  const changes = expect.arrayContaining([change]);
   expect(await status.json()).toMatchObject({ membership: { size: 3, changes } });
 });
