@@ -167,6 +167,12 @@ async function* batchesTo(
   let point = startOf(candidate);
   try {
     for await (const batch of chain.batches()) {
+      // The log has grown since it was found, and members that have agreed on its end must all stop there.
+      if (target.kind === "newest" && chain.lastIndex > found.index) {
+        const entries = batch.entries.filter(({ index }) => index <= found.index);
+        yield { ...batch, entries, revision: undefined };
+        return;
+      }
       point = after(point, batch);
       yield batch;
     }

@@ -4,7 +4,7 @@
  * had after it, and a full resync brought a store that is not in the log.
  */
 
-import type { Revision } from "../../base/brand.js";
+import type { Index, Revision } from "../../base/brand.js";
 import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
@@ -38,6 +38,8 @@ export interface Replayed {
   readonly wasPrimary: boolean;
   /** The last hash that was compared. */
   readonly verified: HashResult | undefined;
+  /** Of the last entry that was replayed; 0 if none was. */
+  readonly lastIndex: Index;
 }
 
 /** The new cluster has no member of etcd, so nothing looks at them. A user whom etcd 3.4 has added needs a new password. */
@@ -74,7 +76,7 @@ export async function replayLog(
       "the cluster was a standby in the middle of a resync then. Restore an earlier state",
     );
   await store.flush();
-  return { wasPrimary: !follows && !isHandedOver, verified };
+  return { wasPrimary: !follows && !isHandedOver, verified, lastIndex: replay.lastIndex };
 }
 
 /** False if they cannot be compared, because a compaction came in between. Errors: SnapshotError if they differ. */
@@ -98,6 +100,7 @@ async function compareHash(
 class Replay {
   /** The record of the replication role, as of the last seal. */
   sealedRole: Uint8Array | undefined;
+  lastIndex: Index = 0;
   /** The last revision that is known to be the cluster's. */
   private verified: Revision;
 
@@ -113,7 +116,11 @@ class Replay {
 
   /** Returns false at the end of the replay. Errors: SnapshotError. */
   apply({ entries, revision }: Batch): boolean {
-    for (const entry of entries) if (isReplayed(entry) && !this.applyEntry(entry)) return false;
+    for (const entry of entries) {
+      if (!isReplayed(entry)) continue;
+      if (!this.applyEntry(entry)) return false;
+      this.lastIndex = entry.index;
+    }
     const reached = this.state.mvcc.revision;
     if (revision !== undefined && revision !== reached)
       throw cannotFollow(`it leads to revision ${reached}, where the cluster had ${revision}`, this.verified);

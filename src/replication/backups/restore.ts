@@ -103,9 +103,11 @@ async function restoreState(
       const batches = reported(found.batches(archive), found.revision, logger);
       const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
       verified = replayed.verified;
-      if (replayed.wasPrimary) return;
       const advice = "later writes are in the backups of the cluster that took over";
-      logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
+      if (!replayed.wasPrimary)
+        logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
+      // Release 0.3 may restore another member from the same plain files, and its id has no index.
+      return files.summary === undefined ? undefined : replayed.lastIndex;
     });
     return { ...cluster, verified };
   } catch (error) {

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Revision } from "../../base/brand.js";
+import type { Index, Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
 import { inSteps } from "../../base/next-turn.js";
@@ -38,8 +38,11 @@ export type { RestoreFlags };
 /** Opens a snapshot, which the restore closes. It may use the path `scratch`, on the disk of the data directory. */
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 
-/** Adds what came after the snapshot. `begin`: where the log of the new member begins. */
-export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<void>;
+/**
+ * Adds what came after the snapshot. `begin`: where the log of the new member begins. The index of the last added entry, if returned,
+ * distinguishes states of one revision: leases and users take none.
+ */
+export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index | undefined>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.
@@ -49,7 +52,7 @@ export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<
 export async function restoreMember(
   source: EtcdFile | FetchSnapshot,
   flags: RestoreFlags,
-  addLater: AddLater = async () => {},
+  addLater: AddLater = async () => undefined,
 ): Promise<RestoredCluster> {
   const founding = await clusterOf(flags);
   const { dataDir, walDir } = flags;
@@ -74,8 +77,9 @@ export async function restoreMember(
       const begin = await (typeof source === "function"
         ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
         : fill(source));
-      await addLater(opened, begin);
-      return { ...begin, revision: decodeNumber(opened.getState(revisionKey), 1) };
+      const lastIndex = await addLater(opened, begin);
+      const content = lastIndex === undefined ? begin.content : `${begin.content} ${lastIndex}`;
+      return { ...begin, content, revision: decodeNumber(opened.getState(revisionKey), 1) };
     });
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);

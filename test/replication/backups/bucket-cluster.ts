@@ -11,8 +11,9 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { type BackupOptions, Backups } from "../../../src/replication/backups/backups.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { listRestorable } from "../../../src/replication/backups/restorable-ranges.js";
-import { findRestore } from "../../../src/replication/backups/restore.js";
+import { type FoundRestore, findRestore } from "../../../src/replication/backups/restore.js";
 import { withClosedStore } from "../../../src/server/data-dir/closed-store.js";
+import { intactLineage } from "../../../src/server/data-dir/lineage-file.js";
 import { Archive } from "../../../src/storage/backups/archive.js";
 import type { ObjectStore } from "../../../src/storage/backups/object-store.js";
 import { openArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
@@ -135,17 +136,12 @@ export class BucketCluster {
 
   /** Restores a data directory, and compares the hashes. */
   async restore(until: RestoreTarget = { kind: "newest" }, identityFile = "") {
-    const options = { identityFile, logger: silentLogger, checksHashes: true };
-    const found = await findRestore(this.log.directory, until, options);
-    const dataDir = await tempPath();
-    const { verified } = await found.restore({
-      ...{ name: "m", dataDir, walDir: undefined, revisionBump: 0, skipHashCheck: false },
-      initialCluster: "m=http://127.0.0.1:1",
-      initialClusterToken: "",
-      advertisePeerUrls: ["http://127.0.0.1:1"],
-    });
-    const { mvcc } = await withClosedStore(join(dataDir, "member", "store"), silentLogger, stateOf);
-    return { revision: mvcc.revision, verified: verified?.hashRevision };
+    const { state, verified } = await restoredMember(await this.find(until, identityFile));
+    return { revision: state.mvcc.revision, verified: verified?.hashRevision };
+  }
+
+  find(until: RestoreTarget = { kind: "newest" }, identityFile = ""): Promise<FoundRestore> {
+    return findRestore(this.log.directory, until, { identityFile, logger: silentLogger, checksHashes: true });
   }
 
   private watched(store: ObjectStore): ObjectStore {
@@ -170,4 +166,16 @@ export class BucketCluster {
         counted("discard", () => store.discardUnfinished(isAbandoned)),
     };
   }
+}
+
+export async function restoredMember(found: FoundRestore) {
+  const dataDir = await tempPath();
+  const { verified } = await found.restore({
+    ...{ name: "m", dataDir, walDir: undefined, revisionBump: 0, skipHashCheck: false },
+    initialCluster: "m=http://127.0.0.1:1",
+    initialClusterToken: "",
+    advertisePeerUrls: ["http://127.0.0.1:1"],
+  });
+  const state = await withClosedStore(join(dataDir, "member", "store"), silentLogger, stateOf);
+  return { state, verified, backupId: intactLineage(join(dataDir, "member"))!.backupId };
 }

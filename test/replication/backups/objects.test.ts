@@ -3,13 +3,13 @@ import { readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
-import { CompactionRequest } from "../../../src/gen/etcdserver.js";
+import { CompactionRequest, LeaseGrantRequest } from "../../../src/gen/etcdserver.js";
 import { SeveralSeries } from "../../../src/replication/backups/choose-series.js";
 import { hasBackups } from "../../../src/replication/backups/restore.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { makeAgeKey } from "../../support/age-keys.js";
-import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
+import { BucketCluster, hourMs, restoredMember, tempPath } from "./bucket-cluster.js";
 
 const snapshots = /\.db/;
 const segments = /^log\./;
@@ -39,6 +39,27 @@ test("only a location that can be read and has no backups counts as empty", asyn
   const places = [cluster.log.directory, empty, join(empty, "missing")];
   expect(await Promise.all(places.map(hasBackups))).toEqual([true, false, false]);
   await expect(hasBackups((await cluster.paths(snapshots))[0]!)).rejects.toThrow("ENOTDIR");
+});
+
+describe("while the old cluster still writes", () => {
+  test.each([false, true])("a restore ends at the agreed state (directory: %s)", async (isDirectory) => {
+    const cluster = await running({ isDirectory });
+    const agreed = await cluster.find();
+    await cluster.write(1);
+    expect((await restoredMember(agreed)).state.mvcc.revision).toBe(5);
+  });
+
+  test("members that differ only by a lease count as restored from different backups", async () => {
+    const cluster = await running();
+    const backupId = async () => (await restoredMember(await cluster.find(at(5)))).backupId;
+    const withoutLease = await backupId();
+    cluster.log.apply("LeaseGrant", LeaseGrantRequest.encode({ ID: 7n, TTL: 60n }).finish());
+    await cluster.pass(5_000);
+    const withLease = await backupId();
+    expect(withLease).not.toBe(withoutLease);
+    await cluster.write(1);
+    expect(await backupId()).toBe(withLease);
+  });
 });
 
 describe("requests", () => {
