@@ -145,7 +145,7 @@ export class PlaceFinder {
   private async readState(): Promise<undefined> {
     const state = await this.ports.readState().catch((error: Error) => ({
       ...emptyState,
-      waitReason: `the backups cannot be used: ${error.message}`,
+      waitReason: `the backups cannot be used: ${error.message.replaceAll("\n", "")}`,
     }));
     const known = this.record.state;
     // The bump grows with the time, and others may have agreed on the known one.

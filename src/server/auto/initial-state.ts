@@ -35,7 +35,11 @@ export function initialState(
       const request = await readRestoreRequest(bootstrap);
       if (request === undefined) throw new Error("the request to restore was withdrawn");
       const found = await newest(request);
-      if (found.id !== backup) throw new Error(`the newest state is now ${found.id}, not ${backup}`);
+      if (found.id !== backup)
+        throw new Error(
+          `the newest state is now ${found.id}, not ${backup}. Stop the cluster that writes there. ` +
+            'If a member keeps saying that it "has not met a majority", restart that one with an empty --data-dir',
+        );
       await found.restore({
         name,
         dataDir,
