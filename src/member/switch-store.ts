@@ -64,6 +64,8 @@ export class StoreSwitch implements Stores {
     deps.driver.on("behind", ({ replacement }) => {
       if (replacement !== undefined) this.switchTo(replacement);
       if (deps.core.state.replication.switchedTo === this.tidied || this.isClosed) return;
+      // A later member could not apply the switch, because its next store is removed.
+      deps.core.logCompaction.requireSnapshot();
       this.tidying ??= repeat(tidyIntervalMs, () => this.tidy(), deps);
     });
   }

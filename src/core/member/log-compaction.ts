@@ -32,7 +32,7 @@ export class LogCompaction {
   private bytesToTrim = 0;
   /** `Membership.etcdSince` at the last look. */
   private etcdSince: Index = 0;
-  /** etcd members must not get the entries up to here. */
+  /** New members must not get the entries up to here: those of etcd, and any after `requireSnapshot`. */
   private closedTo: Index = 0;
   private open = false;
 
@@ -81,6 +81,11 @@ export class LogCompaction {
 
   close(): void {
     this.open = false;
+  }
+
+  /** Drops the first entry soon, so that an empty member gets a snapshot instead of the whole log. */
+  requireSnapshot(): void {
+    this.closedTo ||= 1;
   }
 
   /** A snapshot that ends at `index` has replaced the log. */
