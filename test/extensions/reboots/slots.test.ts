@@ -213,6 +213,13 @@ describe("the store's own machines", () => {
     expect(fleet.take("host3").refusal).toBeUndefined();
   });
 
+  test("wait while another member has paused replication, whose own machine may reboot", () => {
+    const fleet = fleetWithMembers();
+    fleet.voters = voters.with(2, { ...voters[2]!, brokenLinks: ["1", "2", "3"] });
+    expect(fleet.take("host1").refusal?.text).toMatch(/others are down or about to reboot: m3$/);
+    expect(fleet.take("host3").refusal).toBeUndefined();
+  });
+
   test("wait while another member is down, but a single member may always reboot", () => {
     const fleet = fleetWithMembers();
     fleet.voters = voters.map((voter) => ({ ...voter, isUp: voter.id !== "3" }));
