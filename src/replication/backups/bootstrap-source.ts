@@ -42,15 +42,12 @@ function stateOfFile(path: string): RestorableState {
   }
 }
 
-/** The flag stays after a restore. When that cluster is lost too, a second restore from there would drop all its writes. */
+/** The flag stays while a cluster runs. When that cluster is lost, a restore from there would drop its later writes. */
 async function isOutdated(state: RestorableState, from: string, backupDir: string): Promise<boolean> {
   if (backupDir === "" || backupDir === from || !(await hasBackups(backupDir))) return false;
   using archive = await openArchive(backupDir);
   const all = await restorablesOf(await new Catalog(archive).list(nodeClock.nowMs()), archive);
   // The operator has preferred the chosen series to those that ran beside it.
   const laterMs = parseLocation(from).directory === backupDir ? state.timeMs : 0;
-  return all.some(
-    ({ timelines, revision, sinceMs }) =>
-      timelines.length > 1 && revision > state.revision && sinceMs >= laterMs,
-  );
+  return all.some(({ revision, sinceMs }) => revision > state.revision && sinceMs >= laterMs);
 }
