@@ -79,7 +79,11 @@ export interface Accepted {
   level: number;
   /** It relays calls, and accepts relayed ones. */
   relays: boolean;
-  origin?: Origin | undefined;
+  origin?:
+    | Origin
+    | undefined;
+  /** Part of the lineage. Decimal, as in the metadata of a call. */
+  replayedIndex?: string | undefined;
 }
 
 /** See MemberOrigin in src/core/ports/peer-rpcs.ts. */
@@ -753,7 +757,7 @@ export const Reply: MessageFns<Reply> = {
 };
 
 function createBaseAccepted(): Accepted {
-  return { lineage: "", level: 0, relays: false, origin: undefined };
+  return { lineage: "", level: 0, relays: false, origin: undefined, replayedIndex: undefined };
 }
 
 export const Accepted: MessageFns<Accepted> = {
@@ -769,6 +773,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.origin !== undefined) {
       Origin.encode(message.origin, writer.uint32(34).fork()).join();
+    }
+    if (message.replayedIndex !== undefined) {
+      writer.uint32(42).string(message.replayedIndex);
     }
     return writer;
   },
@@ -816,6 +823,14 @@ export const Accepted: MessageFns<Accepted> = {
             }
 
             message.origin = Origin.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.replayedIndex = reader.string();
             continue;
           }
         }

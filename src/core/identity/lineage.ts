@@ -11,7 +11,7 @@
  *
  * Members pass on the ids that they know. Together these are the identity of the cluster, also after all its members were replaced.
  */
-import type { EpochMs, MemberId } from "../../base/brand.js";
+import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
 import { type Origin, relationOf } from "../replication/identity.js";
@@ -27,6 +27,11 @@ export interface Lineage {
    * Undefined for a new member that has met no other yet: it takes over what that one has.
    */
   readonly backupId: string | undefined;
+  /**
+   * Of the last archived entry that the restore replayed; 0 if none. It distinguishes states of one revision: leases and users take none.
+   * It is not part of `backupId`, because release 0.3 neither stores nor sends it.
+   */
+  readonly replayedIndex?: Index | undefined;
 }
 
 /** To be kept with the data. */
@@ -88,6 +93,10 @@ export class KnownPeers implements Lineage {
 
   get backupId(): string | undefined {
     return this.record.backupId;
+  }
+
+  get replayedIndex(): Index | undefined {
+    return this.record.replayedIndex;
   }
 
   /** False if this member has never heard of a survivor. */
@@ -193,7 +202,11 @@ export class KnownPeers implements Lineage {
     }
     // The log of a new member names nobody, until it gets the log of the others.
     const backupId = record.backupId ?? (member === undefined ? lineage.backupId : "");
-    if (lineage.backupId !== undefined && backupId !== lineage.backupId) {
+    const { replayedIndex } = record.backupId === undefined ? lineage : record;
+    if (
+      areKnownToDiffer(backupId, lineage.backupId) ||
+      areKnownToDiffer(replayedIndex, lineage.replayedIndex)
+    ) {
       const problem = `${name} was not restored from the same backup as this member`;
       if (hasQuorum) return `${problem}; ${repairOf(id)}${quorumText}`;
       return (
@@ -204,7 +217,7 @@ export class KnownPeers implements Lineage {
     if (this.foreign.get(peer) === lineage.dataId) return foreignText(peer);
     this.withOtherData.delete(peer);
     if (known !== lineage.dataId || backupId !== record.backupId)
-      this.update({ backupId, known: { ...record.known, [id]: lineage.dataId } });
+      this.update({ backupId, replayedIndex, known: { ...record.known, [id]: lineage.dataId } });
     return undefined;
   }
 
@@ -225,6 +238,8 @@ export class KnownPeers implements Lineage {
   }
 }
 
+const areKnownToDiffer = <Value>(own: Value | undefined, other: Value | undefined): boolean =>
+  own !== undefined && other !== undefined && own !== other;
 const idOf = (hex: string): MemberId => BigInt(`0x${hex}`);
 const foreignText = (peer: MemberId): string =>
   `member ${peer.toString(16)} has the data of another cluster with the same ID`;

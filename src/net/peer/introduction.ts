@@ -24,9 +24,12 @@ export function lineageText({ dataId, backupId }: Lineage): string {
   return backupId === undefined ? dataId : `${dataId} ${backupId || "-"}`;
 }
 
-export function readLineage(text: string | undefined): Lineage | undefined {
+/** `indexText`: the replayed index. It is sent separately, because release 0.3 would take a longer `text` for no lineage. */
+export function readLineage(text: string | undefined, indexText = ""): Lineage | undefined {
   const [, dataId, backupId] = /^([0-9a-f]{1,32})(?: ([0-9a-f]{1,32}|-))?$/.exec(text ?? "") ?? [];
-  return dataId === undefined ? undefined : { dataId, backupId: backupId === "-" ? "" : backupId };
+  if (dataId === undefined) return undefined;
+  const replayedIndex = /^\d{1,15}$/.test(indexText) ? Number(indexText) : undefined;
+  return { dataId, backupId: backupId === "-" ? "" : backupId, replayedIndex };
 }
 
 /** An invalid list counts as empty: the caller gets no answers until it is a known member. */

@@ -63,7 +63,8 @@ export interface LaneDeps extends LinkDeps {
 export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boolean {
   const said = content?.$case === "accepted" ? content.value : undefined;
   const origin = said?.origin && fromWireOrigin(said.origin);
-  const objection = meet(readLineage(said?.lineage), said?.level || firstFeatureVersion, origin);
+  const lineage = readLineage(said?.lineage, said?.replayedIndex);
+  const objection = meet(lineage, said?.level || firstFeatureVersion, origin);
   if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
   return said?.relays === true;
 }

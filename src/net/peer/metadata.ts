@@ -21,6 +21,7 @@ const fromKey = "x-from-member-id";
 const toKey = "x-to-member-id";
 const urlsKey = "x-peer-urls";
 const lineageKey = "x-lineage";
+const replayedIndexKey = "x-replayed-index";
 const featureVersionKey = "x-log-level";
 const laneKey = "x-lane";
 const relayedPathKey = "x-relayed-path";
@@ -36,6 +37,7 @@ export function introductionMetadata(
     [toKey]: to.toString(16),
     [urlsKey]: urls.join(),
     [lineageKey]: lineageText(lineage),
+    ...(lineage.replayedIndex !== undefined && { [replayedIndexKey]: String(lineage.replayedIndex) }),
     [featureVersionKey]: String(ownFeatureVersion),
     ...(lane !== undefined && { [laneKey]: lane }),
   };
@@ -49,7 +51,7 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
     from,
     to,
     urls: readUrls(call.metadata(urlsKey)),
-    lineage: readLineage(call.metadata(lineageKey)),
+    lineage: readLineage(call.metadata(lineageKey), call.metadata(replayedIndexKey)),
     featureVersion: readFeatureVersion(call.metadata(featureVersionKey)),
   };
 }
@@ -65,7 +67,7 @@ export function readRelayedPath(call: Pick<CallContext, "metadata">): string {
 
 /** What `relay` passes on of a call: the introduction and nothing else. */
 export function passedMetadata(call: Pick<CallContext, "metadata">, relay: MemberId): CallMetadata {
-  const keys = [clusterKey, fromKey, toKey, urlsKey, lineageKey, featureVersionKey];
+  const keys = [clusterKey, fromKey, toKey, urlsKey, lineageKey, replayedIndexKey, featureVersionKey];
   const introduction = Object.fromEntries(keys.map((key) => [key, call.metadata(key) ?? ""]));
   return { ...introduction, [relayKey]: relay.toString(16) };
 }

@@ -109,12 +109,13 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
     handle: async (requests, call, sink) => {
       const peer = await admitted(call, "member", deps);
       const lineage = lineageText(deps.lineage);
+      const replayedIndex = deps.lineage.replayedIndex?.toString();
       const origin = toWireOrigin(deps.links.origin);
       sink.write([
         Reply.encode({
           content: {
             $case: "accepted",
-            value: { lineage, origin, level: ownFeatureVersion, relays: deps.links.relays },
+            value: { lineage, replayedIndex, origin, level: ownFeatureVersion, relays: deps.links.relays },
           },
         }).finish(),
       ]);

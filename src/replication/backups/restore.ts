@@ -106,8 +106,7 @@ async function restoreState(
       const advice = "later writes are in the backups of the cluster that took over";
       if (!replayed.wasPrimary)
         logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
-      // Release 0.3 may restore another member from the same plain files, and its id has no index.
-      return files.summary === undefined ? undefined : replayed.lastIndex;
+      return replayed.lastIndex;
     });
     return { ...cluster, verified };
   } catch (error) {

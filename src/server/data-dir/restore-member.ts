@@ -38,11 +38,8 @@ export type { RestoreFlags };
 /** Opens a snapshot, which the restore closes. It may use the path `scratch`, on the disk of the data directory. */
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 
-/**
- * Adds what came after the snapshot. `begin`: where the log of the new member begins. The index of the last added entry, if returned,
- * distinguishes states of one revision: leases and users take none.
- */
-export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index | undefined>;
+/** Adds what came after the snapshot, and returns its last index, or 0. `begin`: where the log of the new member begins. */
+export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.
@@ -52,7 +49,7 @@ export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<
 export async function restoreMember(
   source: EtcdFile | FetchSnapshot,
   flags: RestoreFlags,
-  addLater: AddLater = async () => undefined,
+  addLater: AddLater = async () => 0,
 ): Promise<RestoredCluster> {
   const founding = await clusterOf(flags);
   const { dataDir, walDir } = flags;
@@ -72,20 +69,23 @@ export async function restoreMember(
   const unfinished = await mkdtemp(join(dataDir, restoringFolder));
   try {
     const store = join(unfinished, "store");
-    const snapshotRecord = await withClosedStore(store, silentLogger, async (opened) => {
-      const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members);
-      const begin = await (typeof source === "function"
-        ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
-        : fill(source));
-      const lastIndex = await addLater(opened, begin);
-      const content = lastIndex === undefined ? begin.content : `${begin.content} ${lastIndex}`;
-      return { ...begin, content, revision: decodeNumber(opened.getState(revisionKey), 1) };
-    });
+    const { replayedIndex, ...snapshotRecord } = await withClosedStore(
+      store,
+      silentLogger,
+      async (opened) => {
+        const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members);
+        const begin = await (typeof source === "function"
+          ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
+          : fill(source));
+        const replayedIndex = await addLater(opened, begin);
+        return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
+      },
+    );
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);
     const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
     await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
-    writeLineage({ memberDir: unfinished }, { dataId, backupId, inLog: true, known: {} });
+    writeLineage({ memberDir: unfinished }, { dataId, backupId, replayedIndex, inLog: true, known: {} });
     keepEtcdOut(unfinished);
     await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), snapshotRecord);
     await renameDurably(unfinished, member);

@@ -50,12 +50,25 @@ describe("after a restore", () => {
     expect(own.meet(second, { dataId: "a", backupId: "" }, m2)).toContain(text);
   });
 
+  test.each([
+    [7, 7, true],
+    [7, 8, false],
+    [0, 7, false],
+    [7, undefined, true],
+    [undefined, 7, true],
+  ])("members that have replayed up to %s and %s are one cluster: %s", (ours, theirs, isAccepted) => {
+    const { own } = memberWith({ backupId: "beef", replayedIndex: ours });
+    const refusal = own.meet(second, { dataId: "a", backupId: "beef", replayedIndex: theirs }, m2);
+    expect(refusal).toEqual(isAccepted ? undefined : expect.stringContaining("same backup"));
+    expect(own.replayedIndex).toBe(ours);
+  });
+
   test("a member that joins later takes over what the others have", () => {
     const joining = memberWith({ backupId: undefined });
-    const old = memberWith({ backupId: "beef" });
+    const old = memberWith({ backupId: "beef", replayedIndex: 7 });
     expect(old.own.meet(second, joining.own, undefined)).toBeUndefined();
     expect(joining.own.meet(first, old.own, undefined)).toBeUndefined();
-    expect(joining.own.backupId).toBe("beef");
+    expect(joining.own).toMatchObject({ backupId: "beef", replayedIndex: 7 });
   });
 
   test("initial members of a new cluster do not take over the backup of a member that was restored", () => {

@@ -177,5 +177,5 @@ export async function restoredMember(found: FoundRestore) {
     advertisePeerUrls: ["http://127.0.0.1:1"],
   });
   const state = await withClosedStore(join(dataDir, "member", "store"), silentLogger, stateOf);
-  return { state, verified, backupId: intactLineage(join(dataDir, "member"))!.backupId };
+  return { state, verified, lineage: intactLineage(join(dataDir, "member"))! };
 }

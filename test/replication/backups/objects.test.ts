@@ -2,8 +2,11 @@
 import { readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
+import { KnownPeers } from "../../../src/core/identity/lineage.js";
 import { CompactionRequest, LeaseGrantRequest } from "../../../src/gen/etcdserver.js";
+import { newestState } from "../../../src/replication/backups/bootstrap-source.js";
 import { SeveralSeries } from "../../../src/replication/backups/choose-series.js";
 import { hasBackups } from "../../../src/replication/backups/restore.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
@@ -41,6 +44,15 @@ test("only a location that can be read and has no backups counts as empty", asyn
   await expect(hasBackups((await cluster.paths(snapshots))[0]!)).rejects.toThrow("ENOTDIR");
 });
 
+test("--restore-from refuses a snapshot file once its cluster has archived later writes", async () => {
+  const cluster = await (await BucketCluster.create()).start({ isDirectory: true });
+  const [file] = await cluster.paths(snapshots);
+  const state = () => newestState(file!, cluster.log.directory, { identityFile: "", logger: silentLogger });
+  expect(await state()).toMatchObject({ revision: 2 });
+  await cluster.write(1);
+  await expect(state()).rejects.toThrow("--backup-dir has a later state");
+});
+
 describe("while the old cluster still writes", () => {
   test.each([false, true])("a restore ends at the agreed state (directory: %s)", async (isDirectory) => {
     const cluster = await running({ isDirectory });
@@ -49,17 +61,23 @@ describe("while the old cluster still writes", () => {
     expect((await restoredMember(agreed)).state.mvcc.revision).toBe(5);
   });
 
-  test("members that differ only by a lease count as restored from different backups", async () => {
-    const cluster = await running();
-    const backupId = async () => (await restoredMember(await cluster.find(at(5)))).backupId;
-    const withoutLease = await backupId();
-    cluster.log.apply("LeaseGrant", LeaseGrantRequest.encode({ ID: 7n, TTL: 60n }).finish());
-    await cluster.pass(5_000);
-    const withLease = await backupId();
-    expect(withLease).not.toBe(withoutLease);
-    await cluster.write(1);
-    expect(await backupId()).toBe(withLease);
-  });
+  test.each([false, true])(
+    "members that differ by a lease stay apart (directory: %s)",
+    async (isDirectory) => {
+      const cluster = await running({ isDirectory });
+      const lineage = async () => (await restoredMember(await cluster.find(at(5)))).lineage;
+      const withoutLease = await lineage();
+      cluster.log.apply("LeaseGrant", LeaseGrantRequest.encode({ ID: 7n, TTL: 60n }).finish());
+      cluster.backups.applied();
+      await cluster.pass(5_000);
+      const withLease = new KnownPeers(await lineage(), () => {});
+      expect(withLease.meet(2n, withoutLease, undefined)).toContain("not restored from the same backup");
+      // Release 0.3 computes the id without the index.
+      expect(withLease.backupId).toBe(withoutLease.backupId);
+      await cluster.write(1);
+      expect(withLease.meet(2n, await lineage(), undefined)).toBeUndefined();
+    },
+  );
 });
 
 describe("requests", () => {

@@ -1,0 +1,23 @@
+/** If these fail, members that were restored to different states do not notice it. */
+import { expect, test, vi } from "vitest";
+import type { CallMetadata } from "../../../src/http2/client.js";
+import { checkAccepted } from "../../../src/net/peer/lane.js";
+import { introductionMetadata, passedMetadata, readCaller } from "../../../src/net/peer/metadata.js";
+
+const callWith = (sent: CallMetadata) => ({ metadata: (key: string) => sent[key]?.toString() });
+
+test.each([undefined, 0, 7])("the replayed index %s arrives, also through a relay", (replayedIndex) => {
+  const lineage = { dataId: "a", backupId: "beef", replayedIndex };
+  const call = callWith(introductionMetadata({ clusterId: 1n, from: 1n, to: 3n, urls: [], lineage }));
+  // Release 0.3 reads no other form.
+  expect(call.metadata("x-lineage")).toBe("a beef");
+  expect(readCaller(call).lineage).toEqual(lineage);
+  expect(readCaller(callWith(passedMetadata(call, 2n))).lineage).toEqual(lineage);
+});
+
+test("a caller learns the replayed index of the called member", () => {
+  const meet = vi.fn();
+  const value = { lineage: "a beef", replayedIndex: "7", level: 1, relays: false };
+  checkAccepted({ content: { $case: "accepted", value } }, meet);
+  expect(meet).toHaveBeenCalledWith({ dataId: "a", backupId: "beef", replayedIndex: 7 }, 1, undefined);
+});
