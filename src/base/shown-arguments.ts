@@ -17,7 +17,8 @@ export function withoutCredentials(text: string): string {
   if (keyAt >= 0) return text.slice(0, keyAt) + hidden;
   const at = text.search(/\bs3:\/\//i);
   if (at >= 0 && /[@?]/.test(text.slice(at))) return `${text.slice(0, at)}s3://${hidden}`;
-  return text.replace(/(https?:\/\/).*@/i, `$1${hidden}@`);
+  const [from, to] = [text.search(/(?<=https?:\/\/)/i), text.lastIndexOf("@")];
+  return from >= 0 && to >= from ? text.slice(0, from) + hidden + text.slice(to) : text;
 }
 
 /** Flags as `--name=value` or `--name value`. */
