@@ -9,6 +9,7 @@ import { runToEnd, TestProcess } from "../support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { isLeftOut } from "../support/leave-out.js";
 import { repositoryRoot, requireOurBinary } from "../support/server-binary.js";
+import { savesSnapshotAfter } from "../support/server-log.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../support/small-disks.js";
 
 const mib = 1024 * 1024;
@@ -116,10 +117,7 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     // After a start, a member has no entries below its snapshot record.
     await expect.poll(() => put(roomy, 12).then(() => "accepted")).toBe("accepted");
     for (const at of [0, 1]) {
-      await members[at]!.process.stderr.waitFor(
-        "a later snapshot",
-        (line) => Number(/"snapshot-index":(\d+)/.exec(line)?.[1]) > missed,
-      );
+      await members[at]!.process.stderr.waitFor("a later snapshot", savesSnapshotAfter(missed));
       await members[at]!.stop();
     }
     for (const at of members.keys()) members[at] = start(at);
