@@ -61,6 +61,15 @@ describe("the log is cut", () => {
     expect(new LogCompaction(options, logOf(entryBytes), 32).isDue(32, ours)).toBe(true);
   });
 
+  it("at its first entry when new members need a snapshot, also if an earlier cut has kept all entries", () => {
+    const log = logOf(0);
+    const cuts = new LogCompaction(options, log, 5);
+    cuts.afterCompaction(5, 5, { followers: [upToDate], archivedIndex });
+    expect(log.firstIndex()).toBe(1);
+    cuts.requireSnapshot();
+    expect(log.firstIndex()).toBe(2);
+  });
+
   it("again when as much was applied after the last cut", () => {
     const cuts = new LogCompaction(options, logOf(entryBytes), 60);
     cuts.afterCompaction(40, 60, { followers: [upToDate], archivedIndex });

@@ -86,6 +86,8 @@ export class LogCompaction {
   /** Drops the first entry soon, so that an empty member gets a snapshot instead of the whole log. */
   requireSnapshot(): void {
     this.closedTo ||= 1;
+    // No compaction is due if there was one, but that may have kept the entry for followers.
+    this.compact(Math.min(1, this.last));
   }
 
   /** A snapshot that ends at `index` has replaced the log. */
