@@ -94,7 +94,8 @@ test("a leader with the alarm CORRUPT is rebuilt, which ends the alarm", async (
   const status = await fetch(first!.url("/v3/maintenance/status"), { method: "POST", body: "{}" });
   // The dashboard reads these names.
   const change = { atMs: expect.any(Number), text: expect.stringMatching(/^rebuilding m3/) };
+  const { membership } = (await status.json()) as { membership: { changes: unknown[] } };
   // A change is logged again if an election interrupts it.
-  const changes = expect.arrayContaining([change]);
-  expect(await status.json()).toMatchObject({ membership: { size: 3, changes } });
+  const repetitions = membership.changes.slice(1).map(() => change);
+  expect(membership).toMatchObject({ size: 3, changes: [change, ...repetitions] });
 });
