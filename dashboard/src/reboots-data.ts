@@ -1,4 +1,5 @@
 /** Groups of machines that reboot one after the other, by the rules of `quorate reboot`. */
+import { lagsOnFullDisk } from "../../src/cli/top/trouble-problems.js";
 import { changeStore, type RebootStore } from "../../src/extensions/reboots/reboot-store.js";
 import { changeSettings, deleteGroup } from "../../src/extensions/reboots/rules/change-settings.js";
 import {
@@ -76,7 +77,7 @@ async function surroundings(
     voters: voters.map((member) => ({
       id: BigInt(member.id).toString(16),
       name: nameOf(member),
-      isUp: member.status !== undefined,
+      isUp: member.status !== undefined && !lagsOnFullDisk(member.status),
       brokenLinks: [...(member.brokenLinks?.keys() ?? [])].map((id) => BigInt(id).toString(16)),
     })),
     // The page sees the machines only for a moment, so it takes no slot away.
