@@ -41,5 +41,5 @@ test.each([
 });
 
 test("the newest release in the changelog is that of package.json", () => {
-  expect(/^## (?!Unreleased$)(.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+  expect(/^## (?!Unreleased$)(\S+)/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
 });
