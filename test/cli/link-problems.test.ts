@@ -4,6 +4,7 @@ import type { MemberView } from "../../src/cli/top/cluster-view.js";
 import { problemsOf } from "../../src/cli/top/problems.js";
 
 interface Given {
+  readonly name?: string;
   readonly isLeader?: boolean;
   readonly hasLeader?: boolean;
   readonly isLearner?: boolean;
@@ -19,6 +20,7 @@ function problems(...given: readonly Given[]): readonly string[] {
   const members = given.map(
     (
       {
+        name,
         isLeader = false,
         hasLeader = true,
         isLearner = false,
@@ -30,7 +32,7 @@ function problems(...given: readonly Given[]): readonly string[] {
       at,
     ): MemberView => ({
       id: `${at + 1}`,
-      name: `m${at + 1}`,
+      name: name ?? `m${at + 1}`,
       urls: [],
       isLearner,
       status: isSilent
@@ -99,6 +101,12 @@ test("through one forwarded port, members that the cluster reaches are not calle
     reached("m2"),
     "m3 does not answer, neither here nor to other members. It is down, cut off or overloaded. Look at its process and its log. From m1 to m3: connection refused",
     none,
+  ]);
+});
+
+test("the network is not blamed for a new member that has published no client URL yet", () => {
+  expect(problems({ ...leader, brokenLinks: {} }, { name: "", isLearner: true, isSilent: true })).toEqual([
+    "A new member runs, but has not caught up yet. If that lasts, look at its log and its free disk space",
   ]);
 });
 

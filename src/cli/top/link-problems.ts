@@ -126,6 +126,13 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
       advice: `Look at its --data-dir${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
       page,
     };
+  // It publishes its name and its client URLs once it has the data, so nobody can ask it yet.
+  if (member.name === "" && !isLost(member, members))
+    return {
+      text: "A new member runs, but has not caught up yet",
+      advice: "If that lasts, look at its log and its free disk space",
+      page,
+    };
   const tried = member.urls.length > 0 ? `. Tried: ${member.urls.join(", ")}` : "";
   if (!isLost(member, members))
     return {
