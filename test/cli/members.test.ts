@@ -1,7 +1,9 @@
 /** Commands for the members of a cluster, as operators type them. */
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
+import type { CommandContext } from "../../src/cli/command.js";
+import { memberCommand } from "../../src/cli/commands/member.js";
 import { findMember } from "../../src/cli/commands/member-id.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { Member } from "../../src/gen/etcdserver.js";
@@ -53,6 +55,27 @@ test("a member that was just started is found by its name once it has joined", a
   const memberList = async () => ({ members: [newMessage(Member, { ID: 0xa4n, name: names.shift()! })] });
   const client = { cluster: { memberList } } as unknown as QuorateClient;
   expect(await findMember(client, "m4")).toBe(0xa4n);
+});
+
+test("a repair that waits names the disk, because a learner without space never publishes its name", async () => {
+  let member = newMessage(Member, { ID: 0xa4n, isLearner: true });
+  const client = {
+    cluster: { memberList: async () => ({ members: [member] }), memberRepair: async () => ({ member }) },
+    maintenance: { status: async () => ({}) },
+  };
+  const session = { client: () => client, startClock: vi.fn, endpoints: [], printer: { print() {} } };
+  const error = vi.fn(() => {
+    member = { ...member, isLearner: false };
+  });
+  const context = {
+    flags: { bool: () => true },
+    host: { error },
+    positional: ["a3"],
+    session: () => session,
+  };
+  const repair = await memberCommand.children!.find(({ name }) => name === "repair")!.load();
+  await repair.run!(context as unknown as CommandContext);
+  expect(error).toHaveBeenCalledWith(expect.stringContaining("space for the old and the new data"));
 });
 
 test("endpoint status as a table fits a terminal of 120 columns", async () => {

@@ -166,7 +166,11 @@ async function untilRebuilt(id: bigint, { client, session, host }: Watched): Pro
       await showReceived(own, { client, session }, progress);
     } else {
       await checkNotForeign(id, client, session);
-      if (!isWaiting) say("waits for its process. If that has exited, start it with the same flags.");
+      if (!isWaiting)
+        say(
+          "waits for its process. If that has exited, start it with the same flags. " +
+            "If the wait lasts, look at its log: its disk may lack space for the old and the new data.",
+        );
       isWaiting = true;
     }
   }
