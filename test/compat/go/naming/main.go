@@ -45,14 +45,15 @@ func main() {
 
 func register(client *clientv3.Client, service, address string) {
 	ctx := context.Background()
+	// The signal can come as soon as the service is visible.
+	stopped, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
+	defer stop()
 	manager, err := endpoints.NewManager(client, service)
 	must(err)
 	lease, err := client.Grant(ctx, leaseTTL)
 	must(err)
 	endpoint := endpoints.Endpoint{Addr: address, Metadata: map[string]string{"zone": "a"}}
 	must(manager.AddEndpoint(ctx, service+"/"+address, endpoint, clientv3.WithLease(lease.ID)))
-	stopped, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
-	defer stop()
 	<-stopped.Done()
 	_, err = client.Revoke(ctx, lease.ID)
 	must(err)
