@@ -41,5 +41,6 @@ test.each([
 });
 
 test("the newest release in the changelog is that of package.json", () => {
-  expect(/^## (?!Unreleased$)(\S+)/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+  const heading = /^## (?!Unreleased$)(.*)$/m.exec(read("CHANGELOG.md"))?.[1];
+  expect(heading?.replace(/\d{4}-\d\d-\d\d/, "date")).toBe(`${version} (date)`);
 });
