@@ -16,7 +16,7 @@ export const formatTwoCommit = "f0e1c4a";
  * Its members and those of this checkout must work in one cluster, so that upgrades roll. When this moves, delete the folders named
  * `last-release` in src/, and what a search for "last release" finds there. Reserve the fields in proto/ that go with them.
  */
-export const lastReleaseCommit = "27c75c9b";
+export const lastReleaseCommit = "e078aa20";
 
 export interface OldRelease {
   readonly binary: ServerBinary;
