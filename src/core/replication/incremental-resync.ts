@@ -1,6 +1,6 @@
 /**
  * What a standby lacks of the store of the primary, when that one no longer has the next entry of its log. The leader of the standby
- * puts it into its log in parts: leases first, then the revisions in their order, and in the end all other records.
+ * puts it into its log in parts: the records first, then the revisions in their order, and in the end the removal of surplus records.
  */
 import { copyBytes } from "../../base/bytes.js";
 import type { StateRecords } from "../../base/state-records.js";
@@ -8,6 +8,7 @@ import type { StandbyTakeHead, TakenRecords, TakenRevisions } from "../../gen/qu
 import { type Alarms, alarmPrefix } from "../apply/alarms.js";
 import { type UsageLimits, usageLimitsKey } from "../apply/usage-limits.js";
 import type { AuthStore } from "../auth/auth-store.js";
+import { authRecords } from "../auth/records.js";
 import { decodeLease } from "../lease/lease.js";
 import { type LeaseTable, leasePrefix } from "../lease/lease-table.js";
 import type { MvccStore } from "../mvcc/store.js";
@@ -50,8 +51,10 @@ export function copyRecords(
 
 export function copyRevisions(
   { revisions, revision }: TakenRevisions,
-  { store }: Pick<ReplicationDeps, "store">,
+  { store, auth, records }: Pick<ReplicationDeps, "store" | "auth" | "records">,
 ): void {
+  // The primary has enabled authentication meanwhile, so these revisions are not for everybody.
+  if (!auth.enabled && records.getState(authRecords.enabled) !== undefined) auth.reload();
   for (const { main, sub, tombstone, keyValue } of revisions)
     store.copy({ main: Number(main), sub, tombstone, keyValue });
   store.raise(Number(revision));

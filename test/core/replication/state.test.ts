@@ -6,6 +6,7 @@ import { StoreError } from "../../../src/base/etcd/errors.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
+import { authRecords } from "../../../src/core/auth/records.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
@@ -165,6 +166,15 @@ test("a first snapshot that resumes after a crash is neither read nor promoted b
   expect([state.standby.isPartial, state.standby.follows]).toEqual([true, true]);
   apply(state, { $case: "taken", value: rest });
   expect([state.standby.isPartial, state.store.revision]).toEqual([false, 9]);
+});
+
+test("a standby that was away during `auth enable` requires a login before it has the later keys", () => {
+  const state = freshStandby();
+  const records = [{ key: authRecords.enabled, value: Uint8Array.of(1) }];
+  apply(state, { $case: "takeBegun", value: headOf({ revision: 9n, fromRevision: 1n }) });
+  apply(state, { $case: "records", value: { part: 100n, records, from: "", to: "\x7f", isExact: false } });
+  apply(state, { $case: "revisions", value: { part: 101n, revisions: [pair("secret", 3)], revision: 3n } });
+  expect([state.store.revision, state.auth.enabled]).toEqual([3, true]);
 });
 
 test("a lease that ended while the standby was away goes after its keys", () => {
