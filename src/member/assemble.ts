@@ -14,6 +14,7 @@ import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
 import { noMember } from "../core/raft/message.js";
 import { ArrivedSnapshots } from "./arrived-snapshots.js";
+import { ClientGate } from "./client-gate.js";
 import { ChangeDecisions } from "./cluster/change-decisions.js";
 import { ClusterControl } from "./cluster/cluster-control.js";
 import { ClusterIdentity } from "./cluster/cluster-identity.js";
@@ -125,6 +126,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const health = new MemberHealth(own, { requests });
   const intake = new DiskIntake(own, { ...context, space, cluster });
   const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster, intake });
+  const gate = new ClientGate(own, { ...context, requests, cluster, intake, keeper });
   const election = new EarlyElection(own, context);
   replaceStalledLeader(own, context);
 
@@ -141,7 +143,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, identity, lifecycle },
+    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate },
     answers: peerAnswers(own, { ...context, ...asked }),
   };
   observer.assembled(parts);

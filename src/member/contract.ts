@@ -121,6 +121,27 @@ export interface Access {
   readonly applied: Index;
 }
 
+/**
+ * What a member knows of its cluster's users and permissions. "current": it has caught up since its start. "stored": it has those from
+ * before its restart, and can get no newer ones.
+ */
+export type KnownPermissions = "none" | "stored" | "current";
+
+/** Every way in for clients passes here before it checks a caller (client-gate.ts). */
+export interface Gate {
+  admits(needed: KnownPermissions): boolean;
+  /** Resolves when `admits` holds. Errors: Unavailable with `refusal`, and those of `linearize`. */
+  pass(needed: KnownPermissions, caller: Caller): Promise<void>;
+  /** Why this member serves nobody. Undefined if it does, or has only just started. */
+  readonly refusal: string | undefined;
+  /** Refuses clients while `reason` returns one. It is called for each request. */
+  closeWhile(reason: () => string | undefined): void;
+  /** Calls `listener` after `admits("stored")` has changed. */
+  onChange(listener: () => void): void;
+  /** Calls `listener` when the open streams must end with this error. Call the result to unsubscribe. */
+  onRevoke(listener: (error: Error) => void): () => void;
+}
+
 /** Names, sizes and revisions of all keys, without their values. They follow the newest state. */
 export interface KeyNames {
   readonly index: KeyIndex;
@@ -303,6 +324,7 @@ export interface Member {
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
+  readonly gate: Gate;
   readonly stores: Stores;
   readonly timelines: Timelines;
   readonly log: AppliedLog;

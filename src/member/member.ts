@@ -24,6 +24,7 @@ import type {
   AppliedLog,
   Changes,
   Cluster,
+  Gate,
   HeaderFields,
   Health,
   IdentityChecks,
@@ -72,6 +73,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly warnings: RaftWarnings;
   readonly hub: WatchHub;
   readonly keys: LocalKeys;
+  readonly gate: Gate;
   readonly peers: Peers;
   readonly requests: MemberRequests;
   readonly leases: LeaseRouter;
@@ -119,6 +121,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
+  readonly gate: Gate;
   readonly stores: Stores;
   readonly timelines: Timelines;
   readonly log: AppliedLog;
@@ -146,6 +149,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.versions = parts.versions;
     this.upkeep = upkeep;
     this.access = access;
+    this.gate = parts.gate;
     this.stores = parts.stores;
     this.timelines = parts.timelines;
     this.log = parts.core;

@@ -58,6 +58,7 @@ export class StoreKeeper {
   private checking = false;
   /** Pending while the store is being replaced. */
   private installation: Promise<void> | undefined;
+  private busyChanged = (): void => {};
   private ticksPending = 0;
   private ticksToDrop = dropUnreadTicks;
   private closed = false;
@@ -87,6 +88,11 @@ export class StoreKeeper {
   /** True while the store is being replaced: nothing can be read from it. */
   get busy(): boolean {
     return this.installation !== undefined;
+  }
+
+  /** Calls `listener` when `busy` has changed, before anybody reads the new store. */
+  onBusyChange(listener: () => void): void {
+    this.busyChanged = listener;
   }
 
   /** Resolves when the store is not being replaced. */
@@ -208,6 +214,7 @@ export class StoreKeeper {
     this.installation = new Promise((resolve) => {
       end = resolve;
     });
+    this.busyChanged();
     while (this.flushing !== undefined) await this.flushing;
     await this.current.close();
     this.current.freeState();
@@ -218,6 +225,7 @@ export class StoreKeeper {
     await sleepAt("applyAfterOpenSnapshot");
     adopt(await rebuild(this.current));
     this.installation = undefined;
+    this.busyChanged();
     end();
     this.settleWaiters();
     logger.info(caller, "applied snapshot", fields);

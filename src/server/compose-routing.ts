@@ -121,8 +121,12 @@ export function admitFromPeer(
 }
 
 /** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
-export function admitFromClient(config: ServerConfig, member: Pick<Member, "access">): AdmitForwarded {
-  return (call, row) => {
+export function admitFromClient(
+  config: ServerConfig,
+  member: Pick<Member, "access" | "gate">,
+): AdmitForwarded {
+  return async (call, row) => {
+    if (row.needs.permissions !== "none") await member.gate.pass("current", ownServer);
     const { auth } = member.access;
     const name = config.clientTls.clientCertAuth ? call.certificateCommonName : undefined;
     const isTrusted =

@@ -17,6 +17,7 @@ import type { Memory } from "../memory/memory.js";
 import { Identification, identityOf } from "../net/api/auth/identification.js";
 import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
+import { gated } from "../net/api/http/gated.js";
 import { createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
 import { createGateway, refuseCertificateNames, rpcPaths } from "../net/api/json/gateway.js";
 import { LeaderLoss } from "../net/api/leader-loss.js";
@@ -67,7 +68,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   const refreshMetrics = (): void => {
     for (const hooks of allHooks) hooks.refreshMetrics?.();
   };
-  const refusal = refusalOf(instances);
+  const refusal = refusalOf(instances, member);
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
   const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
@@ -84,7 +85,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
       ? () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls)
       : undefined,
     hostWhitelist,
-    endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...endpoints])),
+    endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
     refreshMetrics,
     refusal,
   });
@@ -102,19 +103,19 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     port(config.listenMetricsUrls, httpAlone(new Map())),
     ...allHooks
       .flatMap(({ ownPort }) => ownPort ?? [])
-      .map(({ urls, endpoints }) => port(urls, httpAlone(endpoints))),
+      .map(({ urls, endpoints }) => port(urls, httpAlone(gated(endpoints, member.gate)))),
   ];
 }
 
-/** Why another cluster accepts the writes; undefined: this one does. */
-function refusalOf(instances: readonly ExtensionInstance[]): () => string | undefined {
+/** Why this member accepts no writes; undefined if it does. */
+function refusalOf(instances: readonly ExtensionInstance[], { gate }: Member): () => string | undefined {
   const asked = instances.filter(({ refusal }) => refusal !== undefined);
   return () => {
     for (const instance of asked) {
       const refusal = instance.refusal!();
       if (refusal !== undefined) return refusal;
     }
-    return undefined;
+    return gate.refusal;
   };
 }
 
@@ -140,7 +141,7 @@ function clientMethods(
       ...times,
       passwords,
       random: Math.random,
-      refusal: refusalOf(instances),
+      refusal: refusalOf(instances, member),
     }),
     ...deps.methods,
   ];
@@ -220,6 +221,7 @@ export function peerServices(
     },
     acceptsEtcd: etcdGate(config, core, logger),
     promote: async (id, token) => {
+      await member.gate.pass("current", otherMember);
       const { auth } = member.access;
       const identity = auth.enabled && token !== undefined ? identityOf(token, deps.tokens) : anonymous;
       checkAdmin(auth, identity);

@@ -133,7 +133,7 @@ export interface ExtensionInstance {
 export interface ExtensionHooks {
   /** They stand beside `join`. */
   readonly methods?: never;
-  /** By path, at the client URLs. */
+  /** By path, at the client URLs. They wait at the member's gate unless they are `ungated`, as those of `ownPort` do. */
   readonly endpoints?: Endpoints;
   /** URLs that have only these endpoints, beside /metrics and the health endpoints. */
   readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };

@@ -39,7 +39,7 @@ export interface HttpRequest {
 }
 
 export class Caller {
-  private readonly pem: Pem;
+  private readonly pem: Pem | undefined;
   private readonly token: string | undefined;
   private readonly channels = new Map<string, GrpcChannel>();
   /** URLs that have refused the handshake. That comes before any call, so one attempt stands for all. */
@@ -50,10 +50,11 @@ export class Caller {
   constructor(
     readonly name: string,
     readonly credentials: Credentials,
-    { files, tokens }: Deployment,
+    /** Undefined for a caller without credentials at plaintext URLs. */
+    deployment: Deployment | undefined,
   ) {
-    this.pem = files[credentials.certificate ?? "nameless"].pem;
-    this.token = credentials.token && tokens[credentials.token];
+    this.pem = deployment?.files[credentials.certificate ?? "nameless"].pem;
+    this.token = credentials.token && deployment?.tokens[credentials.token];
   }
 
   /** A stream ends at its first response. */
@@ -143,7 +144,7 @@ export class Caller {
     const open = this.channels.get(url);
     if (open?.closed === false) return open;
     const { host, hostname, protocol } = new URL(url);
-    const tls = protocol === "https:" ? { ...this.pem, host: hostname } : undefined;
+    const tls = protocol === "https:" ? { ...this.pem!, host: hostname } : undefined;
     const channel = await openChannel(host, { tls });
     this.channels.set(url, channel);
     return channel;

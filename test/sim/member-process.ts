@@ -259,14 +259,14 @@ export class MemberProcess implements Process {
       hashed: () => {},
       promotionRefused: () => {},
       restored: (store, state) => checks.restored(this, store, state),
-      assembled: ({ core, hub, decisions, peers, election, requests, space, intake }) => {
+      assembled: ({ core, hub, decisions, peers, election, requests, space, intake, gate }) => {
         const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
         if (lastIndex > 0 && opened.durableApplied.index > lastIndex)
           coverage.hit("log/store ahead of log at start");
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
-        sabotage.parts({ election, requests, peers, space, intake });
+        sabotage.parts({ election, requests, peers, space, intake, gate });
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });

@@ -190,6 +190,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     foundBy: ["permissions"],
     overrides: { members: 3, durationMs: 10_000, faults: new Set(["users"]) },
   },
+  "gate-open-at-start": {
+    seeds: 10,
+    foundBy: ["anonymous watch"],
+    overrides: { members: 3, durationMs: 10_000, faults: new Set(["users", "kill", "membership"]) },
+  },
   "read-ignores-announced": { seeds: 20, foundBy: ["read index"], overrides: manyReads },
   "keep-alive-ignores-announced": {
     seeds: 30,

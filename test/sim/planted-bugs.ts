@@ -53,6 +53,7 @@ export const plantedBugs = [
   "value-changed-on-one-disk",
   "memory-used-again-too-early",
   "permission-not-checked-when-applied",
+  "gate-open-at-start",
   ...plantedLeaseBugs,
   ...plantedMembershipBugs,
   ...plantedCommitBugs,
@@ -422,6 +423,13 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
       const { access } = applier.deps;
       const unchecked = { checkPut() {}, checkDeleteRange() {}, checkTxn() {} };
       applier.deps = { ...applier.deps, access: Object.assign(Object.create(access), unchecked) };
+    },
+  },
+
+  /** A member that has just started checks its callers by whatever state it has. */
+  "gate-open-at-start": {
+    parts: ({ gate }) => {
+      gate.admits = () => true;
     },
   },
 

@@ -5,6 +5,7 @@
 
 import type { MemberId } from "../../src/base/brand.js";
 import { Admin } from "./admin.js";
+import { watchAnonymously } from "./anonymous-watch.js";
 import { AvailabilityChecks } from "./availability-checks.js";
 import { BadLink } from "./bad-link.js";
 import { BalancedClient } from "./balanced-client.js";
@@ -113,7 +114,7 @@ class Simulation {
       }),
       leaseChecks,
       initialMembers: initialMembersOf(options.members, 1n),
-      started: () => {},
+      started: (process) => watchAnonymously(process, { scheduler, trace, users: this.userChecks }),
       books,
       violated: (error) => this.violated(error),
     });

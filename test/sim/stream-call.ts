@@ -55,7 +55,7 @@ export class StreamCall implements CallContext {
   readonly way = "grpc";
   readonly peer = "simulated";
   /** Counts only while authentication is on. */
-  readonly certificateCommonName = "root";
+  certificateCommonName: string | undefined = "root";
   readonly timeoutMs = undefined;
   cancelled = false;
   private readonly requests: Uint8Array[] = [];

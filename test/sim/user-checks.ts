@@ -48,6 +48,12 @@ export class UserChecks {
     return this.states.at(-1)!.state;
   }
 
+  /** Returns a function that says whether authentication has been on ever since this call. */
+  staysEnabled(): () => boolean {
+    const from = this.states.length - 1;
+    return () => this.states.slice(from).every(({ state }) => state.enabled);
+  }
+
   /** Call this when the first member has applied an entry. Throws Violation. */
   applied(index: Index, request: RaftRequest, outcome: ApplyResult | StoreError): void {
     const { field, body, identity } = request;

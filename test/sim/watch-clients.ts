@@ -199,9 +199,10 @@ export class WatchClient {
         trace,
         received: (answer) => this.received(stream, answer),
         ended: (error) => {
-          if (!isStoreError(error, "NotSupportedForLearner"))
+          if (isStoreError(error, "NotSupportedForLearner"))
+            this.deps.coverage.hit("watch/refused by a learner");
+          else if (!error?.message.includes("authentication was enabled"))
             throw new Violation("watch answers", `${process.name} ended the stream of ${this.name}`);
-          this.deps.coverage.hit("watch/refused by a learner");
           if (this.stream === stream) this.leave();
         },
       },

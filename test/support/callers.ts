@@ -9,7 +9,7 @@ import { LeaderLoss } from "../../src/net/api/leader-loss.js";
 import { type Renew, type ServiceMethod, served } from "../../src/net/api/service.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { freshAccess, identificationOf } from "./access.js";
-import { oneCluster } from "./one-cluster.js";
+import { oneCluster, openGate } from "./one-cluster.js";
 
 /** A client that waits as long as the member does. */
 export const patientClient: Caller = {
@@ -39,7 +39,12 @@ export const sameCaller: Renew<unknown> = (_request, caller) => caller;
 /** The methods as a member with a vote serves them, which knows a leader. */
 export function servedByVoter(methods: readonly ServiceMethod[]): readonly RpcMethod[] {
   const cluster = { isLearner: false, isWithoutLeader: false, leader: 1n } as Member["cluster"];
-  const member = { cluster, identity: oneCluster, access: freshAccess() } as unknown as Member;
+  const member = {
+    cluster,
+    identity: oneCluster,
+    gate: openGate,
+    access: freshAccess(),
+  } as unknown as Member;
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock: nodeClock });
   return served(methods, {
     member,

@@ -1,4 +1,4 @@
-import type { IdentityChecks } from "../../src/member/contract.js";
+import type { Gate, IdentityChecks } from "../../src/member/contract.js";
 
 /** For a fake member whose peers all belong to its cluster. */
 export const oneCluster: IdentityChecks = {
@@ -6,4 +6,14 @@ export const oneCluster: IdentityChecks = {
   checkServing() {},
   onChange: () => () => {},
   conflicts: () => [],
+};
+
+/** For a fake member that has caught up. */
+export const openGate: Gate = {
+  admits: () => true,
+  pass: async () => {},
+  refusal: undefined,
+  closeWhile() {},
+  onChange() {},
+  onRevoke: () => () => {},
 };

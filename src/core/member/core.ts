@@ -162,7 +162,7 @@ export class MemberCore {
   }
 
   /** The entries that are not applied yet. While a snapshot is installed, the log begins after the snapshot. */
-  private get ahead(): readonly Entry[] {
+  get ahead(): readonly Entry[] {
     const { log } = this.raft.state;
     return log.entriesFrom(Math.max(this.applied + 1, log.firstIndex()), Number.POSITIVE_INFINITY)!;
   }

@@ -66,7 +66,7 @@ export const audit: Extension = {
 function auditSearch(member: Member, path: string): ServiceMethod {
   return unary(RecordsDefinition, "auditSearch", {
     json: ["audit/search"],
-    needs: { voter: false, caller: "admin" },
+    needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
     logged: "refusals",
     handle: async (request, _caller, call) => {

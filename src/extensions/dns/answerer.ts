@@ -44,7 +44,7 @@ export class DnsAnswerer {
     this.records.apply(message);
   }
 
-  /** A cluster that has stopped serving answers SERVFAIL, so that resolvers ask another server. */
+  /** A member that serves nobody answers SERVFAIL, so that resolvers ask another server. */
   learnServing(isServing: boolean): void {
     this.cache.clear();
     this.isServing = isServing;

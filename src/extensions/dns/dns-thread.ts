@@ -42,6 +42,7 @@ export class DnsThread {
   ) {
     this.metrics = deps.registry.with(dnsMetrics);
     deps.member.identity.onChange(() => this.postServing());
+    deps.member.gate.onChange(() => this.postServing());
   }
 
   /** Resolves when the ports are open. Rejects with the socket's error if one cannot be opened. */
@@ -137,7 +138,8 @@ export class DnsThread {
   }
 
   private postServing(): void {
-    this.post({ kind: "serving", isServing: this.deps.member.identity.stopReason === undefined });
+    const { identity, gate } = this.deps.member;
+    this.post({ kind: "serving", isServing: identity.stopReason === undefined && gate.admits("stored") });
   }
 
   private post(message: ToDnsWorker): void {

@@ -32,7 +32,7 @@ function keyListMethod(member: Member): ServiceMethod {
   return unary(KeysDefinition, "keyList", {
     json: ["keys/list"],
     // It reads local state.
-    needs: { voter: false, caller: "its keys" },
+    needs: { voter: false, caller: "its keys", permissions: "stored" },
     keys: (request) => reading(spanOf(request)),
     effect: "read",
     logged: "refusals",

@@ -48,7 +48,7 @@ function memberLoad(
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
-    needs: { voter: false, caller: "name" },
+    needs: { voter: false, caller: "name", permissions: "none" },
     effect: "read",
     logged: "refusals",
     handle: async (_request, caller) => {
@@ -95,7 +95,7 @@ function memberLoad(
 function slowRequests({ member, measured }: MemberExtensionContext): ServiceMethod {
   return unary(RecordsDefinition, "slowRequests", {
     json: ["slow-requests"],
-    needs: { voter: false, caller: "admin" },
+    needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
     logged: "refusals",
     handle: async () => ({ header: generatedHeader(member), requests: [...measured.slowest.list()] }),

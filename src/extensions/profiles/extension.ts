@@ -2,6 +2,7 @@
 import { shownArguments } from "../../base/shown-arguments.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { onlyGet, respond, respondError, respondText } from "../../http2/respond.js";
+import { ungated } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension } from "../../server/extension.js";
 import { encodeProfile, type Profile } from "./pprof-format.js";
@@ -20,7 +21,7 @@ export const profiles: Extension = {
       const profiler = new ProcessProfiler();
       await profiler.start();
       return {
-        join: () => ({ endpoints: pages(profiler, clock) }),
+        join: () => ({ endpoints: ungated(pages(profiler, clock)) }),
         close: () => profiler.stop(),
       };
     };

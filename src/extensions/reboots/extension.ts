@@ -2,6 +2,7 @@
 
 import { gauge } from "../../base/etcd/metric-catalogue.js";
 import { respondText } from "../../http2/respond.js";
+import { ungated } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockEndpoints, requestMetrics } from "./endpoints.js";
@@ -36,7 +37,10 @@ export const reboots: Extension = {
           // These are the paths of airlock.
           ownPort: {
             urls: settings.listenUrls,
-            endpoints: new Map([...fleetLockEndpoints("", lock, context), ["/-/healthy", healthy]]),
+            endpoints: new Map([
+              ...fleetLockEndpoints("", lock, context),
+              ...ungated([["/-/healthy", healthy]]),
+            ]),
           },
           refreshMetrics: () => refreshMetrics(context),
           close: new RebootUpkeep(settings, context).start(),

@@ -1,7 +1,6 @@
 /** --root-password-file: the member enables authentication, and serves no client while that is off. */
 import { StoreError } from "../../base/etcd/errors.js";
-import type { MethodPath } from "../../gen/descriptors.js";
-import { checked, type ServiceMethod } from "../../net/api/service.js";
+import { checked } from "../../net/api/service.js";
 import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { bcryptCost } from "../../server/flags/build-config.js";
 import { flag } from "../../server/flags/flag-spec.js";
@@ -28,14 +27,6 @@ export const rootPassword: Extension = {
   },
 };
 
-/** Probes and `why` need these to tell what the member waits for. */
-const alwaysServed: ReadonlySet<MethodPath> = new Set([
-  "/etcdserverpb.Maintenance/Status",
-  "/etcdserverpb.Cluster/MemberList",
-  "/grpc.health.v1.Health/Check",
-  "/grpc.health.v1.Health/Watch",
-] as const);
-
 function requiringAuth(options: { readonly secret: RootSecret; readonly cost: number }): ExtensionInstance {
   let setup: AuthSetup | undefined;
   const checkEnabled = (): void => {
@@ -51,19 +42,13 @@ function requiringAuth(options: { readonly secret: RootSecret; readonly cost: nu
     },
     wrapMethod: (method) => {
       if (method.path === "/etcdserverpb.Auth/AuthDisable") return checked(method, refuseDisabling);
-      return alwaysServed.has(method.path) ? method : guarded(method, checkEnabled);
+      // A client that hears "authentication is not enabled" continues without its login.
+      return method.path === "/etcdserverpb.Auth/Authenticate" ? checked(method, checkEnabled) : method;
     },
-    // FleetLock writes without a method.
-    wrapRequests: (requests) => ({
-      propose: (field, body, caller) => {
-        if (caller.identity.kind !== "server") checkEnabled();
-        return requests.propose(field, body, caller);
-      },
-      linearize: (caller) => requests.linearize(caller),
-    }),
     join: (context) => {
       const joined = new AuthSetup(options, context);
       setup = joined;
+      context.member.gate.closeWhile(() => joined.refusal);
       return { ready: () => joined.run().then(() => joined.warnIfUnused()), close: () => joined.close() };
     },
   };
@@ -73,20 +58,4 @@ function refuseDisabling(): never {
   const text =
     "etcdserver: to disable authentication, first restart all members without --root-password-file";
   throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
-}
-
-/** `check` runs before the caller is identified: until authentication is on, everybody passes as root. */
-function guarded(method: ServiceMethod, check: () => void): ServiceMethod {
-  if (method.kind === "bidi") {
-    const handle: typeof method.handle = (...call) => {
-      check();
-      return method.handle(...call);
-    };
-    return { ...method, handle };
-  }
-  const checkShape = (request: unknown): void => {
-    check();
-    method.checkShape?.(request);
-  };
-  return { ...method, checkShape };
 }

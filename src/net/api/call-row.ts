@@ -6,7 +6,7 @@
 import type { KeySpan } from "../../base/key-interval.js";
 import type { Identity } from "../../core/auth/caller.js";
 import type { MethodPath } from "../../gen/descriptors.js";
-import type { Access } from "../../member/contract.js";
+import type { Access, KnownPermissions } from "../../member/contract.js";
 
 export interface CallRow<Request> {
   readonly path: MethodPath;
@@ -35,6 +35,19 @@ export interface Needs<Request> {
   readonly voter: boolean | ((request: Request) => boolean);
   /** What its caller must be allowed to do while authentication is on. */
   readonly caller: Permission<Request>;
+  /**
+   * What the member must know before it checks the caller. Default: "current". "stored" is for calls that are about the member's present
+   * state alone. "none" is for probes, and for calls that tell why a member serves nobody.
+   */
+  readonly permissions?: KnownPermissions | ((request: Request) => KnownPermissions);
+}
+
+/** `request`: undefined when a stream of requests opens. */
+export function permissionsFor<Request>(
+  { permissions = "current" }: Needs<Request>,
+  request: Request,
+): KnownPermissions {
+  return typeof permissions === "function" ? permissions(request) : permissions;
 }
 
 /** Of the calls by which administrators change the cluster. */

@@ -31,11 +31,15 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
   return [
     unary(ClusterDefinition, "memberList", {
       json: ["cluster/member/list"],
-      needs: { voter: true, caller: "name" },
+      needs: { voter: true, caller: "name", permissions: "none" },
       effect: "read",
       logged: "refusals",
-      handle: async (request, caller) => {
+      handle: async (request, caller, call, renew) => {
+        // A joining member has no list yet, or one from before its time.
+        if (!member.cluster.members().some(({ id }) => id === member.memberId))
+          await member.gate.pass("stored", caller);
         if (request.linearizable) await member.requests.linearize(caller);
+        renew(request, caller, call);
         return membersAnswer(member, member.cluster.members());
       },
     }),

@@ -78,7 +78,7 @@ export class ServingStatus {
 export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod[] {
   const row = {
     json: [],
-    needs: { voter: true, caller: "nothing" },
+    needs: { voter: true, caller: "nothing", permissions: "none" },
     effect: "read",
     logged: "refusals",
   } as const;

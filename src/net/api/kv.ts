@@ -297,6 +297,8 @@ function txnMethod(
       caller: ({ message }, identity, { keys }) => {
         if ("compares" in message) keys.checkTxn(identity, message);
       },
+      permissions: ({ message }) =>
+        "compares" in message && isTxnSerializable(message) ? "stored" : "current",
     },
     keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
     effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),

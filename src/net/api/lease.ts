@@ -153,6 +153,7 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
         checkIdentified(auth, identity);
         keys.checkAllLeasesRead(identity);
       },
+      permissions: "stored",
     },
     effect: "read",
     logged: "refusals",

@@ -23,6 +23,7 @@ export function lifecycleMethods(deps: AuthDeps): readonly ServiceMethod[] {
       ...administration,
       needs: {
         voter: false,
+        permissions: "stored",
         caller: ({ user }, identity, { auth }) => {
           if (user === "") checkAdmin(auth, identity);
         },

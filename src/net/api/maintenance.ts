@@ -35,14 +35,14 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
     unary(MaintenanceDefinition, "status", {
       essential: true,
       json: ["maintenance/status"],
-      needs: { voter: false, caller: "name" },
+      needs: { voter: false, caller: "name", permissions: "none" },
       effect: "read",
       logged: "refusals",
       handle: () => statusOf(member, options),
     }),
     unary(MaintenanceDefinition, "defragment", {
       json: ["maintenance/defragment"],
-      needs: { voter: false, caller: "admin" },
+      needs: { voter: false, caller: "admin", permissions: "stored" },
       effect: "write",
       logged: "each",
       handle: async () => {
@@ -127,7 +127,7 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
 
 function hashMethods(member: Member): readonly ServiceMethod[] {
   const row: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
-    needs: { voter: false, caller: "admin" },
+    needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
     logged: "refusals",
   };
@@ -164,12 +164,15 @@ function alarmMethod(member: Member): ServiceMethod {
       voter: true,
       caller: ({ action }, identity, { auth }) =>
         asksOnly(action) ? checkIdentified(auth, identity) : checkAdmin(auth, identity),
+      // `etcdctl endpoint health` asks for the list.
+      permissions: ({ action }) => (asksOnly(action) ? "none" : "current"),
     },
     effect: ({ action }) => (asksOnly(action) ? "read" : "write"),
     logged: ({ action }) => (asksOnly(action) ? "refusals" : "each"),
-    handle: async (request, caller) => {
+    handle: async (request, caller, call, renew) => {
       const body = AlarmRequest.encode(request).finish();
       const { alarms } = await member.requests.propose(RequestField.Alarm, body, caller);
+      if (asksOnly(request.action)) renew(request, caller, call);
       const listed = alarms.map(({ memberId, alarm }) => ({ memberID: memberId, alarm: AlarmType[alarm] }));
       return { header: generatedHeader(member), alarms: listed };
     },

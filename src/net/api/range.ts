@@ -229,7 +229,11 @@ async function answerLater(
 
 /** Of both calls that read a range. */
 export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "effect" | "logged"> = {
-  needs: { voter: ({ message }) => !message.serializable, caller: "its keys" },
+  needs: {
+    voter: ({ message }) => !message.serializable,
+    caller: "its keys",
+    permissions: ({ message }) => (message.serializable ? "stored" : "current"),
+  },
   keys: ({ message }) => reading(message),
   effect: "read",
   logged: "refusals",

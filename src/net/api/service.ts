@@ -145,7 +145,7 @@ export function checked(method: ServiceMethod, first: (request: unknown) => void
 }
 
 export interface ServeDeps extends CallerCheckDeps {
-  readonly member: Pick<Member, "cluster" | "access" | "identity">;
+  readonly member: Pick<Member, "cluster" | "access" | "identity" | "gate">;
   readonly leaderLoss: LeaderLoss;
   readonly registry: MetricRegistry;
 }
@@ -158,7 +158,7 @@ interface Versions {
 /**
  * Adds the checks that run before each handler. Errors: NotSupportedForLearner if the request needs a vote and this
  * member is a learner; InvalidClientAPIVersion; NoLeader if the leader is lost and the client sent the metadata
- * "hasleader"; then those of `checkShape`, of the caller's permissions, and of `check`. The streams of a client with "hasleader" also
+ * "hasleader"; then those of `checkShape`, of the gate, of the caller's permissions, and of `check`. The streams of a client with "hasleader" also
  * end when the leader is lost. (etcd refuses such requests during a leadership transfer too, which ends the watches of Kubernetes.)
  */
 export function served(methods: readonly ServiceMethod[], deps: ServeDeps): readonly RpcMethod[] {
@@ -192,20 +192,23 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
   const isAboutData = servesData(method);
   const { voter } = method.needs;
   const needsVoter = (request: unknown): boolean => (typeof voter === "function" ? voter(request) : voter);
-  const check = (request: unknown, call: CallContext): void => {
+  const checkRole = (request: unknown): void => {
     if (isAboutData) identity.checkServing();
     if (cluster.isLearner && needsVoter(request)) throw storeError("NotSupportedForLearner");
+  };
+  const check = (request: unknown, call: CallContext): void => {
+    checkRole(request);
     callers.count(call);
     if (wantsLeader(call) && cluster.isWithoutLeader) throw storeError("NoLeader");
   };
   const callerCheck = new CallerCheck(method, deps);
   switch (method.kind) {
     case "unary":
-      return serveUnary(method, callerCheck, check, { cluster, needsVoter });
+      return serveUnary(method, callerCheck, { check, checkRole }, { cluster, needsVoter });
     case "serverStream":
-      return serveStream(method, callerCheck, check, deps);
+      return serveStream(method, callerCheck, { check, checkRole }, deps);
     case "bidi":
-      return serveBidi(method, callerCheck, check, deps);
+      return serveBidi(method, callerCheck, { check, checkRole }, deps);
   }
 }
 
@@ -214,7 +217,11 @@ function servesData(method: ServiceMethod): boolean {
   return isRouted(method) && method.path !== "/etcdserverpb.Auth/Authenticate";
 }
 
-type Check = (request: unknown, call: CallContext) => void;
+interface Checks {
+  readonly check: (request: unknown, call: CallContext) => void;
+  /** The part of `check` to repeat after a wait at the gate, where a joining member learns that it is a learner. */
+  readonly checkRole: (request: unknown) => void;
+}
 
 interface Voting {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
@@ -224,7 +231,7 @@ interface Voting {
 function serveUnary(
   method: UnaryService<unknown, unknown>,
   callerCheck: CallerCheck,
-  check: Check,
+  { check, checkRole }: Checks,
   { cluster, needsVoter }: Voting,
 ): RpcMethod {
   const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
@@ -237,11 +244,21 @@ function serveUnary(
     method.check?.(request);
     return method.handle(request, caller, call, renew);
   };
-  const handle = (request: unknown, call: CallContext) => {
-    method.checkShape?.(request);
-    const caller = callerCheck.callerOf(request, call, rules);
+  const identified = (request: unknown, call: CallContext, untilMs: number) => {
+    const caller = callerCheck.callerOf(request, call, untilMs, rules);
     if (!(caller instanceof Promise)) return admitted(request, caller, call);
     return caller.then((waited) => admitted(waited.request, waited.caller, call));
+  };
+  const afterGate = async (request: unknown, call: CallContext, untilMs: number) => {
+    await callerCheck.passGate(request, call, untilMs);
+    checkRole(request);
+    return identified(request, call, untilMs);
+  };
+  const handle = (request: unknown, call: CallContext) => {
+    method.checkShape?.(request);
+    const untilMs = callerCheck.deadlineOf(call);
+    if (callerCheck.isGateOpen(request)) return identified(request, call, untilMs);
+    return afterGate(method.keep?.(request) ?? request, call, untilMs);
   };
   return {
     ...method,
@@ -256,7 +273,7 @@ function serveUnary(
 function serveStream(
   method: ServerStreamService<unknown, unknown>,
   callerCheck: CallerCheck,
-  check: Check,
+  { check, checkRole }: Checks,
   { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
   const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
@@ -264,6 +281,8 @@ function serveStream(
   const handle = async (request: unknown, call: CallContext, sink: ResponseSink<unknown>): Promise<void> => {
     method.checkShape?.(request);
     const untilMs = callerCheck.deadlineOf(call);
+    await callerCheck.passGate(request, call, untilMs);
+    checkRole(request);
     await callerCheck.catchUp(call, untilMs);
     let caller: Caller;
     try {
@@ -273,7 +292,7 @@ function serveStream(
       throw error;
     }
     method.check?.(request);
-    return method.handle(request, caller, call, sink, renew);
+    return callerCheck.untilRevoked(call, method.handle(request, caller, call, sink, renew));
   };
   return {
     ...method,
@@ -288,7 +307,7 @@ function serveStream(
 function serveBidi(
   method: BidiService<unknown, unknown>,
   callerCheck: CallerCheck,
-  check: Check,
+  { check, checkRole }: Checks,
   { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
   return {
@@ -296,6 +315,9 @@ function serveBidi(
     handle: async (requests: RequestStream<unknown>, call: CallContext, sink: ResponseSink<unknown>) => {
       check(undefined, call);
       const untilMs = callerCheck.deadlineOf(call);
+      if (!callerCheck.isGateOpen(undefined))
+        await leaderLoss.watch(call, callerCheck.passGatePatiently(call, untilMs));
+      checkRole(undefined);
       await callerCheck.catchUp(call, untilMs);
       const rules = {
         cluster: member.cluster,
@@ -303,7 +325,10 @@ function serveBidi(
         counts: requests.counts,
       };
       const admit = callerCheck.streamCallers(call, untilMs, rules);
-      return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
+      return leaderLoss.watch(
+        call,
+        callerCheck.untilRevoked(call, method.handle(requests, admit, call, sink)),
+      );
     },
   };
 }

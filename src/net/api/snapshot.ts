@@ -50,13 +50,14 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     kind: "serverStream",
     path: "/etcdserverpb.Maintenance/Snapshot",
     json: ["maintenance/snapshot"],
-    needs: { voter: false, caller: "admin" },
+    needs: { voter: false, caller: "admin", permissions: "stored" },
     // It changes nothing, but the client gets everything, also the hashes of the passwords.
     effect: "read",
     logged: "each",
     decode: decodeRequest,
     encode: encodeResponse,
-    handle: async ({ name, receivedBytes }, _caller, call, sink) => {
+    handle: async (request, caller, call, sink, renew) => {
+      const { name, receivedBytes } = request;
       await turnOf(call, sendingBytes);
       const { file, from, giveBack } = await starts.run(async () => {
         await room.wait(call);
@@ -72,6 +73,8 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
       // While memory is short, the connections of all but the first may be closed.
       if (++sending > 1) sorted.set(file.snapshot.sortedBytes);
       try {
+        // The file may be newer than the permissions that admitted the call.
+        renew(request, caller, call);
         await send(file, from, sink);
       } finally {
         sending--;

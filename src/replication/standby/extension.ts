@@ -121,6 +121,7 @@ export function standbyInstance(
       const { roles, status, switchover, conditions, source } = joined;
       routingPolicy.follow(context.member, roles);
       roles.start(tasksOf(joined));
+      context.member.gate.closeWhile(() => routingPolicy.emptyReason);
       return {
         refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
         close: async () => {

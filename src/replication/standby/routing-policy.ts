@@ -86,6 +86,14 @@ export class StandbyPolicy implements RoutingPolicy {
     return awaited === undefined && !standby.isReadOnly ? undefined : standby.elsewhere(awaited);
   }
 
+  /** Set at a new standby, which has neither the keys nor the users of its primary. */
+  get emptyReason(): string | undefined {
+    const { member, roles } = this.site!;
+    if (roles.role.kind === "joining") return notReadyText(roles.awaited!);
+    const { standby } = member.access;
+    return standby.isPartial ? notReadyText(standby.others) : undefined;
+  }
+
   /**
    * The cluster whose tokens are good here: the primary, and for a moment the former one. A client may log in there just before a
    * switchover, and clientv3 ends a watch whose token is refused.
@@ -253,8 +261,12 @@ function isHealthCheck({ method, call, need, request }: RoutedCall): boolean {
   return rangeEnd.length === 0 && key.length === 6 && String.fromCharCode(...key) === "health";
 }
 
+function notReadyText(others: readonly string[]): string {
+  return `this standby is still taking over the store of ${others.join(",")}`;
+}
+
 function notReady(others: readonly string[]): StoreError {
-  const text = `etcdserver: this standby is still taking over the store of ${others.join(",")}`;
+  const text = `etcdserver: ${notReadyText(others)}`;
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }
 

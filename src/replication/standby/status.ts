@@ -48,7 +48,7 @@ export class StandbyStatus {
     return unary(StandbyDefinition, "standbyStatus", {
       json: ["standby/status"],
       // The other site asks too, and may have no user here.
-      needs: { voter: false, caller: "anyone" },
+      needs: { voter: false, caller: "anyone", permissions: "none" },
       effect: "read",
       logged: "refusals",
       handle: async (_request, { identity }) => {

@@ -23,7 +23,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { put as putOf } from "../../core/mvcc/fakes.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
-import { oneCluster } from "../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../support/one-cluster.js";
 import { testMemory } from "../../support/test-memory.js";
 import { everyMethod } from "./every-method.js";
 
@@ -70,6 +70,7 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
     leases: { renew: () => Later.of(60) },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
+    gate: openGate,
     memory: testMemory,
   } as unknown as Member;
   const admitted: string[] = [];

@@ -9,7 +9,7 @@ import type {
 } from "../../../src/gen/etcdserver.js";
 import type { Member } from "../../../src/member/contract.js";
 import { clusterMethods } from "../../../src/net/api/cluster.js";
-import { oneCluster } from "../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../support/one-cluster.js";
 
 /** A member that learns of the last changes only when it catches up with the leader. */
 function lateMember() {
@@ -37,6 +37,7 @@ function lateMember() {
     },
     header: () => ({ clusterId: 1n, memberId: 1n, revision: 1, raftTerm: 1 }),
     identity: oneCluster,
+    gate: openGate,
   } as unknown as Member;
   const call = (path: MethodPath, request: object): Promise<MemberAddResponse> => {
     const method = clusterMethods(member).find((one) => one.path === path);

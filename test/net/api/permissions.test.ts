@@ -38,7 +38,7 @@ import {
 import { put as putOf } from "../../core/mvcc/fakes.js";
 import { freshAccess, identificationOf, type TestAccess } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
-import { oneCluster } from "../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
 import { testMemory } from "../../support/test-memory.js";
 import { everyMethod } from "./every-method.js";
@@ -63,6 +63,7 @@ function methodsOf(
   const member = {
     cluster,
     identity: oneCluster,
+    gate: openGate,
     access,
     requests: { linearize: async () => catchUp() },
     memory: testMemory,
@@ -248,6 +249,7 @@ test("a read is checked with the users of the moment when it reads", async () =>
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
+    gate: openGate,
   } as unknown as Member;
   const registry = new MetricRegistry();
   const times = new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger });
@@ -295,6 +297,7 @@ test("the keys of a lease are named only to callers who may read them", async ()
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
+    gate: openGate,
   } as unknown as Member;
   const method = serveAll(leaseMethods(member, { ttlSecondsMin: 1 }), member).find(({ path }) =>
     path.endsWith("/LeaseTimeToLive"),

@@ -39,7 +39,7 @@ import { serviceOptions, startServer } from "../../http2/support.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { postJson } from "../../support/http-post.js";
-import { oneCluster } from "../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
 import { testMemory } from "../../support/test-memory.js";
 import { everyJsonPath } from "./every-method.js";
@@ -60,7 +60,12 @@ function serve(
   registry = new MetricRegistry(),
 ): readonly RpcMethod[] {
   const cluster = { isLearner, isWithoutLeader, leader: 1n } as Member["cluster"];
-  const member = { cluster, identity: oneCluster, access: freshAccess() } as unknown as Member;
+  const member = {
+    cluster,
+    identity: oneCluster,
+    gate: openGate,
+    access: freshAccess(),
+  } as unknown as Member;
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
   return served(methods, {
     member,
@@ -115,6 +120,7 @@ describe("a learner", () => {
     health: { degradation: undefined },
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
     identity: oneCluster,
+    gate: openGate,
     lifecycle: { report: () => undefined },
     memory: testMemory,
   } as unknown as Member;

@@ -1,12 +1,13 @@
 /** Checks the caller of each request of one call by its row. */
 
-import { StoreError } from "../../../base/etcd/errors.js";
+import { isStoreError, StoreError } from "../../../base/etcd/errors.js";
 import { checkAdmin, checkIdentified, isCurrent } from "../../../core/auth/access.js";
 import { anonymous, type Caller, type Identity } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { CallContext, RequestStream } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
 import type { Member } from "../../../member/contract.js";
-import { type CallRow, reading } from "../call-row.js";
+import { type CallRow, permissionsFor, reading } from "../call-row.js";
 import type { Identification } from "./identification.js";
 
 /** A call that its caller may not make. */
@@ -21,7 +22,7 @@ export interface Refusal {
 export type Refused = (refusal: Refusal, error: unknown) => void;
 
 export interface CallerCheckDeps {
-  readonly member: Pick<Member, "access">;
+  readonly member: Pick<Member, "access" | "gate">;
   readonly identification: Identification;
   readonly clock: Pick<Clock, "monotonicMs">;
 }
@@ -64,6 +65,38 @@ export class CallerCheck {
     return timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.deps.clock.monotonicMs() + timeoutMs;
   }
 
+  /** False if this member does not know the permissions well enough to check the caller. */
+  isGateOpen(request: unknown): boolean {
+    const { gate } = this.deps.member;
+    return gate.admits("current") || gate.admits(permissionsFor(this.row.needs, request));
+  }
+
+  /** Errors: those of `Gate.pass`. */
+  passGate(request: unknown, call: CallContext, untilMs: number): Promise<void> {
+    const caller = this.callerAs(anonymous, call, untilMs);
+    return this.deps.member.gate.pass(permissionsFor(this.row.needs, request), caller);
+  }
+
+  /** The same for a stream of requests. It outlasts the member's request timeout, because some clients never open a stream again. */
+  async passGatePatiently(call: CallContext, untilMs: number): Promise<void> {
+    while (!this.isGateOpen(undefined)) {
+      try {
+        await this.passGate(undefined, call, untilMs);
+      } catch (error) {
+        const isWanted = !call.cancelled && this.deps.clock.monotonicMs() < untilMs;
+        if (!isWanted || !(isStoreError(error, "Timeout") || isStoreError(error, "TimeoutDueToLeaderFail")))
+          throw error;
+      }
+    }
+    if (call.cancelled) throw cancelledStatus();
+  }
+
+  /** Ends a stream if the gate revokes it before `handled` settles. */
+  untilRevoked(call: CallContext, handled: Promise<void>): Promise<void> {
+    if (this.row.needs.permissions === "none") return handled;
+    return handled.finally(this.deps.member.gate.onRevoke((error) => call.abort(error)));
+  }
+
   /** Returns a promise to wait for before `admit`, if this member may not know the caller's token yet. */
   catchUp(call: CallContext, untilMs: number): Promise<void> | undefined {
     return this.row.needs.caller === "nothing" ? undefined : this.deps.identification.catchUp(call, untilMs);
@@ -73,8 +106,12 @@ export class CallerCheck {
    * Returns the caller of a request. A promise, if this member may lack a token or a permission that another one has just given: it
    * catches up first. Errors: as of `admit`.
    */
-  callerOf(request: unknown, call: CallContext, { takesOld, keep }: WaitRules): Caller | Promise<Waited> {
-    const untilMs = this.deadlineOf(call);
+  callerOf(
+    request: unknown,
+    call: CallContext,
+    untilMs: number,
+    { takesOld, keep }: WaitRules,
+  ): Caller | Promise<Waited> {
     const caughtUp = this.catchUp(call, untilMs);
     if (caughtUp === undefined) {
       const caller = this.admitNow(request, call, untilMs);

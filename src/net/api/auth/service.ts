@@ -258,7 +258,8 @@ function authenticateMethod(deps: AuthDeps): ServiceMethod {
   const { member, tokens, logger } = deps;
   return unary(AuthDefinition, "authenticate", {
     json: ["auth/authenticate"],
-    needs: { voter: true, caller: "nothing" },
+    // It catches up by itself. A client with a password logs in before it asks why a member serves nobody.
+    needs: { voter: true, caller: "nothing", permissions: "none" },
     effect: "read",
     logged: "failures",
     handle: async ({ name, password }, caller, call) => {

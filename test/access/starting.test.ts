@@ -1,0 +1,234 @@
+/**
+ * Every RPC, FleetLock and DNS, without a login, at a member that does not know yet that authentication is on. A failpoint keeps the
+ * member in that state while the calls arrive, and it then catches up. If this fails, a start or a rebuild lets strangers in.
+ */
+import { rm } from "node:fs/promises";
+import { expect, onTestFinished, test } from "vitest";
+import { connect } from "../../src/client/index.js";
+import type { MethodPath } from "../../src/gen/descriptors.js";
+import type { Member } from "../../src/member/contract.js";
+import { forwardedPath } from "../../src/net/api/routing/forwarded.js";
+import { isRouted } from "../../src/net/api/routing/needs.js";
+import { DnsClient } from "../extensions/dns/dns-client.js";
+import { everyMethod } from "../net/api/every-method.js";
+import { TestProcess } from "../support/child-process.js";
+import {
+  advertisedPeerUrl,
+  clientUrl,
+  type MemberPlan,
+  memberArgs,
+  planCluster,
+  RunningMember,
+  startMember,
+} from "../support/cluster.js";
+import { fleetLock } from "../support/fleet-lock-client.js";
+import { jsonLines, openPost, postJson } from "../support/http-post.js";
+import { freePorts } from "../support/ports.js";
+import { requireOurBinary } from "../support/server-binary.js";
+import { logMessage, savesSnapshotAfter } from "../support/server-log.js";
+import { Caller, emptyStream, everyCaller } from "./callers.js";
+import { encodedRequest, fillStore, mayCall, messagesOf, password, sampleOf } from "./calls.js";
+
+const binary = requireOurBinary();
+const slowApply = 'beforeApplyOneEntryNormal=1*sleep("3s")';
+const existing = "--initial-cluster-state=existing";
+/** They tell why a member serves nobody. */
+const reasons: readonly MethodPath[] = [
+  "/etcdserverpb.Maintenance/Status",
+  "/etcdserverpb.Cluster/MemberList",
+  "/quorate.v1.Load/MemberLoad",
+];
+const rows = everyMethod({} as Member).filter(
+  ({ path }) => !mayCall("nobody", sampleOf(path)) && !reasons.includes(path),
+);
+const refused =
+  /user name is empty|not supported for learner|has not caught up|applying a snapshot|timed out|is a standby|still taking over|cannot serve a forwarded/;
+const serializable = { key: btoa("a"), serializable: true };
+
+/** Two members with keys and without authentication, and the plan of a third one. With `isInitial`, that one runs too. */
+async function cluster({ isInitial = false, extraArgs = [] as readonly string[] } = {}) {
+  const { members, directory } = await planCluster(3);
+  const [dnsPort] = await freePorts(1);
+  const initial = isInitial ? members : members.slice(0, 2);
+  const args = ["--bcrypt-cost=4", "--strict-reconfig-check=false", ...extraArgs];
+  const running = initial.map((plan) => startMember(binary, plan, { members: initial, extraArgs: args }));
+  const root = connect({ endpoints: [running[0]!.endpoint], auth: { user: "root", password } });
+  onTestFinished(async () => {
+    await root.close();
+    await Promise.all(running.map(({ process }) => process.kill()));
+    await directory.remove();
+  });
+  await Promise.all(running.map((member) => logged(member, "ready to serve client requests")));
+  await fillStore(root);
+  const third = members[2]!;
+  const enableAuth = async (): Promise<void> => {
+    await root.auth.userAdd("root", { password });
+    await root.auth.userGrantRole("root", "root");
+    await root.auth.enable();
+    await root.kv.put("/skydns/local/skydns/late", '{"host":"192.0.2.1"}');
+  };
+  /** Resolves when its ports are open. A long election timeout keeps it from giving up on its peers on a busy host. */
+  const startThird = async (
+    failpoints: string,
+    more: readonly string[] = [],
+    peers: readonly MemberPlan[] = members,
+  ) => {
+    const all = [
+      ...memberArgs(binary, third, peers),
+      `--dns-listen=127.0.0.1:${dnsPort}`,
+      "--election-timeout=30000",
+      ...more,
+    ];
+    const member = new RunningMember(
+      third,
+      new TestProcess(binary.path, all, { env: { GOFAIL_FAILPOINTS: failpoints } }),
+    );
+    running.push(member);
+    await logged(member, "started member");
+    return member;
+  };
+  /** It has applied all writes. */
+  const stopThird = async (): Promise<void> => {
+    await running[2]!.healthy();
+    await running[2]!.stop();
+    await running[0]!.healthy();
+  };
+  return { root, running, third, dnsPort: dnsPort!, enableAuth, startThird, stopThird };
+}
+
+type Cluster = Awaited<ReturnType<typeof cluster>>;
+
+function logged({ process }: RunningMember, message: string): Promise<unknown> {
+  return process.stderr.waitFor(message, (line) => logMessage(line) === message);
+}
+
+/** Sends all calls at once, and returns what was not refused. */
+async function admitted({ third, dnsPort }: Cluster): Promise<readonly string[]> {
+  const url = clientUrl(third);
+  const caller = new Caller("nobody", everyCaller.nobody, undefined);
+  onTestFinished(() => caller.close());
+  const answers = new Map<string, Promise<string>>();
+  for (const row of rows) {
+    const { path } = row;
+    const isBidi = messagesOf(path).methodKind === "bidi_streaming";
+    for (const target of isRouted(row) ? [path, forwardedPath(path)] : [path])
+      answers.set(target, caller.grpc(url, target, encodedRequest(path), {}, isBidi));
+    const body = JSON.stringify(sampleOf(path).request);
+    for (const json of row.json) {
+      answers.set(`JSON ${json}`, caller.json(`${url}/v3/${json}`, body));
+      answers.set(`WebSocket ${json}`, caller.webSocket(`${url}/v3/${json}`, body));
+    }
+  }
+  answers.set("serializable range", caller.json(`${url}/v3/kv/range`, JSON.stringify(serializable)));
+  answers.set(
+    "serializable txn",
+    caller.json(`${url}/v3/kv/txn`, JSON.stringify({ success: [{ request_range: serializable }] })),
+  );
+  const reboots = (["pre-reboot", "steady-state"] as const).map((call) =>
+    fleetLock(`${url}/fleetlock`, call, { id: "host", group: "default" }),
+  );
+  await using dns = await DnsClient.to(dnsPort);
+  const { rcode } = (await dns.ask({ name: "late.skydns.local", type: "A" })) as { readonly rcode?: string };
+  const found = rcode === "SERVFAIL" || rcode === "NOERROR" ? [] : [`DNS: ${rcode}`];
+  for (const { status } of await Promise.all(reboots))
+    if (status !== 403 && status !== 503) found.push(`FleetLock: ${status}`);
+  for (const [call, answer] of answers) {
+    const heard = await answer;
+    if (!refused.test(heard) && !(heard === emptyStream && /observe$/i.test(call)))
+      found.push(`${call}: ${heard}`);
+  }
+  return found;
+}
+
+async function added(learner: boolean): Promise<Cluster> {
+  const all = await cluster();
+  await all.enableAuth();
+  await all.root.cluster.memberAdd([advertisedPeerUrl(all.third)], { learner });
+  await all.startThird(slowApply, [existing]);
+  return all;
+}
+
+const states: Readonly<Record<string, () => Promise<Cluster>>> = {
+  "a joining member": () => added(false),
+  "a new learner": () => added(true),
+  "a repaired member": async () => {
+    const all = await cluster({ isInitial: true });
+    await all.enableAuth();
+    await all.stopThird();
+    await rm(all.third.dataDir, { recursive: true });
+    const { members } = await all.root.cluster.memberList();
+    await all.root.cluster.memberRepair(members.find(({ name }) => name === all.third.name)!.ID);
+    await all.startThird(slowApply, [existing]);
+    return all;
+  },
+  "a member with a store from before `auth enable`": async () => {
+    const all = await cluster({ isInitial: true });
+    await all.stopThird();
+    await all.enableAuth();
+    await all.startThird(slowApply);
+    return all;
+  },
+  "a member that loads a snapshot": async () => {
+    const all = await cluster({ extraArgs: ["--snapshot-count=5", "--snapshot-catchup-entries=1"] });
+    await all.enableAuth();
+    await Promise.all(
+      all.running.map(({ process }) => process.stderr.waitFor("a log compaction", savesSnapshotAfter(10))),
+    );
+    await all.root.cluster.memberAdd([advertisedPeerUrl(all.third)]);
+    await logged(
+      await all.startThird('applyBeforeOpenSnapshot=sleep("3s")', [existing]),
+      "applying snapshot",
+    );
+    return all;
+  },
+  "a new standby": async () => {
+    const all = await cluster();
+    await all.enableAuth();
+    // Without --standby-user, it never gets the store.
+    await (await all.startThird("", [`--standby-of=${all.running[0]!.url("")}`], [all.third])).ready();
+    return all;
+  },
+};
+
+test.each(Object.entries(states))("%s admits nobody without a login", async (_state, reach) => {
+  const all = await reach();
+  const metrics = all.running.at(-1)!.get("/metrics");
+  expect(await admitted(all)).toEqual([]);
+  expect((await metrics).status).toBe(200);
+});
+
+test("a member that restarts without a quorum serves the keys that were public, and no later ones", async () => {
+  const all = await cluster({ isInitial: true });
+  await all.stopThird();
+  await all.enableAuth();
+  const others = all.running.slice(0, 2);
+  for (const { process } of others) process.signal("SIGSTOP");
+  const member = await all.startThird("", ["--election-timeout=1000"]);
+  const watch = openPost(
+    member.url("/v3/watch"),
+    JSON.stringify({ create_request: { key: "AA==", range_end: "AA==" } }),
+  );
+  expect((await postJson(member.url("/v3/kv/range"), serializable)).body).toMatchObject({ count: "1" });
+  const snapshot = await jsonLines(await openPost(member.url("/v3/maintenance/snapshot"), "{}")).next();
+  expect(snapshot.value).toHaveProperty("result.blob");
+  for (const { process } of others) process.signal("SIGCONT");
+  expect((await jsonLines(await watch).next()).value).toMatchObject({ result: { canceled: true } });
+  expect(await admitted(all)).toEqual([]);
+});
+
+test("a standby that was down during `auth enable` ends an anonymous watch before the first later event", async () => {
+  const all = await cluster();
+  const flags = [`--standby-of=${all.running[0]!.url("")}`, `--standby-user=root:${password}`];
+  const first = await all.startThird("", flags, [all.third]);
+  await expect.poll(async () => (await postJson(first.url("/v3/kv/range"), serializable)).status).toBe(200);
+  await first.stop();
+  await all.enableAuth();
+  all.running[0]!.process.signal("SIGSTOP");
+  all.running[1]!.process.signal("SIGSTOP");
+  const member = await all.startThird("", flags, [all.third]);
+  const create = { create_request: { key: "AA==", range_end: "AA==" } };
+  const answers = jsonLines(await openPost(member.url("/v3/watch"), JSON.stringify(create)));
+  expect((await answers.next()).value).toMatchObject({ result: { created: true } });
+  for (const { process } of all.running) process.signal("SIGCONT");
+  expect(JSON.stringify((await answers.next()).value)).toContain("authentication was enabled");
+});
