@@ -24,6 +24,8 @@ export type KeyUseVisitor = (key: string, use: Readonly<KeyUse>) => void;
 
 /** So many bytes of a long key count as one more examined key. */
 const examinedKeyBytes = 1024;
+/** So do so many revisions that a compaction drops. */
+const examinedKeyRevisions = 16;
 
 export class KeyIndex implements KeySource {
   /** Both are undefined after `close`. */
@@ -287,7 +289,7 @@ export class KeyIndex implements KeySource {
 
   /**
    * Drops everything that no read at `compacted` or later can see. Starts at the key `from` and looks at
-   * about `examinedMax` keys. Returns the key to continue at; undefined if all is done.
+   * about `examinedMax` keys. A long history takes several calls. Returns the key to continue at; undefined if all is done.
    */
   prune(
     from: string,
@@ -298,11 +300,21 @@ export class KeyIndex implements KeySource {
     const { tree } = this;
     tree.seek(from);
     let next: KeyLeaf | undefined = tree.leaf;
-    for (let examined = 0; next !== undefined && examined < examinedMax; ) {
+    const revisionsMax = examinedMax * examinedKeyRevisions;
+    let revisions = 0;
+    const counted: Dropped = (main, sub) => {
+      revisions++;
+      dropped(main, sub);
+    };
+    for (
+      let examined = 0;
+      next !== undefined && examined + revisions / examinedKeyRevisions < examinedMax;
+    ) {
       const leaf: KeyLeaf = next;
+      if (!leaf.trimHistories(compacted, revisionsMax - revisions, counted, tree.arena)) break;
       next = leaf.next;
       examined += leaf.page.size + Math.floor(leaf.page.prefixBytes / examinedKeyBytes);
-      tree.pruneLeaf(leaf, compacted, dropped);
+      tree.pruneLeaf(leaf, compacted, counted);
     }
     return next?.page.keyAt(0);
   }

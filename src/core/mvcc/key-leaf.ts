@@ -5,14 +5,9 @@ import type { Arena } from "./arena.js";
 import type { KeyId } from "./contract.js";
 import { KeyNode } from "./key-branch.js";
 import { copyPart } from "./key-bytes.js";
+import { KeyHistory } from "./key-history.js";
 import { KeyPage } from "./key-page.js";
-import {
-  KeyHistory,
-  RevisionReader,
-  revisionBytesMax,
-  type SizedRevision,
-  writeRevision,
-} from "./key-revisions.js";
+import { RevisionReader, revisionBytesMax, type SizedRevision, writeRevision } from "./key-revisions.js";
 
 /** A put that finds so many bytes of revisions in the page, about ten revisions, moves them to the key's history. */
 const recentBytesMax = 96;
@@ -126,6 +121,22 @@ export class KeyLeaf extends KeyNode {
     this.histories.set(id, history);
   }
 
+  /**
+   * Does a part of the work of `prune`: drops up to `rowsMax` of the oldest revisions of long histories. Returns true when at most one chunk
+   * of each is left to drop.
+   */
+  trimHistories(compacted: Revision, rowsMax: number, dropped: Dropped, arena: Arena): boolean {
+    let left = rowsMax;
+    for (const history of this.histories?.values() ?? []) {
+      if (history.sealedRows === 0) continue;
+      const rows = Math.min(deadRows(history, compacted), history.sealedRows, left);
+      dropRows(history, rows, dropped, arena);
+      left -= rows;
+      if (left === 0) return false;
+    }
+    return true;
+  }
+
   /** Drops the revisions that no read at `compacted` or later can see. `removed` gets each key that has none left, with its last one. */
   prune(
     compacted: Revision,
@@ -226,17 +237,21 @@ export class KeyLeaf extends KeyNode {
     const history = this.historyAt(slot);
     if (history === undefined) return keptBytes;
     const rows = isReplaced ? history.count : deadRows(history, compacted);
-    for (let row = 0; row < rows; row++) {
-      history.read(row, reader);
-      dropped(reader.main, reader.sub);
-    }
-    history.dropFirst(rows, arena);
+    dropRows(history, rows, dropped, arena);
     if (history.count === 0) this.forgetHistory(this.page.idAt(slot));
     return keptBytes;
   }
 }
 
-/** For a key whose recent revisions are all above `compacted`. */
+function dropRows(history: KeyHistory, rows: number, dropped: Dropped, arena: Arena): void {
+  for (let row = 0; row < rows; row++) {
+    history.read(row, reader);
+    dropped(reader.main, reader.sub);
+  }
+  history.dropFirst(rows, arena);
+}
+
+/** The last row is dead too if one of the key's recent revisions is at or below `compacted`. */
 function deadRows(history: KeyHistory, compacted: Revision): number {
   const seen = history.find(compacted, afterAllSubs, reader);
   return seen < 0 || reader.isTombstoneBelow(compacted) ? seen + 1 : seen;

@@ -10,10 +10,9 @@
  * A compaction at 6 drops the first revision. One at 7 drops the second too; the tombstone stays as long as 7 is the compacted
  * revision. A compaction at 8 leaves only the last.
  *
- * The recent revisions follow the key in its page, as varints, newest first. A key that is written often moves the others to a `KeyHistory`.
+ * The recent revisions follow the key in its page, as varints, newest first. A key that is written often moves the others to its history (key-history.ts).
  */
 import type { Revision } from "../../base/brand.js";
-import { type Arena, Extent } from "./arena.js";
 
 export interface KeyRevision {
   readonly main: Revision;
@@ -96,61 +95,5 @@ export class RevisionReader implements SizedRevision {
     }
     this.end = at;
     return number;
-  }
-}
-
-const rowBytes = 32;
-
-/** Older revisions, oldest first, in rows of one size for a binary search. */
-export class KeyHistory extends Extent {
-  count = 0;
-
-  /** Adds rows, which the caller sets. */
-  extend(rows: number, arena: Arena): void {
-    this.count += rows;
-    // An eighth more, so that a row is copied nine times on average.
-    if (this.count * rowBytes > this.capacity)
-      arena.resize(this, (this.count + (this.count >>> 3)) * rowBytes);
-  }
-
-  set(row: number, revision: SizedRevision): void {
-    const { view } = this;
-    const at = this.start + row * rowBytes;
-    view.setFloat64(at, revision.main, true);
-    view.setFloat64(at + 8, revision.create, true);
-    view.setFloat64(at + 16, revision.version, true);
-    view.setUint32(at + 24, revision.sub, true);
-    view.setUint32(at + 28, revision.sizeBytes, true);
-  }
-
-  read(row: number, into: RevisionReader): void {
-    const { view } = this;
-    const at = this.start + row * rowBytes;
-    into.main = view.getFloat64(at, true);
-    into.create = view.getFloat64(at + 8, true);
-    into.version = view.getFloat64(at + 16, true);
-    into.sub = view.getUint32(at + 24, true);
-    into.sizeBytes = view.getUint32(at + 28, true);
-  }
-
-  /** Reads the newest revision before `main`.`sub`, and returns its row; −1 if there is none. */
-  find(main: Revision, sub: number, into: RevisionReader): number {
-    let low = 0;
-    let high = this.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      this.read(middle, into);
-      if (into.isBefore(main, sub)) low = middle + 1;
-      else high = middle;
-    }
-    if (low > 0) this.read(low - 1, into);
-    return low - 1;
-  }
-
-  dropFirst(rows: number, arena: Arena): void {
-    if (rows === 0) return;
-    this.bytes.copyWithin(this.start, this.start + rows * rowBytes, this.start + this.count * rowBytes);
-    this.count -= rows;
-    arena.resize(this, this.count * rowBytes);
   }
 }
