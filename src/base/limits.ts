@@ -219,6 +219,8 @@ export const limits = {
   sliceKeysMax: 1_000,
   /** Keys and revisions that a start sorts at once, about 200,000: several for each page of a large key index. */
   restoreRunBytes: 16 * mib,
+  /** Entries in one map of V8 (large-map.ts). With the deleted ones, its table stays at half of the largest that V8 allows. */
+  mapEntriesMax: 2 ** 22,
   /** A transaction that only reads ranges with more keys than this reads them in slices. With fewer it is faster at once. */
   txnKeysAtOnceMax: 100,
   /** Keys that one step of a long log entry writes: about 1 ms. A small request waits for some such steps. */

@@ -244,6 +244,9 @@ take 60 % of it. On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-ol
 All memory means resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its three thresholds. An
 embedded member measures the whole program, and counts the data of all its members. The [metrics](metrics.md) \`quorate_client_memory_*\` show what clients hold, and count refusals.
 
+Until a compaction drops it, each past revision takes about 32 bytes of the memory for keys. So the writes of a single key can fill that
+memory. A compaction then frees it, and no key needs to be deleted.
+
 Leave headroom for what a member cannot refuse:
 
 - Bursts of new connections, with their TLS handshakes.

@@ -1,6 +1,8 @@
 /** Users or roles by name, each with its record in the store. */
+
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { LargeMap } from "../../base/large-map.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
@@ -20,7 +22,7 @@ export interface RecordCodec<Item> {
 export const itemBytes = 600;
 
 export class StoredTable<Item extends { readonly name: string }> {
-  private readonly rows = new Map<string, Row<Item>>();
+  private readonly rows = new LargeMap<string, Row<Item>>();
   private sorted: readonly string[] | undefined;
   /** Of all items, for admission and the metrics. */
   memoryBytes = 0;

@@ -5,9 +5,11 @@
  * The store of keys attaches keys to leases and detaches them (LeaseBook in mvcc/contract.ts). They are not stored here,
  * and are attached again when a member starts.
  */
+
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
+import { LargeMap } from "../../base/large-map.js";
 import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { decodeLease, encodeLease, Lease } from "./lease.js";
@@ -23,7 +25,7 @@ export interface LeaseTableDeps {
 
 export class LeaseTable {
   readonly countdowns: LeaseCountdowns;
-  private readonly leases = new Map<LeaseId, Lease>();
+  private readonly leases = new LargeMap<LeaseId, Lease>();
 
   constructor(private readonly deps: LeaseTableDeps) {
     this.countdowns = new LeaseCountdowns(deps.metrics);

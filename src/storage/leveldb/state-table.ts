@@ -2,8 +2,10 @@
  * All state records, kept in memory. They are few (members, users, leases, data about the store), and their readers
  * need them synchronously and in order, which LevelDB can not do.
  */
+
 import { allocatePooledBytes, bytesToLatin1, keptLatin1, latin1ToBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
+import { LargeMap } from "../../base/large-map.js";
 import { damagedStore } from "./damage.js";
 import { encodeStateKey } from "./keys.js";
 import type { StoreEntry } from "./ordered-store.js";
@@ -26,7 +28,7 @@ function recordBytes(key: string, value: string | undefined): number {
 }
 
 export class StateTable {
-  private readonly records = new Map<string, StateRecord>();
+  private readonly records = new LargeMap<string, StateRecord>();
   private bytes = 0;
 
   /** Bytes of all keys and their last values. */
@@ -59,7 +61,7 @@ export class StateTable {
 
   all(): (readonly [key: string, value: string])[] {
     const found: (readonly [key: string, value: string])[] = [];
-    for (const [key, { value }] of this.records) if (value !== undefined) found.push([key, value]);
+    for (const [key, { value }] of this.records.entries()) if (value !== undefined) found.push([key, value]);
     return found;
   }
 
