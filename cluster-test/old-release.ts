@@ -12,11 +12,11 @@ import { makeTempDir } from "../test/support/temp-dir.js";
 export const formatOneCommit = "c572e56";
 /** Defines disk format 2, which every later version must read too. */
 export const formatTwoCommit = "f0e1c4a";
-/**
- * Its members and those of this checkout must work in one cluster, so that upgrades roll. When this moves, delete the folders named
- * `last-release` in src/, and what a search for "last release" finds there. Reserve the fields in proto/ that go with them.
- */
 export const lastReleaseCommit = "e078aa20";
+/** A release of the minor version before this checkout's. docs/internals/releasing.md says what to delete when it moves. */
+export const previousMinorCommit = "27c75c9b";
+/** Users upgrade from these straight to this checkout, so their members must work in one cluster with its members. */
+export const upgradableCommits: readonly string[] = [...new Set([previousMinorCommit, lastReleaseCommit])];
 
 export interface OldRelease {
   readonly binary: ServerBinary;
@@ -56,7 +56,8 @@ export async function buildRelease(hash: string): Promise<OldRelease> {
   }
 }
 
-async function unpackSources(hash: string, directory: string): Promise<string> {
+/** Unpacks a commit below `directory`, and returns its root. */
+export async function unpackSources(hash: string, directory: string): Promise<string> {
   const source = join(directory, "source");
   const archive = join(directory, "source.tar");
   await mkdir(source);

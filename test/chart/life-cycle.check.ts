@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, wr
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { lastReleaseCommit } from "../../cluster-test/old-release.js";
+import { upgradableCommits } from "../../cluster-test/old-release.js";
 import { type Image, unpackImage } from "../package/container.js";
 import { succeed } from "../package/project.js";
 import { makeAgeKey } from "../support/age-keys.js";
@@ -304,21 +304,24 @@ test("a release with a single member begins with a snapshot of etcd", async () =
   );
 });
 
-test("the example manifest applies over that of the last release, and scales as its head says", async () => {
-  const example = "examples/kubernetes/quorate.yaml";
-  const plain = { tls: undefined, auth: undefined };
-  const current = readFileSync(join(repositoryRoot, example), "utf8");
-  const writer = release.startWriter(plain);
-  for (const [manifest, size] of [
-    [await succeed(repositoryRoot, "git", "show", `${lastReleaseCommit}:${example}`), 3],
-    [current, 3],
-    [current.replace("replicas: 3", "replicas: 5").replace('size: "3"', 'size: "5"'), 5],
-  ] as const) {
-    await release.run("kubectl", "apply", "-f", release.writeFile("quorate.yaml", manifest));
-    await release.settled(size, plain);
-    expect(await writer.lost()).toEqual([]);
-  }
-});
+test.each(upgradableCommits)(
+  "the example manifest applies over that of %s, and scales as its head says",
+  async (commit) => {
+    const example = "examples/kubernetes/quorate.yaml";
+    const plain = { tls: undefined, auth: undefined };
+    const current = readFileSync(join(repositoryRoot, example), "utf8");
+    const writer = release.startWriter(plain);
+    for (const [manifest, size] of [
+      [await succeed(repositoryRoot, "git", "show", `${commit}:${example}`), 3],
+      [current, 3],
+      [current.replace("replicas: 3", "replicas: 5").replace('size: "3"', 'size: "5"'), 5],
+    ] as const) {
+      await release.run("kubectl", "apply", "-f", release.writeFile("quorate.yaml", manifest));
+      await release.settled(size, plain);
+      expect(await writer.lost()).toEqual([]);
+    }
+  },
+);
 
 test("the API server accepts each optional part that needs no operator", async () => {
   const values = [

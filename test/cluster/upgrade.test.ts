@@ -5,8 +5,8 @@ import {
   findCommit,
   formatOneCommit,
   formatTwoCommit,
-  lastReleaseCommit,
   type OldRelease,
+  upgradableCommits,
 } from "../../cluster-test/old-release.js";
 import { caughtUp } from "../../cluster-test/standby.js";
 import { runUpgrade } from "../../cluster-test/upgrade.js";
@@ -19,11 +19,10 @@ import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary, type ServerBinary } from "../support/server-binary.js";
 import { savesSnapshotAfter } from "../support/server-log.js";
 
+type Tests = Readonly<Record<string, (old: ServerBinary, commit: string) => Promise<void>>>;
+
 /** Registers tests that need the server of an old commit. It is built once. */
-function testsWith(
-  commit: string,
-  tests: Readonly<Record<string, (old: ServerBinary) => Promise<void>>>,
-): void {
+function testsWith(commit: string, tests: Tests): void {
   const found = findCommit(commit);
   if ("missing" in found) {
     leaveOut(Object.keys(tests), found.missing);
@@ -35,12 +34,12 @@ function testsWith(
       old = await buildRelease(found.hash);
     });
     afterAll(() => old.remove());
-    for (const [title, run] of Object.entries(tests)) test(title, () => run(old.binary), 600_000);
+    for (const [title, run] of Object.entries(tests)) test(title, () => run(old.binary, commit), 600_000);
   });
 }
 
-testsWith(lastReleaseCommit, {
-  "a cluster of the last release is upgraded member by member under load and loses nothing": async (old) => {
+const upgradeTests: Tests = {
+  "a cluster of the old release is upgraded member by member under load and loses nothing": async (old) => {
     const report = await runUpgrade(requireOurBinary(), {
       old,
       // In this order an old member first leads a new one, and then a new one leads old ones.
@@ -53,7 +52,7 @@ testsWith(lastReleaseCommit, {
     });
     expect(report.operations).toBeGreaterThan(100);
   },
-  "a cluster of this release goes back to the last one member by member under load and loses nothing": async (
+  "a cluster of this release goes back to the old one member by member under load and loses nothing": async (
     old,
   ) => {
     const report = await runUpgrade(old, {
@@ -66,8 +65,8 @@ testsWith(lastReleaseCommit, {
     });
     expect(report.operations).toBeGreaterThan(100);
   },
-  "deleted keys whose dead puts are on disk stay deleted in a snapshot for the last release, and after a rollback":
-    async (old) => {
+  "deleted keys whose dead puts are on disk stay deleted in a snapshot for the old release, and after a rollback":
+    async (old, commit) => {
       const extraArgs = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
       const victims = await Victims.start(requireOurBinary(), { count: 3, extraArgs, ground: loopback });
       const stateOf = async (at: number) => {
@@ -97,7 +96,9 @@ testsWith(lastReleaseCommit, {
           victims.restart(at);
           expect(await stateOf(at)).toEqual(expected);
           if (at === 2) await victims.logged(at, "applied snapshot");
-          if (binary === old) await victims.logged(at, "finished scheduled compaction");
+          // To 0.3.0, dead puts look like an interrupted compaction, which it finishes.
+          if (binary === old && commit === "27c75c9b")
+            await victims.logged(at, "finished scheduled compaction");
         }
         expect(victims.errorLines()).toEqual([]);
       } finally {
@@ -164,7 +165,9 @@ testsWith(lastReleaseCommit, {
       await directory.remove();
     }
   },
-});
+};
+
+for (const commit of upgradableCommits) testsWith(commit, upgradeTests);
 
 // The releases that define the formats of the disk. Later ones read the data of both.
 for (const commit of [formatOneCommit, formatTwoCommit]) {

@@ -1,35 +1,38 @@
-/** A cluster rolls from the archive of the last release to the one of this checkout. */
+/** A cluster rolls from the archive of an earlier release to the one of this checkout. */
 
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import {
   findCommit,
-  lastReleaseCommit,
   packageRelease,
   packageServer,
+  upgradableCommits,
 } from "../../../cluster-test/old-release.js";
 import { runUpgrade } from "../../../cluster-test/upgrade.js";
 import { repositoryRoot } from "../../support/server-binary.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 let directory: TempDir;
-beforeAll(async () => {
+beforeEach(async () => {
   directory = await makeTempDir("releases");
 });
-afterAll(() => directory.remove());
+afterEach(() => directory.remove());
 
-test("operators replace the archive of the last release member by member, and lose nothing", async () => {
-  const found = findCommit(lastReleaseCommit);
-  if ("missing" in found) throw new Error(found.missing);
-  const old = await packageRelease(found.hash, directory.path);
-  const current = await packageServer(repositoryRoot, join(directory.path, "current"));
-  const report = await runUpgrade(current, {
-    old,
-    leader: "last",
-    writesBetween: 10,
-    cutLogs: false,
-    callMsMax: 30_000,
-    log: () => {},
-  });
-  expect(report.operations).toBeGreaterThan(100);
-});
+test.each(upgradableCommits)(
+  "operators replace the archive of %s member by member, and lose nothing",
+  async (commit) => {
+    const found = findCommit(commit);
+    if ("missing" in found) throw new Error(found.missing);
+    const old = await packageRelease(found.hash, directory.path);
+    const current = await packageServer(repositoryRoot, join(directory.path, "current"));
+    const report = await runUpgrade(current, {
+      old,
+      leader: "last",
+      writesBetween: 10,
+      cutLogs: false,
+      callMsMax: 30_000,
+      log: () => {},
+    });
+    expect(report.operations).toBeGreaterThan(100);
+  },
+);
