@@ -68,7 +68,6 @@ export type {
   LimitListResponse,
   LimitSetResponse,
   LimitUse,
-  MemberLoadResponse,
   SlowRequest,
   SlowRequestsResponse,
   UsageLimit,
@@ -118,7 +117,14 @@ export type {
   TimeoutOptions,
   TlsOptions,
 } from "./options.js";
-export type { LimitSubject, Limits, Load, Records, UsageMaxima } from "./quorate-services.js";
+export type {
+  LimitSubject,
+  Limits,
+  Load,
+  MemberLoadResponse,
+  Records,
+  UsageMaxima,
+} from "./quorate-services.js";
 export type { TimelinePosition, Timelines } from "./timelines.js";
 export type { TxnBuilder } from "./txn.js";
 export type { Watches, WatchOptions } from "./watch.js";

@@ -8,8 +8,8 @@ import {
   LimitListRequest,
   LimitListResponse,
   LimitSetResponse,
+  MemberLoadResponse as MemberLoad,
   MemberLoadRequest,
-  MemberLoadResponse,
   SlowRequestsRequest,
   SlowRequestsResponse,
   UsageLimit,
@@ -23,7 +23,7 @@ const methods = {
   keyList: clientMethod("/quorate.v1.Keys/KeyList", "read", KeyListRequest, KeyListResponse),
   limitSet: clientMethod("/quorate.v1.Limits/LimitSet", "write", UsageLimit, LimitSetResponse),
   limitList: clientMethod("/quorate.v1.Limits/LimitList", "read", LimitListRequest, LimitListResponse),
-  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoadResponse),
+  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoad),
   audit: clientMethod("/quorate.v1.Records/AuditSearch", "read", AuditSearchRequest, AuditSearchResponse),
   slow: clientMethod("/quorate.v1.Records/SlowRequests", "read", SlowRequestsRequest, SlowRequestsResponse),
 };
@@ -87,12 +87,17 @@ function bigintOf(value: IntegerLike | undefined): bigint | undefined {
   return value === undefined ? undefined : BigInt(value);
 }
 
+/** The load of a member. A program that builds one may leave out `fallbacks`; the result of `client.load.member()` always has it. */
+export interface MemberLoadResponse
+  extends Omit<MemberLoad, "fallbacks">,
+    Partial<Pick<MemberLoad, "fallbacks">> {}
+
 /** The load of single members. Available as `client.load`. */
 export class Load {
   constructor(private readonly connection: Connection) {}
 
   /** Its counts only grow: subtract those of an earlier answer. Works without a leader. */
-  member(options: EndpointCallOptions = {}): Promise<MemberLoadResponse> {
+  member(options: EndpointCallOptions = {}): Promise<MemberLoad> {
     return this.connection.unary(methods.load, {}, options);
   }
 }
