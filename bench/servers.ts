@@ -1,4 +1,5 @@
 /** The servers under test. Both kinds are started with the same options. */
+import { readFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -8,7 +9,7 @@ import { TestProcess } from "../test/support/child-process.js";
 import { type MemberPlan, memberArgs, RunningMember, startLinks } from "../test/support/cluster.js";
 import type { LateLink } from "../test/support/late-link.js";
 import { freePorts } from "../test/support/ports.js";
-import { interpreterFlags, type ServerBinary } from "../test/support/server-binary.js";
+import type { ServerBinary } from "../test/support/server-binary.js";
 import { startProbe } from "./generator.js";
 import { cpuSeconds, diskBytesMax, residentBytes, threadsCpuSeconds, writtenBytes } from "./proc.js";
 import type { Side } from "./results.js";
@@ -31,13 +32,13 @@ export function plainLaunch(binary: ServerBinary): Launch {
 }
 
 /**
- * Starts quorate with `node` itself, because bin/etcd does not pass flags to Node.js. The flags that bin/etcd uses come first.
+ * Runs the script bin/etcd, with all its settings, but with more flags of Node.js and another program.
  * `program` is a path under dist/.
  */
 export function interpreterLaunch(binary: ServerBinary, program: string, flags: readonly string[]): Launch {
   const main = join(dirname(dirname(binary.path)), "dist", program);
-  const firstArgs = [...interpreterFlags(binary.path), ...flags, main];
-  return { binary, command: process.execPath, firstArgs };
+  const script = readFileSync(binary.path, "utf8").replace(/"\$here[^"]*" (?="\$@")/, "");
+  return { binary, command: "sh", firstArgs: ["-c", script, binary.path, ...flags, main] };
 }
 
 /** How members are connected with their clients and with each other. */

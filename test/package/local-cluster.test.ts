@@ -70,6 +70,12 @@ test("a member that cannot start is named with the end of its log, and the other
   expect(firstLine).toContain(`"quorate-version": "${quorateVersion}"`);
 });
 
+test("the members have the settings of bin/etcd", async () => {
+  start(`--port=${await freePortRow(6)}`, "--verbose");
+  const line = await npm.stdout.waitFor("the resources", (text) => text.includes("process resources"));
+  expect(line).toContain('"fallbacks": []');
+});
+
 test("after nohup, the cluster survives the terminal, and says how to stop it", async () => {
   start(`--port=${await freePortRow(6)}`);
   await npm.stdout.waitFor("three ready members", (line) => line.startsWith("3 members are ready"));
@@ -85,6 +91,7 @@ test("after nohup, the cluster survives the terminal, and says how to stop it", 
 });
 
 test.each([
+  ["npm", "SIGINT"],
   ["npm", "SIGTERM"],
   ["npm", "SIGKILL"],
   ["the process that npm starts", "SIGTERM"],

@@ -34,6 +34,9 @@ import {
 } from "./local-members.js";
 import { MemberLog } from "./member-log.js";
 
+const launcher = fileURLToPath(new URL("../../../bin/etcd", import.meta.url));
+const stopWithParent = new URL("./stop-with-parent.js", import.meta.url);
+
 const restartDelayMs = 3_000;
 const shortLifeMs = 5_000;
 /** Members that still run after this time are killed. A member needs at most 1.5 s to stop. */
@@ -81,17 +84,12 @@ class LocalCluster {
 
   private startMember(member: LocalMember): void {
     const startedMs = performance.now();
-    const entry = fileURLToPath(new URL("./local-member.js", import.meta.url));
     // `detached` starts a new process group. Ctrl-C then reaches only this process, which sends each member one signal.
-    const child = spawn(
-      process.execPath,
-      [...process.execArgv, entry, ...memberArguments(member, this.members)],
-      {
-        detached: true,
-        // The member ends when the IPC channel closes (local-member.ts).
-        stdio: ["ignore", "ignore", "pipe", "ipc"],
-      },
-    );
+    const child = spawn(launcher, memberArguments(member, this.members), {
+      detached: true,
+      env: { ...process.env, NODE_OPTIONS: `--import=${stopWithParent} ${process.env.NODE_OPTIONS ?? ""}` },
+      stdio: ["ignore", "ignore", "pipe", "ipc"],
+    });
     this.children.set(member, child);
     createInterface({ input: child.stderr! }).on("line", (line) => this.onLine(member, line));
     // After "exit", the last lines may still be on their way.
