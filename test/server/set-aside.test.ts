@@ -1,6 +1,6 @@
 /** If these fail, a repair deletes the only copy of some data, or a member fills its disk with old data for ever. */
 import "../support/own-modules.js";
-import { mkdir, readdir } from "node:fs/promises";
+import { mkdir, readdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
@@ -8,6 +8,7 @@ import type { Origin } from "../../src/core/replication/identity.js";
 import type { Successor } from "../../src/server/bootstrap/successor.js";
 import { intactLineage, writeLineage } from "../../src/server/data-dir/lineage-file.js";
 import { discardNamedData, dropDataAside, setDataAside } from "../../src/server/data-dir/set-aside.js";
+import { dataDirOf, separateWalDirOf } from "../../src/server/flags/data-dir-flag.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
@@ -85,6 +86,31 @@ test("neither a full disk nor older data delete what is not shown to be continue
   await repair("d", "unproven");
   await repair("e", "unproven");
   expect(await left()).toEqual(["member.kept", "member.kept", "wal.kept", "wal.kept"]);
+});
+
+test.each(["/", "//", "/.", "/missing/.."])(
+  "directories whose flags end in %s are set aside too",
+  async (end) => {
+    const flags = (walDir: string) => ({
+      text: (name: string) => (name === "wal-dir" ? walDir : config.dataDir) + end,
+    });
+    expect(separateWalDirOf(flags(join(config.dataDir, "member/wal")))).toBeUndefined();
+    await create("a");
+    const given = flags(config.walDir);
+    config = { dataDir: dataDirOf(given), walDir: separateWalDirOf(given)! };
+    await setDataAside(config, "damaged", silentLogger);
+    expect(await left()).toEqual(replaced);
+  },
+);
+
+test("the target of a linked --wal-dir stays, and a warning names it", async () => {
+  await create("a");
+  const walDir = join(config.dataDir, "link");
+  await symlink("wal", walDir);
+  const warn = vi.fn();
+  await setDataAside({ ...config, walDir }, "empty", { ...silentLogger, warn });
+  expect(await left()).toEqual(["wal"]);
+  expect(warn.mock.calls[0]![2]).toMatchObject({ target: "wal" });
 });
 
 test("--discard-data deletes only the named data, and not under a running member", async () => {

@@ -11,6 +11,7 @@ import {
   type RestoreFlags,
   restoreMember,
 } from "../../server/data-dir/restore-member.js";
+import { dataDirOf, separateWalDirOf } from "../../server/flags/data-dir-flag.js";
 import { isUrl } from "../../storage/backups/object-store.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
@@ -70,12 +71,13 @@ export const snapshotRestoreCommand: CommandSpec = {
       throw badArguments("--mark-compacted required if --revision-bump > 0");
     }
     const name = flags.string("name");
-    const dataDir = flags.string("data-dir") || `${name}.etcd`;
+    const values = { text: (flag: string) => flags.string(flag) };
+    const dataDir = dataDirOf(values);
     const fields = { path, "data-dir": dataDir };
     const member: RestoreFlags = {
       name,
       dataDir,
-      walDir: flags.string("wal-dir") || undefined,
+      walDir: separateWalDirOf(values),
       initialCluster: flags.string("initial-cluster"),
       initialClusterToken: flags.string("initial-cluster-token"),
       advertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),

@@ -1,6 +1,5 @@
 /** With what a self-managed cluster begins: nothing, or the newest state of --restore-from. */
 
-import { join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
 import { emptyState } from "../../core/lifecycle/waiting.js";
@@ -8,6 +7,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision } from "../../core/replication/first-revision.js";
 import type { PlacePorts } from "../../member/start/find-place.js";
 import { idsAside } from "../data-dir/set-aside.js";
+import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { urlTexts } from "../flags/urls.js";
 import { type RestoreRequest, readRestoreRequest } from "./restore-request.js";
@@ -43,7 +43,7 @@ export function initialState(
       await found.restore({
         name,
         dataDir,
-        walDir: walDir === join(dataDir, "member", "wal") ? undefined : walDir,
+        walDir: walDir === usualWalDir(dataDir) ? undefined : walDir,
         initialCluster: bootstrap.initialCluster,
         initialClusterToken: bootstrap.token,
         advertisePeerUrls: urlTexts(config.advertisePeerUrls),

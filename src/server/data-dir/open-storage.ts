@@ -19,6 +19,7 @@ import { createWal, openWal, walExists } from "../../storage/wal/open.js";
 import type { WalDeps } from "../../storage/wal/wal.js";
 import type { Bootstrap } from "../bootstrap/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
+import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { storeAgreement } from "./agreement-file.js";
 import { clusterInLog, withAdvice } from "./damage-advice.js";
@@ -120,10 +121,10 @@ async function openOrCreateLog(
     const knownPeers = existingLineage(lineage, { walDir: config.walDir, loggedId });
     return { ...opened, identity, knownPeers };
   }
-  const usualWalDir = join(config.dataDir, "member", "wal");
+  const usual = usualWalDir(config.dataDir);
   // The store of a young member is still empty.
-  if ((await fromIndex) > 0 || (await walExists(usualWalDir))) {
-    const isLost = config.bootstrap.state === "auto" && config.walDir === usualWalDir;
+  if ((await fromIndex) > 0 || (await walExists(usual))) {
+    const isLost = config.bootstrap.state === "auto" && config.walDir === usual;
     throw new (isLost ? DamageError : ConfigError)(
       `${config.dataDir} has a store, but there is no Raft log in ${config.walDir}; set --wal-dir to the directory used before`,
     );

@@ -7,8 +7,8 @@
  *
  * A separate `--wal-dir` gets the same suffixes.
  */
-import { existsSync, readdirSync } from "node:fs";
-import { readdir, rm, stat } from "node:fs/promises";
+import { existsSync, lstatSync, readdirSync } from "node:fs";
+import { readdir, readlink, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
@@ -17,7 +17,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
 import { renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
-import { walExists } from "../../storage/wal/open.js";
+import { explainUnmovable, walExists } from "../../storage/wal/open.js";
 import type { Successor } from "../bootstrap/successor.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { intactLineage, newDataId } from "./lineage-file.js";
@@ -30,12 +30,27 @@ const lookIntervalMs = 5_000;
 
 type DataDirs = Pick<ServerConfig, "dataDir" | "walDir">;
 
-/** The store first: a start that finds a log without its store asks for its successor again. */
 export async function setDataAside(
   config: DataDirs,
   oldData: Successor["oldData"],
   logger: Logger,
 ): Promise<void> {
+  const { walDir } = config;
+  // The target is not moved or deleted, because it may hold more than the log.
+  if (lstatSync(walDir, { throwIfNoEntry: false })?.isSymbolicLink())
+    logger.warn(caller, "the Raft log is behind a symbolic link, which a new directory replaces", {
+      path: walDir,
+      target: await readlink(walDir),
+      advice:
+        "the old log stays in the target; to use that disk again, stop the member, move the new log there, and name it in --wal-dir",
+    });
+  await moveAside(config, oldData, logger).catch((error: NodeJS.ErrnoException) => {
+    throw error.path === walDir ? explainUnmovable(walDir, error) : error;
+  });
+}
+
+/** The store first: a start that finds a log without its store asks for its successor again. */
+async function moveAside(config: DataDirs, oldData: Successor["oldData"], logger: Logger): Promise<void> {
   if (oldData === "unproven") return keep(config, "", logger);
   // The older ones stay, because these belong to a successor that never had a vote.
   const hasOlder = pathsOf(config, replaced).some((path) => existsSync(path));

@@ -1,13 +1,12 @@
 /** Converts the flag values to a ServerConfig. The checks are etcd's, in etcd's order. */
 
-import { join } from "node:path";
 import { formatDurationMs, GoValueError, parseDurationMs, splitOnce } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
 import type { AssembleOptions, AutoCompaction } from "../../member/settings.js";
 import { type Extension, opener } from "../extension.js";
 import { buildTls, buildTlsPolicy } from "./build-tls.js";
 import { ConfigError } from "./config-error.js";
-import { dataDirOf } from "./data-dir-flag.js";
+import { dataDirOf, separateWalDirOf, usualWalDir } from "./data-dir-flag.js";
 import type { FlagValues } from "./flag-values.js";
 import { buildLogConfig } from "./log-config.js";
 import { noTls } from "./no-tls.js";
@@ -65,7 +64,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     name,
     dataDir,
     /** Directory of the Raft log. */
-    walDir: values.text("wal-dir") || join(dataDir, "member", "wal"),
+    walDir: separateWalDirOf(values) ?? usualWalDir(dataDir),
     /** Ids of the data whose loss the operator accepts. */
     discardData: values.list("discard-data"),
     listenPeerUrls: values.urls("listen-peer-urls"),

@@ -2,7 +2,7 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { Index } from "../../base/brand.js";
-import { DamageError } from "../../base/etcd/errors.js";
+import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { DurableLog, RecoveredLog } from "../../core/ports/durable-log.js";
 import { emptyConfState, type HardState } from "../../core/raft/types.js";
@@ -67,6 +67,19 @@ export async function createWal(
   }
 }
 
+const unmovableReasons: Readonly<Record<string, string>> = {
+  EBUSY: "is a mount point; use a subdirectory of it, and move any log files there",
+  ENOTDIR: "is a symbolic link or a file; name a directory itself",
+};
+
+/** A log's directory is created and set aside by a rename. Adds advice to an error which says that `directory` does not allow that. */
+export function explainUnmovable(directory: string, error: NodeJS.ErrnoException): Error {
+  const reason = unmovableReasons[error.code ?? ""];
+  return reason === undefined
+    ? error
+    : new RefusalError(`--wal-dir ${directory} ${reason}`, { cause: error });
+}
+
 async function buildWal(
   path: string,
   building: string,
@@ -83,7 +96,10 @@ async function buildWal(
   await file.write([bytes], 0);
   await file.sync();
   await syncDirectory(building);
-  await renameDurably(building, path);
+  await renameDurably(building, path).catch(async (error) => {
+    await file.close();
+    throw explainUnmovable(path, error);
+  });
   deps.logger.info(logCaller, "created the Raft log", { path });
   const hardState: HardState = { term: 0, vote: 0n, commit: 0 };
   const writer = new LogWriter({

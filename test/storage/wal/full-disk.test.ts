@@ -1,6 +1,6 @@
 /** The Raft log on a full disk. If these fail, a member stops although it had a reserve, or continues with an uncertain log. */
 import fs from "node:fs";
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -87,6 +87,12 @@ test("a failed sync is not repeated, because the content is uncertain then", asy
   };
   await expect(async () => log.append(put(1), synced)).rejects.toThrow("no space left");
   expect(calls).toBe(0);
+});
+
+test("a log is not created over a symbolic link, and the error says what to do", async () => {
+  const link = join(parent.path, "link");
+  await symlink(parent.path, link);
+  await expect(createWal(link, { metadata, segmentBytes }, deps)).rejects.toThrow("name a directory itself");
 });
 
 test("a log that could not be created leaves no files", async () => {
