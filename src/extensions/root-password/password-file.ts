@@ -4,13 +4,18 @@ import { readFileSync } from "node:fs";
 import { fileErrorText } from "../../base/file-error.js";
 import { toUtf8 } from "../../base/given-text.js";
 import { limits } from "../../base/limits.js";
+import { rootName } from "../../core/auth/auth-store.js";
 import { bcryptHash } from "../../net/api/auth/passwords.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 
-export type RootSecret = { readonly password: string } | { readonly hash: string };
+export type RootSecret = ({ readonly password: string } | { readonly hash: string }) & {
+  /** Why no new root may get this secret. A cluster that has its root does not use the file, so its members must still start. */
+  readonly mistake?: ConfigError;
+};
 
 /** `htpasswd` prints the user's name and a colon before the hash. */
-const hashLine = /^(?:[^:]*:)?(\$2[a-z]?\$\d\d\$.*)/;
+const bcryptStart = /^(?:[^:]*:)?\$2[a-z]?\$\d\d\$/;
+const advice = `write only the password, or the output of "htpasswd -nBC 10 ${rootName}"`;
 
 /** The file has one line: a password, whose spaces count, or a bcrypt hash. Errors: ConfigError. */
 export function readRootSecret(path: string): RootSecret {
@@ -22,15 +27,33 @@ export function readRootSecret(path: string): RootSecret {
     throw invalid(fileErrorText(error));
   }
   if (!isUtf8(bytes) || bytes.includes(0)) throw invalid("the file is not text; save it as UTF-8");
-  const [line, ...others] = bytes.toString().match(/[^\r\n]+/g) ?? [];
+  const [line, ...others] = bytes
+    .toString()
+    .split(/[\r\n]/)
+    .filter((each) => each.trim() !== "");
   if (others.length > 0) throw invalid("the file has more than one line");
-  if (!line?.trim()) throw invalid("the file is empty");
-  const hash = hashLine.exec(line.trimEnd())?.[1];
-  if (hash !== undefined) {
-    if (!bcryptHash.test(hash)) throw invalid("the bcrypt hash is malformed");
-    return { hash };
+  if (line === undefined) throw invalid("the file is empty");
+  const colon = line.indexOf(":");
+  const user = line.slice(0, Math.max(colon, 0)).trim();
+  const hash = line.slice(colon + 1).trim();
+  if (bcryptHash.test(hash)) {
+    if (user === "" || user === rootName) return { hash };
+    return { hash, mistake: invalid(`the hash is that of another user; ${advice}`) };
   }
+  if (bcryptStart.test(line)) throw invalid("the bcrypt hash is malformed");
+  // Only the name tells the output of `htpasswd -d` and `-p` from a password.
+  const mistake =
+    user === rootName || looksLikeHash(hash)
+      ? invalid(`the line looks like a hash or an entry of htpasswd, but only bcrypt is supported; ${advice}`)
+      : undefined;
   if (Buffer.byteLength(line) > limits.passwordBytesMax)
-    throw invalid(`the password is longer than ${limits.passwordBytesMax} bytes`);
-  return { password: line };
+    throw mistake ?? invalid(`the password is longer than ${limits.passwordBytesMax} bytes`);
+  return { password: line, ...(mistake && { mistake }) };
+}
+
+/** `$scheme$salt$digest` with at least the 22 characters of MD5, also quoted or with doubled `$`; and `{SCHEME}digest` of RFC 2307. */
+function looksLikeHash(text: string): boolean {
+  if (/^["']?\{[A-Z][A-Z\d-]{2,}\}\S{13}/.test(text)) return true;
+  const digest = text.split("$").slice(3).at(-1) ?? "";
+  return /^["']?\$+[a-z\d-]+[$,]/.test(text) && /^[./+A-Za-z\d]{22}/.test(digest);
 }

@@ -69,8 +69,8 @@ describe("the file", () => {
     expect(readRootSecret(saved(content))).toEqual({ password: " sécret " });
   });
 
-  test.each(["", ":", "root:"])("may have a hash after %j", (user) => {
-    expect(readRootSecret(saved(`${user}${hash}\n\n`))).toEqual({ hash });
+  test.each(["", ":", "root:", " ", "\ufeff\troot: "])("may have a hash after %j", (user) => {
+    expect(readRootSecret(saved(`${user}${hash} \r\n \r\n`))).toEqual({ hash });
   });
 
   test.each([
@@ -79,10 +79,32 @@ describe("the file", () => {
     ["longer than 72 bytes", "é".repeat(37)],
     ["not text", Buffer.from("sécret", "latin1")],
     ["not text", Buffer.from("secret", "utf16le")],
+    ["only bcrypt", `$6$salt$${"a".repeat(86)}`],
     ["malformed", hash.slice(0, -1)],
   ])("is refused with %j", (reason, content) => {
     expect(() => readRootSecret(saved(content))).toThrow(reason);
   });
+
+  test.each([
+    "root:rqXexS6ZhobKA",
+    `admin:$apr1$salt$${"a".repeat(22)}`,
+    ` $5$rounds=5000$salt$${"a".repeat(43)}`,
+    `$argon2id$v=19$m=16,t=2,p=1$c2FsdA$${"a".repeat(22)}`,
+    "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=",
+    `"${hash}"`,
+    `alice:${hash}`,
+  ])("is a mistake with hash %#, which the error does not show", (line) => {
+    const { mistake } = readRootSecret(saved(line));
+    expect(mistake?.message).toContain("htpasswd -nBC");
+    expect(mistake?.message).not.toContain(line.slice(-10));
+  });
+
+  test.each(["root", "rqXexS6ZhobKA", "a:b", "$ecret$1$", "$6$dollars", "{ABC}d"])(
+    "may have the password %s",
+    (password) => {
+      expect(readRootSecret(saved(password))).toEqual({ password });
+    },
+  );
 
   test("must exist", async () => {
     const rootPasswordFile = join(directory.path, "missing");
