@@ -26,7 +26,10 @@ export class AuthSetup {
   constructor(
     private readonly options: { readonly secret: RootSecret; readonly cost: number },
     private readonly deps: Pick<MemberExtensionContext, "member" | "clock" | "timers" | "logger" | "fail">,
-  ) {}
+  ) {
+    const error = options.secret.mistake;
+    if (error !== undefined) deps.logger.warn(caller, "--root-password-file cannot create root", { error });
+  }
 
   get isEnabled(): boolean {
     return this.deps.member.access.auth.enabled;
@@ -78,6 +81,7 @@ export class AuthSetup {
     if (this.isEnabled) return;
     const root = member.access.auth.user(rootName);
     if (root === undefined) {
+      if (this.options.secret.mistake !== undefined) throw this.options.secret.mistake;
       this.newHash ??= await this.hashWith(this.options.cost);
       const user = newMessage(AuthUserAddRequest, { name: rootName, hashedPassword: btoa(this.newHash) });
       await propose(RequestField.AuthUserAdd, AuthUserAddRequest.encode(user));

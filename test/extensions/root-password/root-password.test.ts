@@ -1,4 +1,5 @@
 /** If these fail, anybody can read or take over a cluster that was installed with a password, or its operator is locked out. */
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -141,6 +142,18 @@ test("a hash in the file is not itself the password", async () => {
   await start(0, { rootPasswordFile: saved(hash) });
   expect(await logIn("secret")).not.toBe("");
   expect(await logIn(hash)).toBe("");
+});
+
+test("another kind of hash creates no root, but a cluster that has its root still starts", async () => {
+  const line = "root:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=";
+  const refused = expect(start(0, { rootPasswordFile: saved(line) })).rejects.toThrow();
+  expect(String(await once(servers[0]!, "error"))).toContain("only bcrypt is supported");
+  await refused;
+  await (await start(0, { rootPasswordFile: saved("secret") })).stop();
+  warnings = [];
+  await start(0, { rootPasswordFile: saved(line) });
+  expect(await logIn("secret")).not.toBe("");
+  expect(warnings).toContain("--root-password-file cannot create root");
 });
 
 test("an existing root keeps its password, with a warning", async () => {
