@@ -53,7 +53,7 @@ export class ClientGate implements Gate {
     });
     // Before the events and answers of the turn.
     deps.driver.on("note", ({ reads }) => {
-      this.noteAuth({ isLate: deps.core.state.standby.follows });
+      this.noteAuth({ isLate: deps.core.state.replication.isReadOnly });
       if (this.known === "current" && this.closure === undefined) return;
       if (reads.length > 0 || deps.core.decidesAlone) this.known = "current";
       this.review();
