@@ -87,10 +87,12 @@ function bigintOf(value: IntegerLike | undefined): bigint | undefined {
   return value === undefined ? undefined : BigInt(value);
 }
 
-/** The load of a member. A program that builds one may leave out `fallbacks`; the result of `client.load.member()` always has it. */
-export interface MemberLoadResponse
-  extends Omit<MemberLoad, "fallbacks">,
-    Partial<Pick<MemberLoad, "fallbacks">> {}
+/** The load of a member. */
+export interface MemberLoadResponse extends Omit<MemberLoad, "fallbacks"> {
+  /** A list of `{ text, advice }`. The result of `client.load.member()` always has it, with its exact type. */
+  // biome-ignore lint/suspicious/noExplicitAny: programs of 0.3 leave it out, and those of 0.4.0 read it without a check.
+  fallbacks?: any;
+}
 
 /** The load of single members. Available as `client.load`. */
 export class Load {
