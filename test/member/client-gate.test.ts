@@ -12,7 +12,11 @@ function restarted() {
   const [on, onBusyChange] = [vi.fn(), vi.fn()];
   const own = { clientUrls: ["url"] };
   let nowMs = 0;
-  const state = { auth: { enabled: false }, replication: { isReadOnly: false }, membership: { member: () => own } };
+  const state = {
+    auth: { enabled: false },
+    replication: { isReadOnly: false },
+    membership: { member: () => own },
+  };
   const deps = {
     core: { state, ahead: [] as object[] },
     driver: { on, onTick() {} },
@@ -84,7 +88,11 @@ test("a serializable read waits for a short load of a snapshot, and is refused d
 test.each<[string, number, Step]>([
   ["its own log", 0, ({ turn }) => turn(0)],
   ["a snapshot", 1, ({ setBusy }) => setBusy(false)],
-  ["its primary", 1, ({ replication, turn }) => [Object.assign(replication, { isReadOnly: true }), turn(0), turn(0)]],
+  [
+    "its primary",
+    1,
+    ({ replication, turn }) => [Object.assign(replication, { isReadOnly: true }), turn(0), turn(0)],
+  ],
 ])("a member that hears of `auth enable` from %s ends its streams %d times", (_source, times, hear) => {
   const member = restarted();
   const revoked = vi.fn();

@@ -36,10 +36,7 @@ export function readRootSecret(path: string): RootSecret {
   const colon = line.indexOf(":");
   const user = line.slice(0, Math.max(colon, 0)).trim();
   const hash = line.slice(colon + 1).trim();
-  if (bcryptHash.test(hash)) {
-    if (user === "" || user === rootName) return { hash };
-    return { hash, mistake: invalid(`the hash is that of another user; ${advice}`) };
-  }
+  if (bcryptHash.test(hash)) return { hash };
   if (bcryptStart.test(line)) throw invalid("the bcrypt hash is malformed");
   // Only the name tells the output of `htpasswd -d` and `-p` from a password.
   const mistake =

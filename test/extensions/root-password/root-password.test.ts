@@ -70,7 +70,7 @@ describe("the file", () => {
     expect(readRootSecret(saved(content))).toEqual({ password: " sécret " });
   });
 
-  test.each(["", ":", "root:", " ", "\ufeff\troot: "])("may have a hash after %j", (user) => {
+  test.each(["", ":", "root:", "admin:", " ", "\ufeff\troot: "])("may have a hash after %j", (user) => {
     expect(readRootSecret(saved(`${user}${hash} \r\n \r\n`))).toEqual({ hash });
   });
 
@@ -93,7 +93,6 @@ describe("the file", () => {
     `$argon2id$v=19$m=16,t=2,p=1$c2FsdA$${"a".repeat(22)}`,
     "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=",
     `"${hash}"`,
-    `alice:${hash}`,
   ])("is a mistake with hash %#, which the error does not show", (line) => {
     const { mistake } = readRootSecret(saved(line));
     expect(mistake?.message).toContain("htpasswd -nBC");
