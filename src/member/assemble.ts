@@ -32,6 +32,7 @@ import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
+import { StalledWrites } from "./health/stalled-writes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { openLifecycle } from "./lifecycle/open-lifecycle.js";
 import { LocalAccess } from "./local-access.js";
@@ -103,7 +104,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   // Requests of clients.
   const electionMs = options.electionTicks * options.heartbeatMs;
   const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(context);
-  const requests = new MemberRequests(own, { ...context, leaders });
+  const requests = new MemberRequests(own, { ...context, leaders, space });
   const leases = new LeaseRouter(own, { ...context, leaders, requests });
   const hub = openWatchHub({ ...context, keeper });
   const keys = new LocalKeys(own, { ...context, keeper, hub });
@@ -127,6 +128,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const intake = new DiskIntake(own, { ...context, space, cluster });
   const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster, intake });
   const gate = new ClientGate(own, { ...context, requests, cluster, intake, keeper });
+  const stall = new StalledWrites(own, { ...context, keeper });
   const election = new EarlyElection(own, context);
   replaceStalledLeader(own, context);
 
@@ -137,7 +139,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const saved = { keeper, requests, cluster, health, timelines, hashes };
   const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
-  const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake });
+  const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake, stall });
   const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle, space };
 
   const parts = {

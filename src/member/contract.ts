@@ -70,8 +70,10 @@ export interface MemberStatus {
   readonly backup: BackupStatus | undefined;
   /** Why this member serves no data; undefined if it does. */
   readonly apart: string | undefined;
-  /** Set while its disk is full, or nearly so. */
+  /** Set while its disk is full, or nearly so. Where deleting keys does not help, "; " and what does follow. */
   readonly diskProblem?: string | undefined;
+  /** What writes wait for, if none has completed for as long as a request may take. */
+  readonly stall?: string | undefined;
 }
 
 export interface HashKvResult {
@@ -273,7 +275,7 @@ export interface Upkeep {
   shortage(bytes: number): string | undefined;
   /** The same for memory alone. */
   memoryShortage(kind: DataKind): string | undefined;
-  /** The same for the disks alone: those of this member, the leader and a quorum. */
+  /** For a standby, which waits by itself: why the disks cannot take `bytes` right now. Otherwise they count as used. */
   diskShortage(bytes: number): string | undefined;
   /** Calls `listener` again and again while the disk of this member is nearly full, until the result is called. */
   onDiskShortage(listener: () => void): () => void;

@@ -12,6 +12,7 @@
  * A follower takes entries for half of the margin. Deletes may take the margin, and most of what the reserve can lend.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
+ * That is the worst case, so it only makes requests wait. So does a margin that the next flush and log compaction will free again.
  */
 
 import { InOrder } from "../base/in-order.js";
@@ -20,6 +21,7 @@ import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
 import { copiesWritten, type DiskHeadroom, type FlushNeeds } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
+import { DiskWaits } from "./disk-waits.js";
 import { isDiskFull } from "./write-with-reserve.js";
 
 /** Of the fuller disk, if the Raft log is on another one than the store. */
@@ -60,6 +62,9 @@ const marginPart = 1 / 16;
 const plentyBytes = limits.diskReserveBytesMin + limits.diskMergeBytesMax + 2 * limits.diskMarginBytesMax;
 /** A check of an idle member looks at its files only if other programs changed the free space by this part of what is left. */
 const changedPart = 1 / 8;
+/** Checks for which requests wait in the margin: 3 s. A flush and a log compaction begin within 2 s, and a request times out after 7 s. */
+const settleChecksMax = 6;
+const blockedText = "the disk of the data directory or of the log is full, and writes wait for it";
 
 export class ReservedHeadroom implements DiskHeadroom {
   logIsLarge = false;
@@ -80,9 +85,8 @@ export class ReservedHeadroom implements DiskHeadroom {
   private acceptedBytes = 0;
   /** `runningBytes`: what the writes under way need. `owedBytes`: what the reserve has lent and not got back. */
   private readonly loans = { runningBytes: 0, owedBytes: 0 };
-  /** Writes wait only between `prepare` and `stop`, because no check would wake them. "waiting": the log has said that one does. */
-  private phase: "starting" | "running" | "waiting" | "stopped" = "starting";
-  private readonly checkWaiters: (() => void)[] = [];
+  private readonly waits: DiskWaits;
+  private checksInMargin = 0;
   private readonly shortageListeners = new Set<() => void>();
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
@@ -92,26 +96,27 @@ export class ReservedHeadroom implements DiskHeadroom {
   constructor(
     private readonly disk: ReserveDisk,
     private readonly logger: Logger,
-  ) {}
+  ) {
+    this.waits = new DiskWaits(logger);
+  }
 
   /** Makes the least reserve. To be called before the member serves clients, because the start may have used it. */
   prepare(): Promise<void> {
-    this.phase = "running";
+    this.waits.start();
     return this.check();
   }
 
   /** Writes wait no longer, so that the member can stop. */
   stop(): void {
-    this.phase = "stopped";
-    for (const wake of this.checkWaiters.splice(0)) wake();
+    this.waits.stop();
   }
 
   /** Measures the disk, and lets the reserve grow. To be called now and then. */
   readonly check = oneAtATime(async () => {
+    this.checksInMargin++;
     if (!(await this.isAsBefore())) await this.measureAndGrow();
-    if (this.reason !== undefined) for (const listener of this.shortageListeners) listener();
-    if (this.phase === "waiting" && this.checkWaiters.length === 0) this.phase = "running";
-    for (const wake of this.checkWaiters.splice(0)) wake();
+    if (this.refusal !== undefined) for (const listener of this.shortageListeners) listener();
+    this.waits.retry();
   });
 
   onShortage(listener: () => void): () => void {
@@ -140,23 +145,37 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   shortage(bytes: number): string | undefined {
     this.settledBytes = undefined;
+    const diskBytes = copiesWritten * bytes;
+    if (this.reason === undefined && diskBytes > this.roomBytes) this.judge(diskBytes);
+    return this.refusal;
+  }
+
+  admit(bytes: number, unappliedBytes: number): boolean {
     // While there is a shortage, only `check` measures: refused requests must cost little.
-    if (this.reason !== undefined) return this.reason;
-    const leftBytes = this.roomBytes - marginOf(this.space.totalBytes);
-    // One request may reach into the margin, because space may have been freed since the measurement.
-    const bytesMax = this.acceptedBytes > leftBytes ? leftBytes : this.roomBytes;
-    this.acceptedBytes += copiesWritten * bytes;
-    if (this.acceptedBytes > bytesMax) this.judge();
+    if (this.shortage(bytes) !== undefined) return false;
+    const diskBytes = copiesWritten * bytes;
+    // A measurement does not show what is still on its way to the disk.
+    const leftBytes = this.clientRoomBytes - copiesWritten * unappliedBytes;
+    // One request may reach into the margin, so that a measurement finds a shortage in the end.
+    const fits = leftBytes > 0 && diskBytes <= leftBytes + marginOf(this.space.totalBytes);
+    if (fits) this.acceptedBytes += diskBytes;
     // Early enough that the next measurement comes before the rest is used up.
-    else if (2 * this.acceptedBytes > leftBytes) void this.measureSpace();
-    // A refused request must not take the space of the delete that follows it.
-    if (this.reason !== undefined) this.acceptedBytes -= copiesWritten * bytes;
-    return this.reason;
+    if (this.acceptedBytes + diskBytes > leftBytes) void this.measureSpace();
+    return fits;
   }
 
   get clientRoomBytes(): number {
-    if (this.reason !== undefined) return 0;
-    return Math.max(0, this.roomBytes - marginOf(this.space.totalBytes) - this.unmeasuredBytes);
+    if (this.refusal !== undefined) return 0;
+    // Other members take 0 for a shortage.
+    return this.roomBytes - marginOf(this.space.totalBytes) - this.unmeasuredBytes || 1;
+  }
+
+  get isBlocked(): boolean {
+    return this.waits.isBlocked;
+  }
+
+  private get refusal(): string | undefined {
+    return this.isBlocked ? blockedText : this.reason;
   }
 
   admitEntries(bytes: number, reserve: "kept" | "used"): boolean {
@@ -197,7 +216,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     await (bytes === "merge" ? this.measure() : this.measureSpace());
     // Of a merge, only the table for the log is certain. A batch adds its size to the share of the next start.
     while (!this.fits(bytes === "merge" ? this.files.levelLogBytes : 2 * bytes, "used"))
-      if (!(await this.waitForSpace())) break;
+      if (!(await this.waits.wait())) break;
     const { loans, files } = this;
     const loanBytes = slackBytes + (bytes === "merge" ? files.levelLogBytes + files.tableBytes : bytes);
     loans.runningBytes += loanBytes;
@@ -223,23 +242,15 @@ export class ReservedHeadroom implements DiskHeadroom {
     return storeFreeBytes < Math.max(this.files.wantedBytes, clientsNeedBytes);
   }
 
-  async giveUp(bytes: number): Promise<boolean> {
+  async giveUp(bytes: number, error?: unknown): Promise<boolean> {
+    this.waits.noteFailure();
     const isFreed = await this.tasks.run(async () => {
-      if (this.phase === "starting") return this.release(bytes + this.files.levelLogBytes + slackBytes, 0);
+      if (this.waits.isStarting) return this.release(bytes + this.files.levelLogBytes + slackBytes, 0);
       await this.look();
       // Less than the write needs would only go to the program that fills the disk.
       return this.fits(bytes, "used") && this.release(bytes + slackBytes, this.startBytes);
     });
-    return isFreed || this.waitForSpace();
-  }
-
-  /** Resolves after the next check. False if there will be none. */
-  private async waitForSpace(): Promise<boolean> {
-    if (this.phase === "starting" || this.phase === "stopped") return false;
-    if (this.phase === "running") this.logger.warn(caller, "the disk is full; writes wait for free space");
-    this.phase = "waiting";
-    await new Promise<void>((resolve) => this.checkWaiters.push(resolve));
-    return true;
+    return isFreed || this.waits.wait(error);
   }
 
   /** Frees up to `bytes` of the reserve, and leaves it `leftBytes`. False if nothing was freed. */
@@ -306,14 +317,28 @@ export class ReservedHeadroom implements DiskHeadroom {
     return this.space.freeBytes + this.space.reservedBytes - this.keptBytes;
   }
 
-  private judge(): void {
+  /** The room that comes back by itself: a flush leaves one of its two copies, and a log compaction one segment. */
+  private get returningBytes(): number {
+    const pendingBytes = this.space.flushBytes / 2;
+    const canFlush = this.space.freeBytes >= limits.diskReserveBytesMin + pendingBytes;
+    if (!canFlush || this.checksInMargin > settleChecksMax) return 0;
+    const logBytes = this.logIsLarge ? this.files.logBytes - limits.walSegmentBytes : 0;
+    return pendingBytes + Math.max(pendingBytes, logBytes);
+  }
+
+  /** `requestBytes`: what one request needs. */
+  private judge(requestBytes = 0): void {
     const { freeBytes, totalBytes, reservedBytes } = this.space;
     const { logBytes } = this.files;
     const marginBytes = marginOf(totalBytes);
-    const roomBytes = this.roomBytes - this.acceptedBytes;
-    this.logIsLarge = logBytes > limits.walSegmentBytes && roomBytes < logBytes;
+    const { roomBytes } = this;
+    this.logIsLarge = logBytes > limits.walSegmentBytes && roomBytes - this.acceptedBytes < logBytes;
+    if (roomBytes >= marginBytes) this.checksInMargin = 0;
     const wasShort = this.reason !== undefined;
-    const isShort = roomBytes < (wasShort ? 2 * marginBytes : marginBytes);
+    const willPass = roomBytes + this.returningBytes >= Math.max(2 * marginBytes, requestBytes);
+    const isShort = wasShort
+      ? roomBytes < 2 * marginBytes
+      : roomBytes < Math.max(marginBytes, requestBytes) && !willPass;
     this.reason = isShort ? shortageText(freeBytes + reservedBytes, this.keptBytes + marginBytes) : undefined;
     if (isShort === wasShort) return;
     const fields = { "free-bytes": freeBytes, "reserve-bytes": reservedBytes, "disk-bytes": totalBytes };

@@ -7,7 +7,7 @@
 export const diskFullRetryMs = 5_000;
 
 /** See `DiskHeadroom.giveUp`. */
-export type ReleaseReserve = (bytes: number) => Promise<boolean> | boolean;
+export type ReleaseReserve = (bytes: number, error: unknown) => Promise<boolean> | boolean;
 
 /** `write` must be repeatable: a failed one has changed nothing but its own place. */
 export async function writeWithReserve<Result>(
@@ -19,7 +19,7 @@ export async function writeWithReserve<Result>(
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || !(await releaseReserve(bytes))) throw error;
+      if (!isDiskFull(error) || !(await releaseReserve(bytes, error))) throw error;
     }
   }
 }

@@ -2,11 +2,13 @@
 import { type CoreEvent, type Effects, noEffects } from "../../src/core/member/events.js";
 import type { PartContext } from "../../src/member/context.js";
 import { type Driver, type TurnListener, type TurnStep, turnSteps } from "../../src/member/driver.js";
+import type { StalledWrites } from "../../src/member/health/stalled-writes.js";
 import type { LogBacklog } from "../../src/member/log-backlog.js";
 import type { MemberParts } from "../../src/member/member.js";
 
 /** Whatever a part may ask for. */
-export type Parts = PartContext & MemberParts & { readonly backlog: LogBacklog };
+export type Parts = PartContext &
+  MemberParts & { readonly backlog: LogBacklog; readonly stall: StalledWrites };
 
 export interface FakeDriver extends Driver {
   /** Reports a turn with these effects to the listeners. */

@@ -9,6 +9,7 @@ import { seededRandom } from "../../src/base/prng.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { type CoreEvent, noEffects } from "../../src/core/member/events.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
@@ -32,6 +33,7 @@ function requestsOf(
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
     memory: testMemory,
+    space: ampleRoom,
   } as unknown as Parts;
   const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   const requests = new MemberRequests(options, deps);

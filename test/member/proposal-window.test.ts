@@ -1,12 +1,14 @@
 /** If this fails, writes without a quorum fill the memory of a member, or a burst of writes is refused in a small container. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
+import { noSpaceError, storeError } from "../../src/base/etcd/errors.js";
 import { Histogram } from "../../src/base/etcd/metrics.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
-import { PutRequest } from "../../src/gen/etcdserver.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
+import { DeleteRangeRequest, LeaseGrantRequest, PutRequest, TxnRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, type TestMember } from "../core/lease/core-cluster.js";
@@ -23,12 +25,13 @@ function put(valueBytes = 1_000): Uint8Array {
   return PutRequest.encode(newMessage(PutRequest, request)).finish();
 }
 
-function writerAt(member: TestMember) {
+function writerAt(member: TestMember, space = ampleRoom) {
   const driver = fakeDriver((event) => member.core.step(event));
   member.observe = driver.report;
   const deps = {
     core: member.core,
     memory: testMemory,
+    space,
     driver,
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => 0 },
@@ -56,7 +59,7 @@ function elected(): CoreCluster {
 
 test("a burst at all members waits for room in the leader's log, and so does a write above every share", () => {
   const cluster = elected();
-  const writers = cluster.members.map(writerAt);
+  const writers = cluster.members.map((member) => writerAt(member));
   for (const { write } of writers)
     for (let count = 0; count < 10; count++) write(put(count === 5 ? 9_000 : 1_000));
   for (let round = 0; round < 10; round++) cluster.settle();
@@ -89,4 +92,63 @@ test("writes that were lost on their way to the leader hold up others for an ele
   for (let tick = 0; tick < defaultTimers.electionTicks; tick++) driver.passTick();
   cluster.settle();
   expect(outcomes).toEqual(["put"]);
+});
+
+describe("puts that wait for disk space", () => {
+  function held() {
+    const cluster = elected();
+    const space = { ...ampleRoom, admit: () => false };
+    const follower = cluster.followers[0]!;
+    const writer = writerAt(follower, space);
+    follower.givenUp = (ids) => writer.requests.givenUp(ids);
+    const passTick = (nowMs = 0): void => {
+      writer.driver.passTick(nowMs);
+      cluster.settle();
+    };
+    writer.write();
+    passTick();
+    expect([writer.outcomes, writer.requests.pendingBytes]).toEqual([[], 0]);
+    return { ...writer, space, passTick, mvcc: cluster.leader.core.state.mvcc };
+  }
+
+  test("are applied when there is some, unless they were cancelled", () => {
+    const { space, write, passTick, outcomes } = held();
+    write(put(), true);
+    space.admit = () => true;
+    passTick();
+    expect(outcomes).toEqual([storeError("Canceled"), "put"]);
+  });
+
+  test("end at their deadline, and have no effect", () => {
+    const { space, passTick, requests, mvcc } = held();
+    passTick(5_000);
+    space.admit = () => true;
+    passTick(5_000);
+    expect([requests.proposalsPending, requests.pendingBytes, mvcc.revision]).toEqual([0, 0, 1]);
+  });
+
+  test("are refused as soon as the disk is known to be full", () => {
+    const { space, passTick, outcomes } = held();
+    space.shortage = () => "full";
+    passTick();
+    expect(outcomes).toEqual([noSpaceError("full")]);
+  });
+
+  test("hold up no delete and no lease", async () => {
+    const { requests, passTick, outcomes } = held();
+    const value = newMessage(DeleteRangeRequest, { key: latin1ToBytes("k") });
+    const txn = newMessage(TxnRequest, { success: [{ request: { $case: "requestDeleteRange", value } }] });
+    const answers = [
+      requests.propose(RequestField.DeleteRange, DeleteRangeRequest.encode(value).finish(), patientClient),
+      requests.propose(RequestField.Txn, TxnRequest.encode(txn).finish(), patientClient),
+      requests.propose(
+        RequestField.LeaseGrant,
+        LeaseGrantRequest.encode({ ID: 1n, TTL: 60n }).finish(),
+        patientClient,
+      ),
+    ];
+    passTick();
+    expect([requests.proposalsPending, outcomes]).toEqual([1, []]);
+    await Promise.all(answers);
+  });
 });

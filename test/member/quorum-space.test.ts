@@ -50,7 +50,18 @@ test("writes that a member has not applied count against its report, also before
   report(2n, 0);
   // Of the 15 that are left, a third is the share of this member.
   report(3n, 20, lastIndex - 5);
-  expect([1, 2, 3].map(() => space.shortage(entryBytes) === undefined)).toEqual([true, true, false]);
+  expect([1, 2, 3].map(() => space.admit(entryBytes))).toEqual([true, true, false]);
+  expect(space.shortage(entryBytes)).toBeUndefined();
+  report(3n, 20);
+  expect(space.admit(entryBytes)).toBe(true);
+});
+
+test("writes wait for a leader whose own writes may need all of its space, unless they can never fit", () => {
+  const { space, report } = cluster({ leader: 2n });
+  report(2n, -1);
+  expect([space.admit(1), space.shortage(1)]).toEqual([false, undefined]);
+  report(2n, 1);
+  expect(space.shortage(10 * entryBytes)).toContain("nearly full");
 });
 
 test("a report expires, because its member may now run a release that sends none", () => {

@@ -7,6 +7,7 @@ import { type Random, seededRandom } from "../../src/base/prng.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import { type CoreEvent, noEffects } from "../../src/core/member/events.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { RequestIds } from "../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { patientClient } from "../support/callers.js";
@@ -68,7 +69,15 @@ function startMember(wallMs: number, random: Random): Started {
   const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
   const core = { state: { auth: {}, membership: {} } };
   // A proposal goes only to the driver, so the other dependencies are never used.
-  const deps = { core, clock, driver, random, requestTimes, memory: testMemory } as unknown as Parts;
+  const deps = {
+    core,
+    clock,
+    driver,
+    random,
+    requestTimes,
+    memory: testMemory,
+    space: ampleRoom,
+  } as unknown as Parts;
   return { requests: new MemberRequests(options, deps), events };
 }
 

@@ -13,6 +13,7 @@ import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { anonymous, type Caller } from "../../src/core/auth/caller.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { thisMember } from "../../src/core/ports/peer-transport.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
@@ -42,6 +43,7 @@ function setUp() {
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
     memory: testMemory,
+    space: ampleRoom,
   } as unknown as Parts;
   const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   return { cluster, member, clock, events, featureVersions, requests: new MemberRequests(options, deps) };

@@ -11,10 +11,11 @@ import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StatusCode } from "../../src/http2/rpc.js";
 import { RawClient } from "../net/api/raw-client.js";
+import { runToEnd } from "../support/child-process.js";
 import { type ClusterPlan, clientEndpoint, planCluster, RunningMember } from "../support/cluster.js";
 import { isLeftOut } from "../support/leave-out.js";
 import { RemoteFailpoints } from "../support/remote-failpoints.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { repositoryRoot, requireOurBinary } from "../support/server-binary.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../support/small-disks.js";
 
 const mib = 1024 * 1024;
@@ -116,6 +117,37 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
     const blocks = await Promise.all(names.map(async (name) => (await stat(join(disk, name))).blocks));
     return blocks.reduce((sum, count) => sum + 512 * count, 0);
   }
+
+  async function expectReported(health: string, why: RegExp): Promise<void> {
+    await expect.poll(async () => (await member.get("/health")).body).toContain(health);
+    const args = ["why", `--endpoints=${member.endpoint}`];
+    await expect
+      .poll(async () => (await runToEnd(join(repositoryRoot, "bin/quorate"), args)).stdout)
+      .toMatch(why);
+    // A restart would not help, and reads work.
+    for (const path of ["/livez", "/readyz", "/health?exclude=NOSPACE&serializable=true"])
+      expect((await member.get(path)).status).toBe(200);
+  }
+
+  test("that only lacks inodes is reported until it has some", async () => {
+    await start();
+    await small.leaveInodes(member.plan, 0);
+    await put("a");
+    await expectReported("NOSPACE: the disk", /writes\s+wait.*df\s+-i/s);
+    await expect(put("b")).rejects.toThrow("database space exceeded");
+    await small.leaveInodes(member.plan, 1_000);
+    await member.healthy();
+    await put("b");
+    await expectValues(["a", "b"]);
+  });
+
+  test("or any other cause that stalls the writes is reported", async () => {
+    const failpoints = await RemoteFailpoints.choosePort();
+    await start(failpoints.env);
+    await failpoints.sleepOnce("walBeforeSync", "1h");
+    await expect(put("a", 1)).rejects.toThrow("timed out");
+    await expectReported("STALLED: writes wait", /writes\s+wait.*iostat/s);
+  });
 
   test("of another program: writes are refused until there is room, and starts lose nothing", async () => {
     await start();

@@ -82,10 +82,15 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await expect.poll(() => quorate(roomy, "del", "k", "--prefix")).toMatch(/^\d+$/);
     const revision = await statusField(roomy, "Revision");
     await expect.poll(() => quorate(roomy, "compact", `${revision}`)).toContain("compacted");
-    // One by one: a fast series is refused until the next reports of space, and its repetitions would fill the disks again.
+    // One by one: the members free their space at different times, and repetitions of a series would fill the disks again.
     for (let count = 0; count < 5; count++)
       await expect.poll(() => put(roomy, 1).then(() => "accepted")).toBe("accepted");
     expect(members.map(({ process }) => process.running)).toEqual([true, true, true]);
+  });
+
+  test("refuses no burst that fits", async () => {
+    const { members } = await cluster(3, 3);
+    await Promise.all(Array.from({ length: 12 }, () => put(members[0]!, 1)));
   });
 
   test("of one member pauses, also with a snapshot, and resumes by itself", async () => {

@@ -10,6 +10,7 @@ import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-reque
 import { subjectOfEntry } from "../../src/core/apply/request-subject.js";
 import { RequestTimes, requestName } from "../../src/core/apply/request-times.js";
 import { type Effects, noEffects } from "../../src/core/member/events.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
@@ -52,6 +53,7 @@ describe("requests that go through the log", () => {
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
       random: seededRandom(1),
       memory: testMemory,
+      space: ampleRoom as unknown as Parts["space"],
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     };
     const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 5_000 };

@@ -12,7 +12,7 @@
 
 import type { Index, Revision } from "../../src/base/brand.js";
 import { bytesToLatin1, equalBytes } from "../../src/base/bytes.js";
-import { isStoreError, StoreError } from "../../src/base/etcd/errors.js";
+import { isStoreError, noSpaceError, StoreError } from "../../src/base/etcd/errors.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import type { Caller } from "../../src/core/auth/caller.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
@@ -72,6 +72,7 @@ export class ClientChecks {
     write.answer = answer;
     const { history } = this.deps;
     if (isUnknown(answer) || isStoreError(answer, "RequestTooManyRequests")) return;
+    if (isRefusedForSpace(answer) && history.indexOf(write.id) === undefined) return;
     this.answeredCount++;
     const index = history.indexOf(write.id);
     const applied = index === undefined ? undefined : history.appliedAt(index);
@@ -185,4 +186,8 @@ export function isUnknown(outcome: ApplyResult | StoreError): boolean {
     outcome instanceof StoreError &&
     (["Timeout", "TimeoutDueToLeaderFail", "Stopped"] as const).some((code) => isStoreError(outcome, code))
   );
+}
+
+export function isRefusedForSpace(answer: unknown): boolean {
+  return answer instanceof StoreError && answer.message.startsWith(noSpaceError("").message);
 }

@@ -281,9 +281,9 @@ export function withProposal<Value>(
   // A request may wait in the window, so the core need not get it in this call.
   const { window } = requests as unknown as { readonly window: ProposalWindow };
   const { add } = window;
-  window.add = (id, data) => {
+  window.add = (id, ...rest) => {
     proposed(id);
-    add.call(window, id, data);
+    add.call(window, id, ...rest);
   };
   try {
     return call();

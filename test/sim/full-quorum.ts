@@ -7,9 +7,10 @@
  * - With free space, each member accepts puts again.
  */
 import { RequestField } from "../../src/core/apply/raft-request.js";
+import { isRefusedForSpace } from "./client-checks.js";
 import { Dice } from "./dice.js";
 import type { MemberProcess } from "./member-process.js";
-import { encodeCompaction, encodeDelete } from "./requests.js";
+import { encodeCompaction, encodeDelete, encodePut } from "./requests.js";
 import { type ScriptDeps, ScriptedClient } from "./scripted-client.js";
 import { Violation } from "./violation.js";
 
@@ -71,9 +72,18 @@ export class FullQuorum {
 
   /** False if it is refused. */
   private async put(at: MemberProcess): Promise<boolean> {
-    if (at.running!.member.upkeep.shortage(putBytes) !== undefined) return false;
-    expect(await this.client.put(at, putBytes), `a put that ${at.name} has admitted is not committed`);
-    return true;
+    const body = encodePut("s", new Uint8Array(putBytes), { prevKv: false, lease: 0n });
+    const isCommitted = await this.client.call(at, async ({ requests }, caller) => {
+      try {
+        await requests.propose(RequestField.Put, body, caller);
+        return true;
+      } catch (error) {
+        if (isRefusedForSpace(error)) return false;
+        throw error;
+      }
+    });
+    expect(isCommitted !== undefined, `a put that ${at.name} has admitted is not committed`);
+    return isCommitted === true;
   }
 }
 

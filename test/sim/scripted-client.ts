@@ -97,7 +97,7 @@ export class ScriptedClient {
     );
   }
 
-  private call<Answer>(
+  call<Answer>(
     at: MemberProcess,
     serve: (running: Running, caller: Caller) => PromiseLike<Answer>,
   ): Promise<Answer | undefined> {

@@ -4,6 +4,7 @@ import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
 import { type ReserveDisk, ReservedHeadroom } from "../../src/storage/disk-headroom.js";
+import { writeWithReserve } from "../../src/storage/write-with-reserve.js";
 
 const mib = 1024 * 1024;
 
@@ -77,11 +78,13 @@ describe("requests that add data", () => {
     await headroom.check();
     const requestBytes = mib;
     let accepted = 0;
-    while (headroom.shortage(requestBytes) === undefined) {
+    while (headroom.admit(requestBytes, 0)) {
       accepted++;
       // The Raft log, LevelDB's log, and a table.
       disk.usedBytes += 3 * requestBytes;
     }
+    await nextTurn();
+    expect(headroom.shortage(1)).toContain("nearly full");
     expect(accepted).toBeGreaterThan(10);
     expect(disk.freeBytes).toBeGreaterThan(limits.diskMarginBytesMin - 3 * requestBytes);
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
@@ -92,7 +95,7 @@ describe("requests that add data", () => {
     const flushBytes = (): number => 2 * disk.usedBytes;
     headroom.keepRoomFor(() => ({ flushBytes: flushBytes(), leaseBytes: 0 }));
     await headroom.prepare();
-    while (disk.freeBytes > 0 && headroom.shortage(mib) === undefined) {
+    while (disk.freeBytes > 0 && headroom.admit(mib, 0)) {
       disk.usedBytes += mib;
       await headroom.check();
     }
@@ -123,20 +126,66 @@ describe("requests that add data", () => {
     const space = vi.spyOn(disk, "space").mockReturnValue(new Promise(() => {}));
     for (let at = 0; at < 15; at++) {
       void headroom.check();
-      expect(headroom.shortage(mib)).toBeUndefined();
+      expect(headroom.admit(mib, 0)).toBe(true);
       await nextTurn();
     }
-    expect(headroom.shortage(10 * mib)).toContain("nearly full");
+    expect(headroom.admit(10 * mib, 0)).toBe(false);
     expect(space).toHaveBeenCalledOnce();
   });
 
   test("are accepted beyond the last measurement if they have used no space", async () => {
     await headroom.prepare();
     for (let at = 0; at < 100; at++) {
-      expect(headroom.shortage(mib)).toBeUndefined();
+      expect(headroom.admit(mib, 0)).toBe(true);
       await nextTurn();
     }
   });
+
+  test("wait in a burst, until the earlier ones are applied and measured", async () => {
+    await headroom.prepare();
+    let bytes = 0;
+    while (headroom.admit(mib, 0)) bytes += mib;
+    expect(headroom.shortage(mib)).toBeUndefined();
+    await nextTurn();
+    expect([headroom.admit(mib, bytes), headroom.admit(mib, 0), messages]).toEqual([false, true, []]);
+  });
+
+  test("wait for a flush that will free the margin, but not for ever", async () => {
+    headroom.keepRoomFor(() => ({ flushBytes: 38 * mib, leaseBytes: 0 }));
+    disk.usedBytes = 19 * mib;
+    await headroom.prepare();
+    expect([headroom.admit(mib, 0), headroom.shortage(mib)]).toEqual([false, undefined]);
+    expect(headroom.clientRoomBytes).toBeLessThan(0);
+    await checks(6);
+    expect(headroom.shortage(mib)).toContain("nearly full");
+  });
+
+  test.each(["ENOSPC", "EDQUOT"])(
+    "are refused while a write waits after %s with free bytes",
+    async (code) => {
+      await headroom.prepare();
+      let isRefused = true;
+      const written = writeWithReserve(headroom.giveUp.bind(headroom), 1, async () => {
+        if (isRefused) throw Object.assign(new Error(code), { code });
+      });
+      for (let count = 0; count < 3; count++) {
+        await nextTurn();
+        await checks(2);
+        expect([headroom.shortage(0), headroom.clientRoomBytes]).toEqual([
+          expect.stringContaining("writes wait"),
+          0,
+        ]);
+      }
+      isRefused = false;
+      await checks(3);
+      await written;
+      expect(headroom.shortage(0)).toBeUndefined();
+      expect(messages).toEqual([
+        "the disk is full; writes wait for free space",
+        "the disk accepts writes again",
+      ]);
+    },
+  );
 
   test("take no room from deletes if they are refused", async () => {
     await headroom.prepare();

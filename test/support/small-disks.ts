@@ -1,4 +1,4 @@
-import { appendFile, mkdir } from "node:fs/promises";
+import { appendFile, mkdir, statfs } from "node:fs/promises";
 import { runToEnd, TestProcess } from "./child-process.js";
 import { type MemberPlan, memberArgs } from "./cluster.js";
 import type { ServerBinary } from "./server-binary.js";
@@ -58,6 +58,15 @@ export class SmallDisks {
   /** The data directory, seen from outside of the namespace. */
   directory(member: MemberPlan): string {
     return `/proc/${this.holder.pid}/root${member.dataDir}`;
+  }
+
+  /** Leaves the disk of `member` so many free inodes. */
+  async leaveInodes(member: MemberPlan, count: number): Promise<void> {
+    const { files, ffree } = await statfs(this.directory(member));
+    const options = `remount,nr_inodes=${files - ffree + count}`;
+    const [command, ...args] = [...this.prefix, "mount", "-o", options, member.dataDir];
+    const { code, stderr } = await runToEnd(command!, args);
+    if (code !== 0) throw new Error(stderr);
   }
 
   /** Starts a lone member. */

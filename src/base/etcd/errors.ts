@@ -105,6 +105,12 @@ export function storeError(code: PlainErrorCode): StoreError {
   return new StoreError({ code });
 }
 
+/** NoSpace, with the reason after etcd's text. */
+export function noSpaceError(reason: string): StoreError {
+  const [status, text] = failures.NoSpace;
+  return new StoreError({ code: "Other", status, text: `${text}: ${reason}` });
+}
+
 /** The failure of a request that a member had not begun when it stopped. */
 export function notBegunError(): StoreError {
   return new StoreError({ code: "Stopped", hadNoEffect: true });

@@ -46,7 +46,7 @@ function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>,
   const quota = status.quotaBytes > 0 ? ` of ${bytesText(status.quotaBytes)}` : "";
   // A degradation is among the errors only while the member cannot serve.
   const degraded = status.troubles.flatMap(({ kind }) =>
-    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason}`] : [],
+    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason.split("; ")[0]}`] : [],
   );
   const problems = new Set([...status.errors.map((error) => error.trim()), ...degraded]);
   return [

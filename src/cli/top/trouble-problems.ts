@@ -1,6 +1,6 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../../base/printed-text.js";
-import type { OtherPlace, Trouble } from "../../gen/trouble.js";
+import type { Degraded, OtherPlace, Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
 type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
@@ -69,13 +69,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return { about: member, text, advice, page: "members" };
     }
     case "degraded":
-      return {
-        about: name,
-        text: `${name} is degraded: ${kind.value.reason}`,
-        advice: kind.value.isMitigated
-          ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
-          : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member",
-      };
+      return { about: name, ...degradedProblem(kind.value, name) };
     case "disk":
     case "memory":
       return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
@@ -151,9 +145,19 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
   }
 }
 
+/** A member that knows better advice gives it after "; ". */
+function degradedProblem({ reason: said, isMitigated }: Degraded, name: string): Problem {
+  const usual = isMitigated
+    ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
+    : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
+  const [reason, advice = usual] = said.split("; ");
+  return { text: `${name} is degraded: ${reason}`, advice };
+}
+
 function shortageProblem(kind: "disk" | "memory", said: string, name: string): Problem {
-  if (kind === "disk") return { text: `${name} lacks disk space: ${said}`, advice: fullDiskAdvice };
   const [reason, ...advice] = said.split("; ");
+  if (kind === "disk")
+    return { text: `${name} lacks disk space: ${reason}`, advice: advice[0] ?? fullDiskAdvice };
   return { text: `${name} refuses new data: ${reason}`, advice: `It says: ${advice.join("; ")}` };
 }
 

@@ -5,10 +5,14 @@
  * The disk may hang, so what is synchronous here answers from the last measurement.
  */
 export interface DiskHeadroom {
-  /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
+  /** The reason why a client can not add `bytes`; undefined if it can, now or after the writes under way. */
   shortage(bytes: number): string | undefined;
-  /** Disk space that clients may still take; 0 during a shortage. */
+  /** True if a client can add `bytes` now, beside the `unappliedBytes` that were admitted before. They count as used from then on. */
+  admit(bytes: number, unappliedBytes: number): boolean;
+  /** Disk space that clients may still take. 0 during a shortage, and negative while the writes under way may need all of it. */
   readonly clientRoomBytes: number;
+  /** True while a write waits for the file system to accept it. That is a shortage, whatever free space it shows. */
+  readonly isBlocked: boolean;
   /** Calls `listener` at each periodic measurement that finds a shortage, until the result is called. */
   onShortage(listener: () => void): () => void;
   /** True if `bytes` of the leader's entries fit, and the reserve is kept, or used. They count as used from then on. */
@@ -31,7 +35,7 @@ export interface DiskHeadroom {
   /** True if the store's disk has less free space than the reserve should have, or too little for clients. */
   readonly isTight: boolean;
   /** For a write of `bytes` that found the disk full: frees them from the reserve, or waits a while. False if the write must fail. */
-  giveUp(bytes: number): Promise<boolean>;
+  giveUp(bytes: number, error?: unknown): Promise<boolean>;
   /** True if the Raft log takes much of a disk that is nearly full. The log is then cut earlier. */
   readonly logIsLarge: boolean;
 }
@@ -49,7 +53,9 @@ export interface FlushNeeds {
 /** A disk that never gets full. */
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
+  admit: () => true,
   clientRoomBytes: Number.POSITIVE_INFINITY,
+  isBlocked: false,
   onShortage: () => () => {},
   admitEntries: () => true,
   keepRoomFor: () => {},

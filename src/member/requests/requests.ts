@@ -5,15 +5,13 @@
 
 import { assert } from "../../base/assert.js";
 import type { MemberId, RequestId, Term } from "../../base/brand.js";
-import { emptyBytes } from "../../base/bytes.js";
-import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
+import { noSpaceError, notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
-import { subjectOfEntry } from "../../core/apply/request-subject.js";
-import { type Measured, type RequestSubject, requestName } from "../../core/apply/request-times.js";
+import { requestName } from "../../core/apply/request-times.js";
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";
 import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
 import { loggedIdentity } from "../../core/auth/access.js";
@@ -27,50 +25,16 @@ import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
-import { ProposalWindow } from "./proposal-window.js";
+import { Proposal, Request } from "./proposal.js";
+import { ProposalWindow, type ProposalWindowDeps } from "./proposal-window.js";
 import { RequestIds } from "./request-ids.js";
-import { Waiter, WaitTable } from "./waiters.js";
+import { type Waiter, WaitTable } from "./waiters.js";
 
 /** The term of a proposal that may or may not be in the log. */
 const unknownTerm = Number.POSITIVE_INFINITY;
 
-class Request<Value> extends Waiter<Value> {
-  constructor(
-    startedMs: number,
-    untilMs: number,
-    readonly caller: Caller,
-  ) {
-    super(startedMs, untilMs);
-  }
-}
-
 /** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, an election timeout, the quorum is gone. */
 const announcedWaitMsMax = 1_000;
-
-class Proposal extends Request<ApplyResult> implements Measured {
-  /** The term that the proposal is bound to (ProposedRequests); 0 while it waits to be proposed. */
-  term: Term = 0;
-  /** Ticks since then in which other writes had to wait. */
-  ticksProposed = 0;
-  /** False after the request was proposed twice: the first entry may still be on its way to a follower or to the disk. */
-  ownsData = true;
-
-  constructor(
-    startedMs: number,
-    untilMs: number,
-    caller: Caller,
-    /** As in AppliedRequest. */
-    readonly field: number,
-    /** The encoded request, to propose it again; undefined for a change of the configuration. */
-    readonly data: Uint8Array | undefined,
-  ) {
-    super(startedMs, untilMs, caller);
-  }
-
-  about(): RequestSubject {
-    return this.data === undefined ? { key: emptyBytes, user: "", bytes: 0 } : subjectOfEntry(this.data);
-  }
-}
 
 export class MemberRequests implements Requests {
   private readonly proposals = new WaitTable<ApplyResult, Proposal>();
@@ -87,19 +51,22 @@ export class MemberRequests implements Requests {
       "core" | "driver" | "peers" | "clock" | "random" | "memory" | "requestTimes"
     > & {
       readonly leaders: LeaderWatch;
+      readonly space: ProposalWindowDeps["space"];
     },
   ) {
     this.ids = new RequestIds(options.memberId, deps.random);
-    this.window = new ProposalWindow(deps.memory.shares, (id, data) =>
-      deps.driver.push({ type: "propose", id, data }),
-    );
+    this.window = new ProposalWindow(deps.memory.shares, {
+      space: deps.space,
+      propose: (id, data) => deps.driver.push({ type: "propose", id, data }),
+      refuse: (id, shortage) => this.proposals.reject(this.ids.numberOf(id)!, noSpaceError(shortage)),
+    });
     deps.driver.on("answers", (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
 
-  /** Of the writes that have no outcome yet. */
+  /** Of the writes that have their disk space, and no outcome yet. */
   get pendingBytes(): number {
-    return this.window.bytes;
+    return this.window.admittedBytes;
   }
 
   /** Writes on their way through the log. */
@@ -184,7 +151,7 @@ export class MemberRequests implements Requests {
       throw storeError("RequestTooManyRequests");
     const done = this.awaitProposal(field, data, caller);
     caller.trace?.proposed(id);
-    this.window.add(id, data);
+    this.window.add(id, data, field);
     if (this.window.isSweepDue) this.deps.driver.schedule();
     return done;
   }

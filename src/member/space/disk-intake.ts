@@ -14,6 +14,9 @@ import type { QuorumSpace } from "./quorum-space.js";
 const caller = "member/space";
 /** Election timeouts between two attempts to transfer leadership. Writes can wait for one during each. */
 const transferPauseElections = 10;
+/** A delete is a write too, so it would wait like the others. */
+const blockedAdvice =
+  "Check free space (df -h), free inodes (df -i) and disk quotas for its --data-dir and --wal-dir. Remove other files there, or raise the limit. Writes resume by themselves";
 
 export class DiskIntake {
   /** The last entry in the log when something did not fit. */
@@ -40,6 +43,7 @@ export class DiskIntake {
   /** What the operator should know of the disk of this member; undefined if it has free space. */
   get problem(): string | undefined {
     const { headroom } = this.deps;
+    if (headroom.isBlocked) return `${headroom.shortage(0)}; ${blockedAdvice}`;
     if (this.isPaused) return "it has no room for the leader's data, and has paused replication";
     return headroom.clientRoomBytes > 0 ? undefined : headroom.shortage(0);
   }

@@ -4,8 +4,10 @@
  *
  * A write is admitted only if the leader and a quorum have space for it. Otherwise its entry could not be committed, and neither could the
  * delete after it. Example: A leads, and has free space. While only B is full, puts continue. When C is full too, A refuses them.
+ *
+ * Only a report refuses a write. What is under way is counted at its worst, and where that uses up a report, writes wait for the next.
  */
-import type { Index, MemberId } from "../../base/brand.js";
+import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
 import { copiesWritten } from "../../core/ports/disk-headroom.js";
 import type { SpaceReport } from "../../core/ports/peer-rpcs.js";
@@ -23,13 +25,15 @@ interface Room {
   clientRoomBytes: number;
   deleteRoomBytes: number;
   ticksLeft: number;
+  /** A request that needs so much is refused: it will not fit after the writes under way either. */
+  readonly refusedBytes: number;
 }
 
 export class QuorumSpace {
   /** Only of the members that have little space, also of this one. */
   private readonly rooms = new Map<MemberId, Room>();
   /** The last own report, if it was of little space. */
-  private sent: Room | undefined;
+  private sent: (SpaceReport & { ticksLeft: number }) | undefined;
 
   constructor(
     private readonly options: Settings<"memberId"> & Timers,
@@ -49,16 +53,18 @@ export class QuorumSpace {
     if (clientRoomBytes >= ampleBytes) return;
     const { core, pendingBytes } = this.deps;
     const { memory } = core.raft.state.log;
-    const bytesAfter = (index: Index): number => memory.dataBytes(index, memory.lastIndex());
-    const loggedBytes = copiesWritten * bytesAfter(applied);
+    const loggedBytes = copiesWritten * memory.dataBytes(applied, memory.lastIndex());
+    const isSettled = clientRoomBytes > 0 && loggedBytes + pendingBytes() === 0;
+    const settledBytes = isSettled ? deleteRoomBytes : Number.POSITIVE_INFINITY;
     const room = {
+      refusedBytes: clientRoomBytes === 0 ? 0 : settledBytes,
       clientRoomBytes: clientRoomBytes - loggedBytes,
       deleteRoomBytes: deleteRoomBytes - loggedBytes,
       ticksLeft: reportElections * this.options.electionTicks,
     };
     this.rooms.set(member, room);
-    // The writes of this member that are not in its log yet.
-    this.count(copiesWritten * Math.max(0, pendingBytes() - bytesAfter(core.applied)), [room]);
+    // The writes of this member count against its share until they are applied, or each report would renew it.
+    this.count(copiesWritten * pendingBytes(), [room]);
   }
 
   /** As `DiskHeadroom.shortage`, for this member, the leader and a quorum. */
@@ -66,15 +72,22 @@ export class QuorumSpace {
     const { core, headroom } = this.deps;
     if (this.rooms.size === 0) return headroom.shortage(bytes);
     const diskBytes = copiesWritten * bytes;
-    const isFull = (id: MemberId): boolean => this.putRoomOf(id) <= diskBytes;
-    if (this.commonRoom((id) => this.putRoomOf(id)) <= diskBytes) {
-      const full = core.state.membership.members().filter(({ id }) => isFull(id));
-      const names = full.map(({ id, name }) => name || id.toString(16)).join(", ");
-      return headroom.shortage(0) ?? `the disk of the data directory is nearly full at ${names}`;
-    }
-    const own = headroom.shortage(bytes);
-    if (own === undefined) this.count(diskBytes);
-    return own;
+    const refusedAt = (id: MemberId): number => this.rooms.get(id)?.refusedBytes ?? Number.POSITIVE_INFINITY;
+    if (this.commonRoom(refusedAt) > diskBytes) return headroom.shortage(bytes);
+    const full = core.state.membership.members().filter(({ id }) => refusedAt(id) <= diskBytes);
+    const names = full.map(({ id, name }) => name || id.toString(16)).join(", ");
+    return headroom.shortage(0) ?? `the disk of the data directory is nearly full at ${names}`;
+  }
+
+  /** As `DiskHeadroom.admit`, for this member, the leader and a quorum. */
+  admit(bytes: number): boolean {
+    const { headroom, pendingBytes } = this.deps;
+    if (this.rooms.size === 0) return headroom.admit(bytes, pendingBytes());
+    const diskBytes = copiesWritten * bytes;
+    const fits =
+      this.commonRoom((id) => this.putRoomOf(id)) > diskBytes && headroom.admit(bytes, pendingBytes());
+    if (fits) this.count(diskBytes);
+    return fits;
   }
 
   /** As `DiskHeadroom.deleteRoomBytes`, for this member, the leader and a quorum. */
@@ -139,17 +152,19 @@ export class QuorumSpace {
     const { clientRoomBytes } = headroom;
     const isAmple = clientRoomBytes >= ampleBytes;
     if (isAmple && sent === undefined) return;
-    const room = { clientRoomBytes, deleteRoomBytes: headroom.deleteRoomBytes };
+    const { deleteRoomBytes } = headroom;
+    const report = { member: memberId, applied: core.applied, clientRoomBytes, deleteRoomBytes };
     const isKnown =
-      sent?.clientRoomBytes === clientRoomBytes && sent.deleteRoomBytes === room.deleteRoomBytes;
+      sent?.clientRoomBytes === clientRoomBytes &&
+      sent.deleteRoomBytes === deleteRoomBytes &&
+      sent.applied === core.applied;
     if (isKnown && --sent.ticksLeft > 0) return;
-    this.sent = isAmple ? undefined : { ...room, ticksLeft: electionTicks };
+    this.sent = isAmple ? undefined : { ...report, ticksLeft: electionTicks };
     // Without a link, each RPC would open a connection of its own.
     const members = core.state.membership.members().filter(({ id }) => {
       const { isActive, isUncallable } = peers.about(id);
       return isActive && !isUncallable;
     });
-    const report = { member: memberId, applied: core.applied, ...room };
     if (this.voters.length > 1) this.hear(report);
     void askOthers("space", report, electionTicks * heartbeatMs, { memberId, members, peers });
   }

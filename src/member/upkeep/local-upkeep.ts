@@ -10,6 +10,7 @@ import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { Hashed, PartContext } from "../context.js";
 import type { Asker, DeleteAdmission, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
+import type { StalledWrites } from "../health/stalled-writes.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 import type { DiskIntake } from "../space/disk-intake.js";
@@ -28,6 +29,7 @@ export class LocalUpkeep implements Upkeep {
       readonly compactor: Compactor;
       readonly space: QuorumSpace;
       readonly intake: DiskIntake;
+      readonly stall: StalledWrites;
       readonly hashes: Hashes;
       readonly requests: MemberRequests;
       readonly backups: MemberBackups;
@@ -57,6 +59,7 @@ export class LocalUpkeep implements Upkeep {
       backup: backups.status(),
       apart: keeper.apart,
       diskProblem: intake.problem,
+      stall: this.deps.stall.reason,
     };
   }
 
@@ -68,7 +71,7 @@ export class LocalUpkeep implements Upkeep {
     const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
     // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
     const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
-    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.diskShortage(bytes);
+    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.deps.space.shortage(bytes);
   }
 
   memoryShortage(kind: DataKind): string | undefined {
@@ -76,7 +79,9 @@ export class LocalUpkeep implements Upkeep {
   }
 
   diskShortage(bytes: number): string | undefined {
-    return this.deps.space.shortage(bytes);
+    const { space } = this.deps;
+    if (space.admit(bytes)) return undefined;
+    return space.shortage(bytes) ?? "the writes under way may need all free disk space";
   }
 
   onDiskShortage(listener: () => void): () => void {

@@ -74,6 +74,9 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
   ];
 }
 
+const stallAdvice =
+  "Look for a disk that hangs or is full (iostat -x 1, dmesg, df) at each member, and at the network between them. Writes resume by themselves";
+
 function statusOf(member: Member, { serverVersion }: MaintenanceOptions): StatusResponse {
   const status = member.upkeep.status();
   const errors = status.leader === 0n ? [errorText("NoLeader")] : [];
@@ -97,6 +100,10 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
     else kinds.push(kind);
   }
   if (status.diskProblem !== undefined) troubles.push({ kind: { $case: "disk", value: status.diskProblem } });
+  else if (status.stall !== undefined && reason === undefined && status.leader !== 0n) {
+    const value = { reason: `${status.stall}; ${stallAdvice}`, isMitigated: false };
+    troubles.push({ kind: { $case: "degraded", value } });
+  }
   const memory = member.upkeep.memoryShortage("keys");
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });

@@ -11,7 +11,7 @@
  * The status is the same, and the text continues with the reason.
  */
 
-import { StoreError, storeError } from "../../base/etcd/errors.js";
+import { noSpaceError, StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Later } from "../../base/later.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -19,7 +19,6 @@ import { type CallContext, isGoClient, noConnection } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { raiseAlarm } from "../../member/upkeep/alarm-request.js";
 import { passingShortage } from "../../memory/admission.js";
-import { errorText } from "./error-table.js";
 
 /** Most bytes that the store needs for a request in addition to the request's own; etcd's estimate for a key. */
 const overheadBytes = 256;
@@ -75,9 +74,5 @@ export function shortageError(shortage: string, call: CallContext | undefined): 
   if (shortage === passingShortage && call !== undefined && isGoClient(call)) return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
-  return new StoreError({
-    code: "Other",
-    status: "ResourceExhausted",
-    text: `${errorText("NoSpace")}: ${shortage}`,
-  });
+  return noSpaceError(shortage);
 }

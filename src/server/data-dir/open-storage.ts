@@ -59,7 +59,7 @@ export async function openStorage(
 ): Promise<{ readonly store: RevisionStore; readonly log: Promise<OpenedLog> }> {
   const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
-  const wal = { ...deps.wal, releaseReserve: (bytes: number) => headroom.giveUp(bytes) };
+  const wal = { ...deps.wal, releaseReserve: headroom.giveUp.bind(headroom) };
   const open = () =>
     headroom.measure().then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
   await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });

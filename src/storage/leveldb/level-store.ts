@@ -65,7 +65,7 @@ export interface LevelOptions {
  */
 export async function openLevelStore(directory: string, options: LevelOptions): Promise<OrderedStore> {
   const { headroom = ampleRoom } = options;
-  const releaseReserve = (bytes: number) => headroom.giveUp(bytes);
+  const releaseReserve = headroom.giveUp.bind(headroom);
   const { isTight } = headroom;
   const level = await headroom.lend("merge", async () => {
     const opened = await writeWithReserve(releaseReserve, 0, () => openDatabase(directory, options));
@@ -263,7 +263,8 @@ class LevelStore implements OrderedStore {
         return await headroom.lend(bytes, () => this.write(operations));
       } catch (error) {
         // The text names the file. If it repeats, LevelDB has remembered the failure.
-        if (!isDiskFull(error) || String(error) === failure || !(await headroom.giveUp(bytes))) throw error;
+        if (!isDiskFull(error) || String(error) === failure || !(await headroom.giveUp(bytes, error)))
+          throw error;
         failure = String(error);
       }
     }

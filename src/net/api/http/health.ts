@@ -58,6 +58,8 @@ async function overallHealth(
   const shortage = options.excludedAlarms.has("NOSPACE") ? undefined : member.upkeep.shortage(0);
   if (shortage !== undefined && shortage !== passingShortage) return `NOSPACE: ${shortage}`;
   if (!options.serializable && member.upkeep.status().leader === 0n) return "RAFT NO LEADER";
+  const stall = options.serializable ? undefined : member.upkeep.status().stall;
+  if (stall !== undefined) return `STALLED: ${stall}`;
   const failure = await (options.serializable
     ? livenessFailure(member)
     : readFailure(member, "linearizable"));
