@@ -58,9 +58,9 @@ export function divideMemory(containerBytes: number, members = 1) {
     blockCacheBytesMax: share(7 / 64, 512),
     /** What one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
     fetchBytesMax: share(1 / 256, 2),
-    /** Blocks of sparse files that are read with each heartbeat of 100 ms. */
+    /** Blocks of sparse files that are read in one step (storage/leveldb/reclaimer.ts). */
     reclaimReadBytesMax: share(1 / 128, 8),
-    /** Their live records that are copied with each heartbeat: up to 20 MB/s. */
+    /** Their live records that are copied in one step. */
     reclaimStepBytes: share(1 / 256, 2),
     /** The values of all reboot groups, which are read together: a thousand groups with a full history in 256 MiB. */
     rebootGroupBytesMax: share(1 / 16, 256),

@@ -1,5 +1,5 @@
 /** When revisions may be freed. If this fails, a crash during a compaction loses revisions that are still readable. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Revision } from "../../src/base/brand.js";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
@@ -9,7 +9,7 @@ import type { ReplicatedState } from "../../src/core/member/replicated-state.js"
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
 import type { Clock } from "../../src/core/ports/clock.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
-import type { RevisionAlive } from "../../src/core/ports/revision-store.js";
+import type { RevisionAlive, RevisionStore } from "../../src/core/ports/revision-store.js";
 import { VirtualClock } from "../../src/embedded/cluster-time.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
@@ -89,12 +89,13 @@ function compactorOf(
   const mvcc = { compactedRevision: 3, pruneSlice: () => false, held: new HeldRevisions() };
   const store = {
     compactedRevision: -1,
+    reclaim: vi.fn<RevisionStore["reclaim"]>(),
     async compact(upTo: Revision) {
       await compact(upTo);
       this.compactedRevision = upTo;
     },
   };
-  const keeper = { busy: false, store, flushTo: async () => {} } as unknown as StoreKeeper;
+  const keeper = { busy: false, readable: true, store, flushTo: async () => {} } as unknown as StoreKeeper;
   const state = { mvcc } as unknown as ReplicatedState;
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
@@ -109,7 +110,7 @@ function compactorOf(
     clock,
     logger: silentLogger,
   };
-  return { compactor: new Compactor({ ...deps, fail }), driver: deps.driver, mvcc, failures };
+  return { compactor: new Compactor({ ...deps, fail }), driver: deps.driver, mvcc, store, failures };
 }
 
 test("a physical compaction that is decided while an older one runs is answered when its own space is free", async () => {
@@ -186,6 +187,21 @@ test("a compaction gives up a watch that has stalled when the memory for keys is
   await nextTurn();
   await clock.advance(2 * limits.heldRevisionsIdleMsMax, nextTurn);
   expect(freed).toEqual([3]);
+});
+
+test("space comes back at the store's pace without a heartbeat, and a heartbeat looks for new work", async () => {
+  const clock = new VirtualClock();
+  const { compactor, driver, store } = compactorOf(async () => {}, clock);
+  store.reclaim.mockResolvedValueOnce({ restMs: 0 }).mockResolvedValueOnce({ restMs: 30 });
+  await compactor.finished();
+  await expect.poll(() => store.reclaim).toHaveBeenCalledTimes(2);
+  driver.passTick();
+  await clock.advance(29, nextTurn);
+  expect(store.reclaim).toHaveBeenCalledTimes(2);
+  await clock.advance(1_000, nextTurn);
+  expect(store.reclaim).toHaveBeenCalledTimes(3);
+  driver.passTick();
+  expect(store.reclaim).toHaveBeenCalledTimes(4);
 });
 
 test("a compaction that failed is not repeated, because the member must stop", async () => {

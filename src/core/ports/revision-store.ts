@@ -108,7 +108,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
 
   /**
    * Marks the revisions up to `upTo` for which `alive` is false as dead: views, walks and the size in use leave them out. Drops the blocks
-   * that are all dead, and copies nothing; `check` gives back the rest of the space. Works in slices and yields between them.
+   * that are all dead, and copies nothing; `reclaim` gives back the rest of the space. Works in slices and yields between them.
    *
    * With `skipped`, it does not read a block again that an earlier such call has read, unless `noteDead` has named one of its
    * revisions since. It calls `skipped` for the block, in place of `alive` for each revision.
@@ -127,10 +127,16 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   defragment(): Promise<void>;
 
   /**
-   * Reads and verifies the next part of the values, because a start reads only what is around them. Also gives back some of the
-   * space that a compaction has freed. To be called with each heartbeat, once the last call has ended. Errors: DamageError; Stopped.
+   * Reads and verifies the next part of the values, because a start reads only what is around them.
+   * To be called with each heartbeat, once the last call has ended. Errors: DamageError; Stopped.
    */
   check(): Promise<void>;
+
+  /**
+   * Gives back some of the space that compactions have freed. Undefined if there is nothing to do until the next compaction, or until the
+   * free space changes. A flush takes such steps too, if they lag far behind the writes. Errors: DamageError; Stopped.
+   */
+  reclaim(): Promise<ReclaimStep | undefined>;
   /** Frees cached revisions that were not read since the last call. */
   dropUnread(): void;
   /** Frees all cached revisions. It may be called at any moment, also during a read. */
@@ -145,4 +151,9 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   close(): Promise<void>;
   /** After `close`: drops the state records from memory, because they may not fit beside those of a snapshot. */
   freeState(): void;
+}
+
+export interface ReclaimStep {
+  /** The time to leave the disk to others before the next step. */
+  readonly restMs: number;
 }

@@ -1,6 +1,7 @@
 /**
  * Frees the revisions that a compaction made unreadable: first in the index in memory, then in the store, in slices with
- * other work in between. The decision is stored, and each start derives from it what is dead.
+ * other work in between. The decision is stored, and each start derives from it what is dead. Afterwards the store gives back
+ * the disk space, at the pace that it asks for.
  *
  * A compaction that is decided while an older one is carried out waits for it. Until the new decision is durable its
  * revisions must stay: after a crash they can be read again.
@@ -22,6 +23,7 @@ const heldPollMs = 100;
 
 export class Compactor {
   private running: Promise<void> | undefined;
+  private isReclaiming = false;
   private stopped = false;
   /** Calls of `finished` that wait. */
   private waiting = 0;
@@ -36,6 +38,8 @@ export class Compactor {
     deps.driver.on("behind", ({ compactionDue }) => {
       if (compactionDue) this.start();
     });
+    // A start, a snapshot and a change of the free space bring work too.
+    deps.driver.onTick(() => void this.reclaim());
   }
 
   /** Starts the work where a compaction was decided and is not finished. */
@@ -44,14 +48,10 @@ export class Compactor {
     const { mvcc } = this.deps.core.state;
     if (mvcc.compactedRevision <= this.deps.keeper.store.compactedRevision) return;
     this.running = this.run(mvcc.compactedRevision)
-      .catch((error: unknown) => {
-        // The store was closed, for good or to be replaced: a new one comes with `compactionDue`.
-        if (this.stopped || isStoreError(error, "Stopped")) return;
-        this.stopped = true;
-        this.deps.fail(error);
-      })
+      .catch((error: unknown) => this.failed(error))
       .finally(() => {
         this.running = undefined;
+        void this.reclaim();
         // One that was decided while an older one ran begins after it.
         this.start();
       });
@@ -68,6 +68,31 @@ export class Compactor {
   /** Starts no further compaction. One that runs ends when the store is closed, after its current slice. */
   stop(): void {
     this.stopped = true;
+  }
+
+  private failed(error: unknown): void {
+    // The store was closed, for good or to be replaced: a new one comes with `compactionDue`.
+    if (this.stopped || isStoreError(error, "Stopped")) return;
+    this.stopped = true;
+    this.deps.fail(error);
+  }
+
+  /** Runs until the store has no more space to give back. */
+  private async reclaim(): Promise<void> {
+    if (this.isReclaiming) return;
+    const { keeper, clock } = this.deps;
+    this.isReclaiming = true;
+    try {
+      while (!this.stopped && keeper.readable) {
+        const step = await keeper.store.reclaim();
+        if (step === undefined) return;
+        await (step.restMs > 0 ? pause(clock, step.restMs) : nextTurn());
+      }
+    } catch (error) {
+      this.failed(error);
+    } finally {
+      this.isReclaiming = false;
+    }
   }
 
   /** Resolves when no answer needs the revisions below `revision`, or when it has waited too long for slow clients. */

@@ -59,7 +59,7 @@ export class BlockFiles {
   }
 
   /** The size from which on a file takes no more blocks. */
-  private get wholeBytes(): number {
+  get wholeBytes(): number {
     return Math.min(limits.blockFileBytes, Math.max(limits.blockFileBytesMin, this.sizeBytes * filePart));
   }
 
@@ -175,13 +175,6 @@ export class BlockFiles {
       this.views--;
       await this.removeUnused();
     };
-  }
-
-  /** Bytes that only a rewrite gives back. A file without blocks goes by itself, once no view holds it. */
-  get garbageBytes(): number {
-    let bytes = this.sizeBytes - this.liveBytes;
-    for (const file of this.unused) bytes -= this.sizeOf(file);
-    return bytes;
   }
 
   sizeOf(file: number): number {

@@ -21,6 +21,7 @@ interface ChosenBlock {
 export interface RewriteStep {
   /** Neighbouring blocks are packed together. */
   readonly runs: readonly (readonly ChosenBlock[])[];
+  readonly readBytes: number;
   readonly copyBytes: number;
   /** Where the next step begins; undefined after the last one. */
   readonly next: RevisionId | undefined;
@@ -41,7 +42,7 @@ export function planStep(content: DurableContent, from: RevisionId, isChosen: Bl
       continue;
     }
     if (copyBytes >= reclaimStepBytes || readBytes >= reclaimReadBytesMax || count >= limits.sliceBlocksMax)
-      return { runs, copyBytes, next: block };
+      return { runs, readBytes, copyBytes, next: block };
     const keptBytes = pins.keptBytes(block);
     const isRead = keptBytes > 0 || block.location === undefined;
     if (runs.at(-1)?.at(-1)?.position !== position - 1) runs.push([]);
@@ -50,7 +51,7 @@ export function planStep(content: DurableContent, from: RevisionId, isChosen: Bl
     copyBytes += keptBytes;
     if (isRead) readBytes += block.sizeBytes;
   }
-  return { runs, copyBytes, next: undefined };
+  return { runs, readBytes, copyBytes, next: undefined };
 }
 
 /** Reads the blocks of a step together, and packs what stays of each run into full blocks. */

@@ -21,7 +21,6 @@ export interface DeadRecords {
   readonly bits: string;
   /** With their entries in the block's directory, and with its header if all are dead. */
   readonly bytes: number;
-  readonly tombstones: number;
   readonly tombstoneBytes: number;
   /** −1 without a dead tombstone. */
   readonly lastTombstone: Revision;
@@ -32,7 +31,6 @@ export interface DeadRecords {
 const noneDead: DeadRecords = {
   bits: "",
   bytes: 0,
-  tombstones: 0,
   tombstoneBytes: 0,
   lastTombstone: -1,
   pinsFrom: Number.POSITIVE_INFINITY,
@@ -62,7 +60,6 @@ export function withDead(
     const bytes = directoryEntryBytes + pairBytes(block, position);
     dead.bytes += bytes;
     if (block.isTombstone(position)) {
-      dead.tombstones++;
       dead.tombstoneBytes += bytes;
       dead.lastTombstone = Math.max(dead.lastTombstone, main);
     } else dead.pinsFrom = Math.min(dead.pinsFrom, Math.max(main, aliveAt));

@@ -1,4 +1,5 @@
 /** Decides from the marks in memory which blocks are worth a rewrite (reclaimer.ts). */
+import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { BlockIndex } from "./block-index.js";
 import type { BlockChoice } from "./block-rewrite.js";
@@ -11,9 +12,9 @@ import type { KeyRange } from "./ordered-store.js";
 export const liveParts = {
   /** Files then take at most 1.67 times the live data, and a freed byte costs at most 1.5 copied ones. */
   usual: 0.6,
-  /** On a nearly full disk. */
+  /** Shortly before the disk is full: a freed byte costs at most 9 copied ones. */
   tight: 0.9,
-  /** No dead byte stays. */
+  /** No dead byte stays: for a defragmentation, and when clients need all the space. */
   all: 1,
 } as const;
 
@@ -32,18 +33,22 @@ interface FileRewrite extends Rewrite {
 /** The files of which less than `livePart` must stay, in the order of their first revisions. */
 export function sparseFiles({ blocks, files }: DurableContent, livePart: number): FileRewrite[] {
   const { index } = blocks;
-  const kept = new Map<number, number>();
-  eachBlock(index, (position, keptBytes) => {
-    const file = index.at(position).location?.file;
-    if (file !== undefined) kept.set(file, (kept.get(file) ?? 0) + keptBytes);
-  });
   const sparse: FileRewrite[] = [];
-  for (const [file, copyBytes] of kept) {
+  for (const [file, copyBytes] of keptByFile(index)) {
     const sizeBytes = files.sizeOf(file);
     if (livePart < liveParts.all && files.isStillFilling(file, sizeBytes - copyBytes)) continue;
     if (copyBytes < sizeBytes * livePart) sparse.push({ file, isChosen: inFile(index, file), copyBytes });
   }
   return sparse;
+}
+
+function keptByFile(index: BlockIndex): Map<number, number> {
+  const kept = new Map<number, number>();
+  eachBlock(index, (position, keptBytes) => {
+    const file = index.at(position).location?.file;
+    if (file !== undefined) kept.set(file, (kept.get(file) ?? 0) + keptBytes);
+  });
+  return kept;
 }
 
 export function emptiestFirst(content: DurableContent, livePart: number): FileRewrite[] {
@@ -70,27 +75,40 @@ export function levelBlocks(index: BlockIndex, livePart: number): Rewrite {
 }
 
 /**
- * A dead put in a dense file would pin all later tombstones for ever. So this chooses the oldest pin once the pinned tombstones outnumber
- * `liveRevisions`, because each start reads them, or once less than `livePart` of the whole store is alive.
+ * A dead put in a dense file would pin all later tombstones for ever. So this chooses the oldest pin once the tombstones up to some
+ * revision are worth the copy of all that pins them. Each start reads them, so their bytes are as dear as those of a tight disk.
  */
-export function oldestPin(
-  { blocks: { index }, files }: DurableContent,
-  { livePart, liveRevisions }: { readonly livePart: number; readonly liveRevisions: number },
-): Rewrite | undefined {
+export function oldestPin(index: BlockIndex): Rewrite | undefined {
+  const holders = pinHolders(index);
   const pins = new Pins();
-  let pinned = 0;
-  let file: number | undefined;
+  let [next, copyBytes, freedBytes] = [0, 0, 0];
   for (let position = 0; position < index.length; position++) {
     const block = index.at(position);
-    if (block.dead === undefined) continue;
-    if (pins.holds(block)) pinned += block.dead.tombstones;
-    if (block.dead.pinsFrom < pins.from) file = block.location?.file;
+    if (block.dead !== undefined && pins.holds(block)) {
+      while (next < holders.length && holders[next]!.pinsFrom <= block.dead.lastTombstone)
+        copyBytes += holders[next++]!.copyBytes;
+      freedBytes += block.dead.tombstoneBytes;
+      if (copyBytes < (copyBytes + freedBytes) * liveParts.tight) return holders[0];
+    }
     pins.pass(block);
   }
-  const storedBytes = index.sizeBytes + files.garbageBytes;
-  if (pinned === 0 || (pinned <= liveRevisions && index.liveBytes >= storedBytes * livePart))
-    return undefined;
-  return file === undefined ? levelBlocks(index, liveParts.all) : rewriteOf(index, file, inFile(index, file));
+  return undefined;
+}
+
+/** The rewrites that remove all dead puts, the oldest pin first. */
+function pinHolders(index: BlockIndex): (Rewrite & { readonly pinsFrom: Revision })[] {
+  const oldest = new Map<number | undefined, Revision>();
+  for (let position = 0; position < index.length; position++) {
+    const { dead, location } = index.at(position);
+    if (dead !== undefined && dead.pinsFrom < (oldest.get(location?.file) ?? Number.POSITIVE_INFINITY))
+      oldest.set(location?.file, dead.pinsFrom);
+  }
+  const kept = keptByFile(index);
+  return Array.from(oldest, ([file, pinsFrom]) =>
+    file === undefined
+      ? { ...levelBlocks(index, liveParts.all), pinsFrom }
+      : { file, isChosen: inFile(index, file), copyBytes: kept.get(file)!, pinsFrom },
+  ).sort((a, b) => a.pinsFrom - b.pinsFrom);
 }
 
 function inFile(index: BlockIndex, file: number): BlockChoice {

@@ -1,6 +1,6 @@
 /**
  * Gives back the space of dead revisions. A compaction copies nothing: it marks them (compaction.ts), and drops the blocks that are all
- * dead. The rest follows in the background, one step with each heartbeat: sparse files are emptied one after the other, the emptiest first,
+ * dead. The rest follows in the background, in steps (reclaim-pace.ts): sparse files are emptied one after the other, the emptiest first,
  * and what does not fit on the disk is skipped. Reads and writes continue between the steps.
  */
 import { assert } from "../../base/assert.js";
@@ -10,10 +10,11 @@ import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
-import type { RevisionAlive } from "../../core/ports/revision-store.js";
+import type { ReclaimStep, RevisionAlive } from "../../core/ports/revision-store.js";
 import { type BlockChoice, planStep, type RewriteStep, splicesOf } from "./block-rewrite.js";
 import { Compaction } from "./compaction.js";
 import type { DurableContent } from "./durable-content.js";
+import { ReclaimPace, type StepBytes } from "./reclaim-pace.js";
 import {
   emptiestFirst,
   levelBlocks,
@@ -30,7 +31,7 @@ const caller = "storage/leveldb";
 const firstRevision: RevisionId = { main: 0, sub: 0 };
 
 /** Yields after each batch. */
-type Batches<Result = void> = AsyncGenerator<void, Result>;
+type Batches<Result = void> = AsyncGenerator<StepBytes, Result>;
 
 export class Reclaimer {
   private isCompacting = false;
@@ -41,8 +42,13 @@ export class Reclaimer {
   private hasNewDead = false;
   /** True if the last round has left work for another one. */
   private isRoundDue = (): boolean => false;
-  /** Those that the last compaction has kept; unknown after a start. */
-  private liveRevisions = Number.POSITIVE_INFINITY;
+  /** Undefined while the background has no work. */
+  private pace: ReclaimPace | undefined;
+  private runningStep: Promise<ReclaimStep | undefined> | undefined;
+  /** True if the running or the next step merges LevelDB's tables. That takes too long for a flush to wait. */
+  private isMerging = false;
+  /** True if blocks were removed since the last forced merge. LevelDB's tables may still hold them, or their heads. */
+  private hasUnmerged = false;
 
   constructor(
     private readonly store: { readonly content: DurableContent; readonly turns: WriteTurns },
@@ -64,8 +70,8 @@ export class Reclaimer {
     } finally {
       this.isCompacting = false;
     }
-    this.liveRevisions = compaction.counts.live;
     this.hasNewDead = true;
+    this.pace?.compacted();
     observer.compacted(clock.monotonicMs() - startedMs);
   }
 
@@ -78,13 +84,18 @@ export class Reclaimer {
     this.hasNewDead = true;
   }
 
-  /** One step in the background, which copies about `reclaimStepBytes`. Returns false if there was nothing to do. */
-  async step(): Promise<boolean> {
-    if (this.defragmentations > 0) return false;
-    if (this.round === undefined && !this.hasNewDead && !this.isRoundDue()) return false;
-    this.round ??= this.reclaimRound();
-    if ((await this.round.next()).done === true) this.round = undefined;
-    return true;
+  /** See `reclaim` of the port. A step copies about `reclaimStepBytes`. */
+  step(): Promise<ReclaimStep | undefined> {
+    this.runningStep ??= this.nextStep().finally(() => {
+      this.runningStep = undefined;
+    });
+    return this.runningStep;
+  }
+
+  /** Call after each flush, outside its turn. */
+  async keepPace(flushedBytes: number): Promise<void> {
+    this.pace?.flushed(flushedBytes);
+    while (this.pace?.holdsFlush === true && !this.isMerging) await this.step();
   }
 
   /** See the port. */
@@ -139,32 +150,68 @@ export class Reclaimer {
     await turns.run(() => content.files.removeEmpty());
   }
 
+  private async nextStep(): Promise<ReclaimStep | undefined> {
+    if (this.defragmentations > 0 || (this.round === undefined && !this.hasNewDead && !this.isRoundDue())) {
+      this.pace = undefined;
+      return undefined;
+    }
+    const { clock, headroom } = this.deps;
+    const startedMs = clock.monotonicMs();
+    this.pace ??= new ReclaimPace();
+    this.round ??= this.reclaimRound();
+    const batch = await this.round.next();
+    if (batch.done === true) this.round = undefined;
+    const untilMs = startedMs + (batch.done === true ? 0 : this.pace.stepped(batch.value));
+    return { restMs: headroom.isTight ? 0 : Math.max(0, untilMs - clock.monotonicMs()) };
+  }
+
   private async *reclaimRound(): Batches {
     const { content, turns } = this.store;
-    const { livePart, liveRevisions } = this;
+    const { index } = content.blocks;
+    const { livePart } = this;
     this.hasNewDead = false;
     await this.dropDeadBlocks();
-    const inLevel = levelBlocks(content.blocks.index, livePart);
-    // LevelDB gives nothing back at once, so this may not borrow from the reserve.
-    if (this.deps.headroom.fits(inLevel.copyBytes, "kept")) yield* this.rewrite(inLevel);
-    await this.reclaimGarbage();
+    yield* this.rewriteLevel(livePart);
+    if (await this.hasLevelGarbage()) yield* this.mergeInOwnStep();
     let hasFreed = false;
     let skippedBytes = Number.POSITIVE_INFINITY;
-    // In a turn, because the blocks of a running batch would look like garbage.
-    for (const rewrite of await turns.run(async () => emptiestFirst(content, livePart))) {
+    for (const rewrite of await this.chooseFiles(livePart)) {
       if (yield* this.rewrite(rewrite)) hasFreed = true;
       else skippedBytes = Math.min(skippedBytes, rewrite.copyBytes);
       // Other files may be emptier now.
       if (hasFreed && this.hasNewDead) break;
     }
-    const pin = await turns.run(async () => oldestPin(content, { livePart, liveRevisions }));
+    const pin = await turns.run(async () => oldestPin(index));
     if (pin !== undefined) {
       if (yield* this.rewrite(pin)) hasFreed = true;
       else skippedBytes = Math.min(skippedBytes, pin.copyBytes);
     }
+    // The last resort, because it is unknown what a merge frees.
+    if (!hasFreed && this.hasUnmerged && this.livePart === liveParts.all) yield* this.mergeInOwnStep();
     // The puts that went may have pinned tombstones.
     this.isRoundDue = () =>
       hasFreed || this.livePart > livePart || (Number.isFinite(skippedBytes) && this.fits(skippedBytes));
+  }
+
+  /** LevelDB gives nothing back at once, so this may not borrow from the reserve. If the copy does not fit, only emptier blocks are taken. */
+  private async *rewriteLevel(livePart: number): Batches<boolean> {
+    for (const part of Object.values(liveParts).sort((a, b) => b - a)) {
+      if (part > livePart) continue;
+      const rewrite = levelBlocks(this.store.content.blocks.index, part);
+      if (this.deps.headroom.fits(rewrite.copyBytes, "kept")) return yield* this.rewrite(rewrite);
+    }
+    return false;
+  }
+
+  /** In a turn, because the blocks of a running batch would look like garbage. */
+  private chooseFiles(livePart: number): Promise<readonly Rewrite[]> {
+    const { content, turns } = this.store;
+    return turns.run(async () => {
+      const rewrites = emptiestFirst(content, livePart);
+      // The newest file would take the copies of the others, and outgrow its `copyBytes`.
+      for (const { file } of rewrites) content.files.seal(file);
+      return rewrites;
+    });
   }
 
   /** Removes all dead records from the blocks and their files. Returns false if a rewrite did not fit. */
@@ -205,7 +252,7 @@ export class Reclaimer {
       const step: RewriteStep = await this.writeStep(from, isChosen);
       leftBytes -= step.copyBytes;
       from = step.next;
-      if (step.runs.length > 0) yield;
+      if (step.runs.length > 0) yield step;
     }
     return true;
   }
@@ -218,12 +265,19 @@ export class Reclaimer {
       const splices = await splicesOf(content, step, this.deps.yieldTurn);
       const change = { applied: content.mark.applied, splices, state: new Map() };
       await content.commit(change, () => undefined);
+      this.hasUnmerged = true;
       return step;
     });
   }
 
   private get livePart(): number {
-    return this.deps.headroom.isTight ? liveParts.tight : liveParts.usual;
+    const { headroom } = this.deps;
+    if (!headroom.isTight) return liveParts.usual;
+    if (headroom.clientRoomBytes === 0) return liveParts.all;
+    // Clients still write, and the copy of a dense file takes their space for a while. So it must gain them as much.
+    const { blocks, files } = this.store.content;
+    const deadBytes = blocks.index.sizeBytes - blocks.index.liveBytes + files.sizeBytes - files.liveBytes;
+    return deadBytes >= files.wholeBytes ? liveParts.all : liveParts.tight;
   }
 
   /** An emptied file returns more than its copy borrows from the reserve, unless a view holds it: then clients come first. */
@@ -238,14 +292,20 @@ export class Reclaimer {
     return this.fits(copyBytes);
   }
 
-  /** LevelDB removes replaced records from disk only when it compacts. This forces it, if they take too much space. */
-  private async reclaimGarbage(): Promise<void> {
+  /** LevelDB removes replaced records from disk only when it compacts. True if they take too much space. */
+  private async hasLevelGarbage(): Promise<boolean> {
     const { content } = this.store;
     await content.measure();
     const { onDisk, inUse } = content.levelBytes;
     const bytesMax = this.deps.headroom.isTight ? limits.diskMarginBytesMin : limits.storeGarbageBytesMax;
-    if (onDisk - 2 * inUse < bytesMax) return;
+    return onDisk - 2 * inUse >= bytesMax;
+  }
+
+  private async *mergeInOwnStep(): Batches {
+    this.isMerging = true;
+    yield { readBytes: 0, copyBytes: 0 };
     await this.mergeTables("dropped compacted revisions from disk");
+    this.isMerging = false;
   }
 
   /** Rewrites LevelDB's files without removed records, one range after the other. Logs `done`, or returns false if a merge does not fit. */
@@ -258,6 +318,7 @@ export class Reclaimer {
       if (!(await this.fitsNow(Math.min(onDisk, inUse, limits.diskMergeBytesMax)))) return false;
       await content.ordered.reclaim(range);
     }
+    this.hasUnmerged = false;
     await content.measure();
     const fields = {
       "bytes-before": bytesBefore,

@@ -33,6 +33,7 @@ import type {
 import type {
   AppliedPosition,
   BlockTaker,
+  ReclaimStep,
   RevisionAlive,
   RevisionStore,
   StoreSnapshot,
@@ -230,13 +231,16 @@ export class LevelRevisionStore implements RevisionStore {
     const startedMs = this.deps.clock.monotonicMs();
     this.flushing = true;
     try {
+      let flushedBytes = 0;
       for (let left = this.pending.batchCount; left > 0; left--) {
         // Units that are sealed from now on join a later batch, so the wait ends although the log never catches up.
         const batch = this.pending.nextBatch();
         await logHas?.(batch.applied.index);
         await this.turns.write(() => this.writeBatch(batch));
+        flushedBytes += batch.recordBytes;
       }
       this.deps.observer.flushed(this.sinceMs(startedMs));
+      await this.reclaimer.keepPace(flushedBytes);
     } finally {
       this.flushing = false;
     }
@@ -301,13 +305,11 @@ export class LevelRevisionStore implements RevisionStore {
     return this.reclaimer.defragment();
   }
 
-  async check(): Promise<void> {
-    await this.blockCheck.step();
-    await this.reclaim();
+  check(): Promise<void> {
+    return this.blockCheck.step();
   }
 
-  /** Returns false if there was no space to give back. */
-  reclaim(): Promise<boolean> {
+  reclaim(): Promise<ReclaimStep | undefined> {
     return this.reclaimer.step();
   }
 

@@ -25,5 +25,8 @@ export interface RevisionStoreDeps {
   readonly yieldTurn: () => Promise<unknown>;
   /** The same after each slice of a compaction. May rest for long, but must return soon when `isStopped` gives true. */
   readonly restAfter: (read: CompactedSoFar, isStopped: () => boolean) => Promise<unknown>;
-  readonly headroom: Pick<DiskHeadroom, "measure" | "fits" | "lend" | "giveUp" | "isTight">;
+  readonly headroom: Pick<
+    DiskHeadroom,
+    "measure" | "fits" | "lend" | "giveUp" | "isTight" | "clientRoomBytes"
+  >;
 }

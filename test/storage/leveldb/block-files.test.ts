@@ -147,7 +147,7 @@ describe("a file of blocks", () => {
     expect(inFiles()).toBeLessThan(before * 0.6);
   });
 
-  it("is emptied in the background, a bounded part with each heartbeat", async () => {
+  it("is emptied in the background, a bounded part with each step", async () => {
     changeLimits({ blockFileBytes: 400_000, reclaimStepBytes: 80_000 });
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);
@@ -157,10 +157,10 @@ describe("a file of blocks", () => {
     const alive = (main: number) => main > 11 || main % 3 === 0;
     await store.compact(41, ({ main }) => alive(main));
     expect([batches, ordered.blockDisk.files.has(1)]).toEqual([1, true]);
-    await store.check();
+    await store.reclaim();
     expect([batches, ordered.blockDisk.files.has(1)]).toEqual([2, true]);
     await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
-    await store.check();
+    await store.reclaim();
     expect([batches, ordered.blockDisk.files.has(1)]).toEqual([3, false]);
     await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
   });

@@ -139,12 +139,12 @@ test("a put pins its tombstone right after the compaction that kept it", async (
 });
 
 test("one dead put in a dense file does not keep all later tombstones for ever", async () => {
-  changeLimits({ blockFileBytes: 1_000_000 });
+  changeLimits({ blockFileBytes: 100_000 });
   const { mvcc, log, ordered, remove, compact } = await start();
   for (let key = 0; key < 200; key++) mvcc.put(put(`pod/${key}`, "v".repeat(10_000)));
   remove("pod/7");
   for (let round = 0; round < 10; round++) {
-    for (let key = 0; key < 100; key++) mvcc.put(put(`lock/${round}/${key}`, ""));
+    for (let key = 0; key < 100; key++) mvcc.put(put(`lock/${round}/${key}`.padEnd(150), ""));
     remove("lock/", "lock0");
     mvcc.put(put("round", ""));
     await compact();
@@ -152,6 +152,20 @@ test("one dead put in a dense file does not keep all later tombstones for ever",
   }
   expect((await recordsOnDisk(ordered)).filter(({ tombstone }) => tombstone).length).toBeLessThanOrEqual(200);
   expect((await start(ordered)).keys()).toHaveLength(200);
+});
+
+test("many short tombstones cause no copy of a few large values", async () => {
+  changeLimits({ blockFileBytes: 100_000 });
+  const { mvcc, log, ordered, remove, compact } = await start();
+  for (let key = 0; key < 200; key++) mvcc.put(put(`pod/${key}`, "v".repeat(10_000)));
+  for (let key = 0; key < 200; key += 12) mvcc.put(put(`pod/${key}`, "v".repeat(10_000)));
+  for (let key = 0; key < 1_000; key++) mvcc.put(put(`lock/${key}`, ""));
+  remove("lock/", "lock0");
+  mvcc.put(put("later", ""));
+  await compact();
+  const append = vi.spyOn(ordered.blockDisk, "append");
+  await reclaimAll(log);
+  expect(Buffer.concat(append.mock.calls.flat(2).flatMap(({ parts }) => parts)).length).toBeLessThan(100_000);
 });
 
 test("empty files that a snapshot holds cause no copy of dense ones", async () => {

@@ -14,7 +14,7 @@ const fileBytes = 1_000_000;
 afterEach(restoreLimits);
 
 /** 12 MB in files of 1 MB, on a disk with `spareBytes` more. */
-async function storeWith(spareBytes: number) {
+async function storeWith(spareBytes: number, clientRoomBytes = 1) {
   changeLimits({ blockFileBytesMin: fileBytes, reclaimStepBytes: 100_000 });
   const ordered = new MemoryOrderedStore();
   const { blockDisk } = ordered;
@@ -26,6 +26,7 @@ async function storeWith(spareBytes: number) {
   const headroom: DiskHeadroom = {
     ...ampleRoom,
     isTight: true,
+    clientRoomBytes,
     // All spare bytes are in the reserve.
     fits: (bytes, reserve) => reserve === "used" && disk.bytes - usedBytes() >= bytes,
   };
@@ -44,6 +45,7 @@ async function storeWith(spareBytes: number) {
   };
   return {
     store,
+    ordered,
     blockDisk,
     disk,
     headroom,
@@ -57,6 +59,21 @@ test.each([2, 6])("with the space for one file, one revision of %i is reclaimed"
   await compact(({ main }) => main % deadEvery > 0);
   expect(garbageBytes()).toBeLessThan(fileBytes / 2);
 });
+
+test.each([
+  { deadEvery: 50, clientRoomBytes: 0, isFreed: true },
+  { deadEvery: 11, clientRoomBytes: 1, isFreed: true },
+  { deadEvery: 50, clientRoomBytes: 1, isFreed: false },
+])(
+  "dense files are copied if clients are refused, or gain a whole file: %o",
+  async ({ deadEvery, clientRoomBytes, isFreed }) => {
+    const { ordered, compact, garbageBytes } = await storeWith(1.1 * fileBytes, clientRoomBytes);
+    const merge = vi.spyOn(ordered, "reclaim");
+    await compact(({ main }) => main % deadEvery > 0);
+    expect(garbageBytes() <= 0).toBe(isFreed);
+    expect(merge).toHaveBeenCalledTimes(clientRoomBytes === 0 ? 1 : 0);
+  },
+);
 
 test("without a free byte it ends, and the background continues by itself when there is space", async () => {
   const { store, disk, compact, garbageBytes } = await storeWith(0);
