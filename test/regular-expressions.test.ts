@@ -2,12 +2,12 @@
  * Every regular expression literal of the product runs in linear time. One that backtracks lets a single request stop the event loop of
  * a member, or a stored value freeze the dashboard. A pattern that is built at run time is not checked.
  */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { check } from "recheck";
 import { parseAst, transformWithEsbuild } from "vite";
 import { expect, test } from "vitest";
+import { projectFiles } from "./project-files.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
@@ -38,15 +38,7 @@ test("the check finds a quadratic pattern", async () => {
 });
 
 test.each(["src", "dashboard/src"])("no regular expression in %s backtracks", async (folder) => {
-  const args = [
-    "ls-files",
-    "--cached",
-    "--others",
-    "--exclude-standard",
-    `${folder}/*.ts`,
-    `${folder}/*.tsx`,
-  ];
-  const files = execFileSync("git", args, { cwd: root, encoding: "utf8" }).trimEnd().split("\n");
+  const files = projectFiles(`${folder}/*.ts`, `${folder}/*.tsx`);
   const faults: string[] = [];
   let count = 0;
   for (const file of files) {

@@ -2,10 +2,10 @@
  * The rules of the house as a test: which layer may import which, what the pure layers must not touch, how long a
  * file may grow. A rule that is broken here would otherwise be found by a reviewer, late.
  */
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
+import { projectFiles } from "./project-files.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
@@ -106,18 +106,6 @@ const fileLinesMax = 400;
 const longFiles: readonly string[] = [];
 const longFileLinesMax = 600;
 
-function tracked(...patterns: readonly string[]): string[] {
-  const output = execFileSync(
-    "git",
-    ["ls-files", "--cached", "--others", "--exclude-standard", ...patterns],
-    {
-      cwd: root,
-      encoding: "utf8",
-    },
-  );
-  return [...new Set(output.split("\n"))].filter((file) => file !== "").sort();
-}
-
 function read(file: string): string {
   return readFileSync(join(root, file), "utf8");
 }
@@ -138,7 +126,7 @@ function importsOf(file: string): string[] {
   return found.map((path) => relative(root, resolve(root, dirname(file), path)));
 }
 
-const sources = tracked("src/*.ts").filter((file) => !file.startsWith("src/gen/"));
+const sources = projectFiles("src/*.ts").filter((file) => !file.startsWith("src/gen/"));
 
 describe("layers", () => {
   test("every folder of src is a known layer", () => {
@@ -378,7 +366,7 @@ describe("files", () => {
     );
     const silenced = new RegExp(`@ts-${"ignore"}|@ts-${"nocheck"}|\\bas any\\b`);
     const broken: string[] = [];
-    for (const file of tracked("src/*.ts", "test/*.ts", "cluster-test/*.ts", "bench/*.ts")) {
+    for (const file of projectFiles("src/*.ts", "test/*.ts", "cluster-test/*.ts", "bench/*.ts")) {
       if (file.startsWith("src/gen/")) continue;
       const text = read(file);
       if (marks.test(text)) broken.push(`${file} has an unfinished mark`);
@@ -394,28 +382,28 @@ describe("files", () => {
       /\btimeout: [\d_]+,?\s*\}, (?:async )?\(/,
       /^\}, [\d_]+\);/m,
     ];
-    const tests = tracked("test/*.test.ts").filter((file) => existsSync(join(root, file)));
+    const tests = projectFiles("test/*.test.ts");
     // `expect.poll` and vitest.config.ts have a long one for all.
     expect(tests.filter((file) => ownLimits.some((limit) => limit.test(read(file))))).toEqual([]);
   });
 
   test("a test that replaces a module, the timers or a variable asks for modules of its own", () => {
-    const replacing = tracked("test/*.test.ts").filter(
-      (file) => existsSync(join(root, file)) && /\bvi\.(?:mock|useFakeTimers|stubEnv)\(/.test(code(file)),
+    const replacing = projectFiles("test/*.test.ts").filter((file) =>
+      /\bvi\.(?:mock|useFakeTimers|stubEnv)\(/.test(code(file)),
     );
     expect(replacing.filter((file) => importsOf(file)[0] !== "test/support/own-modules.js")).toEqual([]);
   });
 
   test("no path of one machine stands in the tree", () => {
     const machinePath = new RegExp(["/work(?![\\w-])", "/root/", "/home/[a-z]"].join("|"));
-    const broken = tracked("*.ts", "*.md", "*.json", "*.sh", "*.go", "*.py", "*.yaml", ".ci/*", "bin/*")
+    const broken = projectFiles("*.ts", "*.md", "*.json", "*.sh", "*.go", "*.py", "*.yaml", ".ci/*", "bin/*")
       .filter((file) => file !== "package-lock.json" && file !== "test/tidy.test.ts")
       .filter((file) => machinePath.test(read(file)));
     expect(broken).toEqual([]);
   });
 
   test("each file that a comment or a document names exists", () => {
-    const files = tracked().filter((file) => existsSync(join(root, file)));
+    const files = projectFiles();
     // "member/ports.ts" and "ports.ts" both name src/member/ports.ts.
     const names = new Set(
       files.flatMap((file) => file.split("/").map((_, from, parts) => parts.slice(from).join("/"))),
@@ -443,7 +431,7 @@ describe("files", () => {
           .replaceAll(" ", "-"),
       );
     const broken: string[] = [];
-    for (const file of tracked("*.md").filter((name) => existsSync(join(root, name)))) {
+    for (const file of projectFiles("*.md")) {
       for (const [, link] of read(file).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)) {
         const [path = "", heading] = link!.split("#");
         const target = path === "" ? file : join(dirname(file), path);
@@ -456,7 +444,7 @@ describe("files", () => {
   });
 
   test("the documents that a newcomer needs are there", () => {
-    const files = tracked();
+    const files = projectFiles();
     for (const needed of [
       "README.md",
       "ARCHITECTURE.md",
@@ -483,9 +471,9 @@ This page is made from the tests: above each of them stands a comment with the w
 
   /** A test for a bug of the past has such a comment above it. */
   const comment = /^ *\/\/ Known bug \((\w+)\): (.+)\.$/gm;
-  const bugs = tracked("test/*.test.ts")
-    .filter((file) => existsSync(join(root, file)))
-    .flatMap((file) => [...read(file).matchAll(comment)].map(([, topic, bug]) => ({ file, topic, bug })));
+  const bugs = projectFiles("test/*.test.ts").flatMap((file) =>
+    [...read(file).matchAll(comment)].map(([, topic, bug]) => ({ file, topic, bug })),
+  );
 
   test("lists the known bugs with their tests; run this file with -u to write it", async () => {
     const topics = ["durability", "consensus", "watches", "leases", "members", "access", "network"];

@@ -2,9 +2,10 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { copySources } from "../project-files.mjs";
 import { ourBinary, repositoryRoot } from "../support/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { copySources, run, succeed } from "./project.js";
+import { run, succeed } from "./project.js";
 
 let directory: TempDir;
 beforeEach(async () => {

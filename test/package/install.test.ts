@@ -2,10 +2,11 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { copySources } from "../project-files.mjs";
 import { startCluster } from "../support/cluster.js";
 import { repositoryRoot } from "../support/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { copySources, type PackedPackage, packPackage, quiet, succeed } from "./project.js";
+import { type PackedPackage, packPackage, quiet, succeed } from "./project.js";
 
 let directory: TempDir;
 beforeAll(async () => {

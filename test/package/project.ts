@@ -1,6 +1,5 @@
 /** Runs commands in folders outside the checkout, as a user of the package does. */
-import { cpSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { runToEnd } from "../support/child-process.js";
 import { repositoryRoot } from "../support/server-binary.js";
 
@@ -36,17 +35,4 @@ export async function packPackage(directory: string): Promise<PackedPackage> {
   const output = await succeed(repositoryRoot, "npm", "pack", "--json", "--silent", target);
   const [packed] = JSON.parse(output.slice(output.indexOf("[\n")));
   return { ...packed, path: join(directory, packed.filename) };
-}
-
-/** The files of this checkout without what is made from them. It can be shallow, or a source archive without git. */
-export function copySources(target: string): string {
-  const made = new Set([".git", "node_modules", "dist", "data", "coverage"]);
-  cpSync(repositoryRoot, target, {
-    recursive: true,
-    filter: (path) =>
-      !relative(repositoryRoot, path)
-        .split("/")
-        .some((name) => made.has(name)),
-  });
-  return target;
 }

@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -7,18 +6,15 @@ import { emptyBytes } from "../../../src/base/bytes.js";
 import { authRecords } from "../../../src/core/auth/records.js";
 import { decodeLease, encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { pairOfState } from "../../../src/storage/etcd/save-state.js";
+import { projectFiles } from "../../project-files.mjs";
 import { repositoryRoot } from "../../support/server-binary.js";
 
 /** The names that sources give to state records: `export const leasePrefix = "lease/"`. */
 function declaredKeys(): readonly string[] {
   const rooms = ["apply", "lease", "member", "membership"].map((headroom) => `src/core/${headroom}/*.ts`);
-  const files = execFileSync("git", ["ls-files", ...rooms], { cwd: repositoryRoot, encoding: "utf8" });
-  const declared = files
-    .trim()
-    .split("\n")
-    .flatMap((file) => [
-      ...readFileSync(join(repositoryRoot, file), "utf8").matchAll(/(?:Prefix|Key) = "([a-z]+\/\w*)"/g),
-    ]);
+  const declared = projectFiles(...rooms).flatMap((file) => [
+    ...readFileSync(join(repositoryRoot, file), "utf8").matchAll(/(?:Prefix|Key) = "([a-z]+\/\w*)"/g),
+  ]);
   return [...declared.map((match) => match[1]!), ...Object.values(authRecords)];
 }
 
