@@ -3,25 +3,22 @@
  * `npm run test:all`: real peers, browsers, packages, and long runs.
  *
  * The first level has all tests that start no process, because neither they nor their helpers import `node:child_process`. The
- * exceptions stand below.
+ * exceptions stand below. The choice depends on the sources alone, never on the host.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { presentScripts } from "./core/raft/script-folders.js";
 
 /** These start processes, but only of Node.js and this repository, and are short. */
 const firstWithProcesses = [
   "bench/harness.test.ts",
   "bench/table.test.ts",
   "bench/timing.test.ts",
-  "cli/members.test.ts",
   "client/unclosed.test.ts",
   "cluster/crash.test.ts",
-  "cluster/lost-majority.test.ts",
   "cluster/mix-checkers.test.ts",
   "embedded/server-flags.test.ts",
-  "examples/manual.test.ts",
   "extensions/audit/audit.test.ts",
+  "first-level.test.ts",
   "http2/web-socket.test.ts",
   "net/api/json/gateway.test.ts",
   "net/api/service.test.ts",
@@ -30,18 +27,23 @@ const firstWithProcesses = [
   "server/damage-advice.test.ts",
   "server/log.test.ts",
   "server/signals.test.ts",
-  "sim/lifecycle/lifecycle.test.ts",
-  "sim/sim.test.ts",
-  "storage/old-data.test.ts",
-  "tidy.test.ts",
-  // Without a copy of etcd's scripts, they need Go to download them.
-  ...(presentScripts() === undefined ? [] : ["core/raft/conformance.test.ts"]),
 ];
 
-/** These start none, but take most of a minute each. */
+/** These start none, but take many seconds of CPU time each. A helper stands for all tests that import it. */
 const secondWithoutProcesses = [
-  "replication/standby/restored-sites.test.ts",
-  "replication/standby/standby.test.ts",
+  "client/live-backlog.test.ts",
+  "client/live-failures.test.ts",
+  "client/live-timeline.test.ts",
+  "client/recipes/other-timeline.test.ts",
+  "embedded/large-values.test.ts",
+  "regular-expressions.test.ts",
+  "replication/backups/objects.test.ts",
+  "replication/backups/shared-directory.test.ts",
+  "replication/standby/copied-backups.test.ts",
+  "replication/standby/sites.ts",
+  "sim/library/library.test.ts",
+  "sim/shrink.test.ts",
+  "sim/sites/sites.test.ts",
 ];
 
 const sources = resolve(import.meta.dirname, "../src");
@@ -58,10 +60,10 @@ function importsOf(file: string): readonly string[] {
     .filter((name) => !name.startsWith(sources) && name !== preparation);
 }
 
-function startsProcesses(test: string): boolean {
+function isSlowOrStartsProcesses(test: string): boolean {
   const reached = new Set([test]);
   for (const module of reached) {
-    if (module === "node:child_process") return true;
+    if (module === "node:child_process" || slow.has(module)) return true;
     if (existsSync(module)) for (const imported of importsOf(module)) reached.add(imported);
   }
   return false;
@@ -73,10 +75,4 @@ const tests = readdirSync(import.meta.dirname, { recursive: true, encoding: "utf
 const chosen = new Set(firstWithProcesses.map((name) => join(import.meta.dirname, name)));
 const slow = new Set(secondWithoutProcesses.map((name) => join(import.meta.dirname, name)));
 
-export const levels = {
-  first: tests.filter((test) => chosen.has(test) || !(slow.has(test) || startsProcesses(test))),
-  get second(): readonly string[] {
-    const first = new Set(this.first);
-    return tests.filter((test) => !first.has(test));
-  },
-};
+export const firstLevel = tests.filter((test) => chosen.has(test) || !isSlowOrStartsProcesses(test));

@@ -24,8 +24,6 @@ const fetchers = [
   { name: "micromamba", way: "micromamba from https://mamba.readthedocs.io" },
 ];
 
-export const programNames = [...programs, ...fetchers].map(({ name }) => name);
-
 const isThere = ({ name, test = `command -v ${name}` }) =>
   spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
 

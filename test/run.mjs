@@ -1,106 +1,122 @@
 /**
  * `npm test`: the checks that should run on each change, one after the other, and one closing line for all of it. A step counts
- * as one; the tests count each. They need Node.js alone.
+ * as one; the tests count each. They run in a bare environment, so that neither the host's programs nor an earlier run can help them.
  *
- * `npm run test:all` (`--all`) goes on with the tests that need more. levels.ts says which tests are in which level.
+ * `npm run test:all` (`--all`) goes on with the second level: all that the first has left out (levels.ts). `--after=<tally>` runs only
+ * that, after a first level that ran elsewhere (stranger.mjs).
  *
- * Further arguments are those of vitest. `npm test -- test/cluster` runs the files with this in their names, of both levels.
+ * Further arguments are those of vitest. `npm test -- test/cluster` runs the files with this in their names, of both levels, in the
+ * environment of the caller.
  */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join, relative, resolve } from "node:path";
-import { missingPrograms, programNames } from "./programs.mjs";
+import { join, resolve } from "node:path";
+import { bareEnvironment } from "./bare-environment.mjs";
+import { missingPrograms } from "./programs.mjs";
+import { projectFiles } from "./project-files.mjs";
+import { Tally, tallyFile } from "./tally.mjs";
 
 const root = resolve(import.meta.dirname, "..");
-const scratch = mkdtempSync(join(tmpdir(), "quorate-test-"));
+/** The name is short, because tests create Unix sockets below it, whose paths have at most 103 bytes on macOS. */
+const scratch = mkdtempSync(join(tmpdir(), "q"));
+const bare = bareEnvironment(scratch);
 const tool = (name) => join(root, "node_modules/.bin", name);
 
-const args = process.argv.slice(2).filter((arg) => arg !== "--all");
-const all = process.argv.includes("--all");
+const args = process.argv.slice(2).filter((arg) => !/^--(?:all$|after=)/.test(arg));
+const after = process.argv.find((arg) => arg.startsWith("--after="))?.slice("--after=".length);
 const filesAreChosen = args.some((arg) => !arg.startsWith("-"));
+const testFiles = projectFiles("test/*.test.ts");
+const tally = after === undefined ? new Tally() : Tally.load(after);
 
-let passed = 0;
-/** Named again at the end, because the tail of a long log may be all that is kept. */
-const failures = [];
-let leftOut = 0;
-
-runStep("build", "npm", ["run", "--silent", "build"]);
-runStep("types of the core, without Node.js", tool("tsc"), ["-p", "tsconfig.pure.json"]);
-runStep("types of the dashboard", tool("tsc"), ["-p", "dashboard"]);
-runStep("types of the tests", tool("tsc"), ["-p", "tsconfig.test.json"]);
-runStep("format and lint", tool("biome"), ["check", "--error-on-warnings", "."]);
-runStep("generated code is current", process.execPath, ["test/generated-current.mjs"]);
-if (filesAreChosen) runTests("all");
-else runTests("quick", { PATH: [withoutPrograms(), process.env.PATH].join(delimiter) });
-if (all && !filesAreChosen) {
-  runStep("clients for the compatibility tests", process.execPath, ["test/compat/setup.mjs"]);
-  runTests("rest");
+// With the caller's git, if there is one: the build notes its commit.
+await runStep("build", [process.execPath, "build/build.mjs"], process.env);
+if (after !== undefined) await runSecondLevel();
+else {
+  await runChecks();
+  if (filesAreChosen) runOnThisHost("all");
+  else {
+    runFirstLevel();
+    if (process.argv.includes("--all")) await runSecondLevel();
+  }
 }
 rmSync(scratch, { recursive: true, force: true });
 
-const missing = missingPrograms();
-if (leftOut > 0 && missing !== undefined) console.log(`${leftOut} tests were left out; ${missing}`);
-if (!all && !filesAreChosen)
-  console.log(
-    "npm run test:all adds real etcd and its clients, a browser, packages, upgrades and long faults",
-  );
-for (const failure of failures) console.log(`FAIL ${failure}`);
-console.log(`${passed} passed, ${failures.length} failed`);
-process.exitCode = failures.length === 0 ? 0 : 1;
+for (const failure of tally.failures) console.log(`FAIL ${failure}`);
+console.log(`${tally.passed} passed, ${tally.failures.length} failed`);
+process.exitCode = tally.failures.length === 0 ? 0 : 1;
 
-function runStep(name, command, stepArgs) {
-  const started = performance.now();
-  const { status } = spawnSync(command, stepArgs, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
-  if (status === 0) passed++;
-  else failures.push(name);
-  const seconds = ((performance.now() - started) / 1000).toFixed(1);
-  console.log(`${status === 0 ? "ok  " : "FAIL"} ${name} (${seconds} s)`);
+async function runChecks() {
+  const types = (project) => [tool("tsc"), "-p", project, "--incremental", "false"];
+  await runStep("types of the core, without Node.js", types("tsconfig.pure.json"), bare);
+  await runStep("types of the dashboard", types("dashboard"), bare);
+  await runStep("types of the tests", types("tsconfig.test.json"), bare);
+  await runStep("format and lint", [tool("biome"), "check", "--error-on-warnings", "."], bare);
+  await runStep("generated code is current", [process.execPath, "test/generated-current.mjs"], bare);
 }
 
-/** A folder of programs that only fail. First in PATH, it shows that a test of the first level needs more than Node.js. */
-function withoutPrograms() {
-  const folder = join(scratch, "bin");
-  mkdirSync(folder);
-  for (const name of programNames) {
-    const message = `a test of the first level must not need ${name}, see test/levels.ts`;
-    writeFileSync(join(folder, name), `#!/bin/sh\necho "${message}" >&2\nexit 1\n`, { mode: 0o755 });
-  }
-  return folder;
+function runFirstLevel() {
+  runTests("quick", bare);
+  tally.save(join(root, tallyFile));
+  // With a filter such as -t, these would be thousands.
+  if (args.length === 0) for (const test of tally.skipped()) console.log(`skipped: ${test}`);
+  const others = testFiles.filter((path) => !(path in tally.files));
+  console.log(
+    `left out: ${others.length} of ${testFiles.length} files, and ${tally.skipped().length} skipped tests of the others`,
+  );
+  console.log(
+    "npm run test:all adds them: real etcd and its clients, a browser, packages, upgrades and long faults",
+  );
+}
+
+async function runSecondLevel() {
+  const started = Object.keys(tally.files);
+  const list = join(scratch, "left-out.json");
+  writeFileSync(list, JSON.stringify(tally.leftOut(testFiles)));
+  // Chosen files build the few clients that they need.
+  if (!filesAreChosen)
+    await runStep(
+      "clients for the compatibility tests",
+      [process.execPath, "test/compat/setup.mjs"],
+      process.env,
+    );
+  runOnThisHost("rest", { QUORATE_LEFT_OUT: list });
+  if (process.env.CI === "true" && args.length === 0)
+    tally.failures.push(...tally.skipped(started).map((test) => `${test}: skipped at the second level`));
+}
+
+function runOnThisHost(name, env = {}) {
+  runTests(name, { ...process.env, ...env });
+  const missing = missingPrograms();
+  const { length } = tally.skipped();
+  if (length > 0 && missing !== undefined) console.log(`${length} tests were left out; ${missing}`);
+}
+
+function succeeds([command, ...rest], env) {
+  return spawnSync(command, rest, { cwd: root, env, stdio: ["ignore", "inherit", "inherit"] }).status === 0;
+}
+
+function runStep(name, command, env) {
+  return tally.runStep(name, () => succeeds(command, env));
 }
 
 /** `name` is that of a configuration beside this file. */
-function runTests(name, env = {}) {
+function runTests(name, env) {
   const report = join(scratch, `${name}.json`);
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
   const config = ["-c", `test/${name}.config.ts`, "--passWithNoTests"];
-  const { status } = spawnSync(tool("vitest"), ["run", ...config, ...reporters, ...args], {
-    cwd: root,
-    env: { ...process.env, ...env },
-    stdio: ["ignore", "inherit", "inherit"],
-  });
+  const hasPassed = succeeds([tool("vitest"), "run", ...config, ...reporters, ...args], env);
+  const { failures } = tally;
+  const failedBefore = failures.length;
   try {
-    const results = JSON.parse(readFileSync(report, "utf8"));
-    passed += results.numPassedTests;
-    leftOut += results.numPendingTests;
-    const found = results.testResults.flatMap(failuresIn);
-    failures.push(...found);
-    if (status !== 0 && found.length === 0) failures.push(`the tests of ${name}.config.ts, outside any test`);
+    const { testResults, snapshot } = JSON.parse(readFileSync(report, "utf8"));
+    for (const file of testResults) tally.addFile(file);
+    if (!hasPassed && failures.length === failedBefore)
+      failures.push(`the tests of ${name}.config.ts, outside any test`);
+    // Without the variable CI, vitest writes a missing snapshot and lets its test pass.
+    if (snapshot.added > 0 && !snapshot.didUpdate)
+      failures.push("snapshots were missing: commit the new ones");
   } catch (error) {
     failures.push(`no report of the tests: ${error.message}`);
   }
-}
-
-/** A file that fails outside its tests counts as one. */
-function failuresIn(file) {
-  const path = relative(root, file.name);
-  const tests = file.assertionResults.filter(({ status }) => status === "failed");
-  if (file.status === "failed" && tests.length === 0) return [`${path}: ${firstLine(file.message)}`];
-  return tests.map(
-    ({ fullName, failureMessages }) => `${path} > ${fullName}: ${firstLine(failureMessages[0])}`,
-  );
-}
-
-function firstLine(text = "") {
-  return text.split("\n", 1)[0];
 }
