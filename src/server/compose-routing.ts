@@ -52,7 +52,7 @@ export function openRouting(
   deps: RoutingDeps,
 ): Routing {
   const { clock, logger, instances } = deps;
-  const { clusterId, memberId, health } = member;
+  const { clusterId, memberId, health, gate } = member;
   const urlsOf = (id: bigint) => peerUrlsOf(member, id);
   // The peer port, because there a member is known as one, and may speak for its clients.
   const forwarder = new Forwarder(
@@ -76,7 +76,7 @@ export function openRouting(
     },
   );
   const refusesCalls = (): boolean => member.cluster.isLearner || member.parts.keeper.apart !== undefined;
-  const degraded = new DegradedPolicy(config.member, { health, refusesCalls, clock, forwarder });
+  const degraded = new DegradedPolicy(config.member, { health, gate, refusesCalls, clock, forwarder });
   const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingPolicy(health);
   return {

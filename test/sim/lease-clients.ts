@@ -16,6 +16,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "../../src/gen/etcdserver.js";
+import { patientClient } from "../support/callers.js";
 import type { OpenWrite } from "./client-checks.js";
 import { type ClientDeps, withProposal } from "./clients.js";
 import { Dice } from "./dice.js";
@@ -175,7 +176,13 @@ export class LeaseClient {
       const proposed = (id: bigint): void => {
         open = checks.proposed(id, startedAt, text);
       };
-      withProposal(running, proposed, () => call(running)).then(
+      // The call must propose at once, so its wait at the gate comes first.
+      const { gate } = running.member;
+      const send = (): ReturnType<typeof call> =>
+        gate.admits("current")
+          ? withProposal(running, proposed, () => call(running))
+          : gate.pass("current", patientClient).then(send);
+      send().then(
         ({ result, arrived }) => {
           if (!process.alive) return;
           checks.answered(open!, result);

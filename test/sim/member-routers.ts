@@ -91,7 +91,7 @@ export class MemberRouters {
     );
     const policy = new DegradedPolicy(
       { requestTimeoutMs: 7_000 },
-      { health, refusesCalls: () => false, clock, forwarder },
+      { health, gate: member.gate, refusesCalls: () => false, clock, forwarder },
     );
     const rows = [
       ...kvMethods(member, { txnOpsMax: 128 }, { clock, times, rangeTimes: times }),

@@ -2,7 +2,8 @@
  * Clients that watch. Each has a few watches on one stream. Sometimes it reads slowly, requests progress or cancels one.
  * It moves to another member if its member dies, and sometimes at random. Each answer is checked when it arrives.
  */
-import { isStoreError } from "../../src/base/etcd/errors.js";
+import { isNotBegun, isStoreError } from "../../src/base/etcd/errors.js";
+import { withdrawn } from "../../src/net/api/routing/clients.js";
 import type { Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
 import type { History } from "./history.js";
@@ -199,9 +200,12 @@ export class WatchClient {
         trace,
         received: (answer) => this.received(stream, answer),
         ended: (error) => {
+          // These clients call without a router, which would try a withdrawn stream again.
+          const isOfGate =
+            error === withdrawn || isNotBegun(error) || error?.message.includes("authentication was enabled");
           if (isStoreError(error, "NotSupportedForLearner"))
             this.deps.coverage.hit("watch/refused by a learner");
-          else if (!error?.message.includes("authentication was enabled"))
+          else if (!isOfGate)
             throw new Violation("watch answers", `${process.name} ended the stream of ${this.name}`);
           if (this.stream === stream) this.leave();
         },

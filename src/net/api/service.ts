@@ -316,7 +316,7 @@ function serveBidi(
       check(undefined, call);
       const untilMs = callerCheck.deadlineOf(call);
       if (!callerCheck.isGateOpen(undefined))
-        await leaderLoss.watch(call, callerCheck.passGatePatiently(call, untilMs));
+        await callerCheck.passGateOrWithdraw(call, leaderLoss.detectionMs);
       checkRole(undefined);
       await callerCheck.catchUp(call, untilMs);
       const rules = {

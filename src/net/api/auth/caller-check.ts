@@ -8,6 +8,7 @@ import type { CallContext, RequestStream } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { Member } from "../../../member/contract.js";
 import { type CallRow, permissionsFor, reading } from "../call-row.js";
+import { withdrawn } from "../routing/clients.js";
 import type { Identification } from "./identification.js";
 
 /** A call that its caller may not make. */
@@ -77,16 +78,17 @@ export class CallerCheck {
     return this.deps.member.gate.pass(permissionsFor(this.row.needs, request), caller);
   }
 
-  /** The same for a stream of requests. It outlasts the member's request timeout, because some clients never open a stream again. */
-  async passGatePatiently(call: CallContext, untilMs: number): Promise<void> {
-    while (!this.isGateOpen(undefined)) {
-      try {
-        await this.passGate(undefined, call, untilMs);
-      } catch (error) {
-        const isWanted = !call.cancelled && this.deps.clock.monotonicMs() < untilMs;
-        if (!isWanted || !(isStoreError(error, "Timeout") || isStoreError(error, "TimeoutDueToLeaderFail")))
-          throw error;
-      }
+  /**
+   * The same for a stream of requests, which some clients never open again. So it does not time out: after `waitMsMax` it is withdrawn, and
+   * the router forwards it or brings it here again.
+   */
+  async passGateOrWithdraw(call: CallContext, waitMsMax: number): Promise<void> {
+    try {
+      await this.passGate(undefined, call, this.deps.clock.monotonicMs() + waitMsMax);
+    } catch (error) {
+      throw isStoreError(error, "Timeout") || isStoreError(error, "TimeoutDueToLeaderFail")
+        ? withdrawn
+        : error;
     }
     if (call.cancelled) throw cancelledStatus();
   }

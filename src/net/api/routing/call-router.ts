@@ -91,7 +91,7 @@ export class CallRouter {
         return await (plan === undefined ? handlers.serve() : this.forward(plan, handlers));
       } catch (error) {
         if (plan !== undefined) await this.afterFailedForward(error, plan, handlers);
-        // A withdrawal follows a change of a policy, so it cannot spin.
+        // A withdrawal follows a change of a policy or a wait, so it cannot spin.
         else if (error === withdrawn) continue;
         else if (!this.isLateRefusal(error) || ++lateRefusals > lateRefusalsMax) throw error;
       }

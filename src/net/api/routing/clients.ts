@@ -5,14 +5,18 @@ import {
   isGoClient,
   noConnection,
   RefusedStatus,
+  type RpcMethod,
   RpcStatus,
   StatusCode,
 } from "../../../http2/rpc.js";
+import type { CallRow } from "../call-row.js";
 import { wantsLeader } from "../leader-loss.js";
-import type { ServiceMethod } from "../service.js";
 
 type Sender = Pick<CallContext, "metadata">;
-type Call = { readonly method: Pick<ServiceMethod, "kind" | "path">; readonly call: Sender };
+type Call = {
+  readonly method: Pick<RpcMethod, "kind"> & Pick<CallRow<unknown>, "path">;
+  readonly call: Sender;
+};
 
 export { isGoClient, noConnection };
 

@@ -10,7 +10,7 @@
  */
 import { StoreError, storeError } from "../../../base/etcd/errors.js";
 import type { Clock } from "../../../core/ports/clock.js";
-import type { Health } from "../../../member/contract.js";
+import type { Gate, Health } from "../../../member/contract.js";
 import { wantsLeader } from "../leader-loss.js";
 import {
   followsRedirects,
@@ -32,6 +32,7 @@ import { Waits } from "./waits.js";
 
 export interface DegradedDeps {
   readonly health: Health;
+  readonly gate: Pick<Gate, "admits">;
   /** True if this member refuses calls for a reason of its own, which its clients must read. */
   readonly refusesCalls: () => boolean;
   readonly clock: Clock;
@@ -136,8 +137,9 @@ export class DegradedPolicy implements RoutingPolicy {
   private mayForward(routed: RoutedCall): boolean {
     const { method, call } = routed;
     if (method.kind !== "bidi") return method.kind === "unary" || !isLongLived(method);
-    // A keep-alive that waits for its login here would lose its lease.
-    if (isKeepAlive(routed)) return reopensStreams(call) || this.forwarder.lacksLogin(call);
+    // A keep-alive that waits for its login or at the gate here would lose its lease.
+    if (isKeepAlive(routed))
+      return reopensStreams(call) || this.forwarder.lacksLogin(call) || !this.deps.gate.admits("current");
     return this.isStalled && reopensStreams(call);
   }
 

@@ -181,10 +181,12 @@ export class Router {
   ): Promise<void> {
     const { row, method, isForwarded } = entry;
     assert(row.kind === "bidi" && row.encodeRequest !== undefined, "a routed stream encodes its requests");
+    let mustAccept = isForwarded;
     return routeStream(this.routerOf(entry, call, emptyBytes, undefined), {
       requests,
       serve: (observed) => {
-        if (isForwarded) sink.write(new Relayed(accepted));
+        if (mustAccept) sink.write(new Relayed(accepted));
+        mustAccept = false;
         return method.handle(observed, call, sink);
       },
       encodeRequest: row.encodeRequest,

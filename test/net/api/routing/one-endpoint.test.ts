@@ -37,7 +37,7 @@ function cutOff({ isBehindNginx = false, hasLeader = "" } = {}) {
   const forwarder = { setEndpoints: () => {}, isReachable: () => false } as unknown as Forwarder;
   const policy = new DegradedPolicy(
     { requestTimeoutMs: 7_000 },
-    { health, refusesCalls: () => false, clock, forwarder },
+    { health, gate: { admits: () => true }, refusesCalls: () => false, clock, forwarder },
   );
   /** One attempt of clientv3. Resolves with its error. */
   const attempt = (
