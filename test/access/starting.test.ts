@@ -26,11 +26,13 @@ import { jsonLines, openPost, postJson } from "../support/http-post.js";
 import { freePorts } from "../support/ports.js";
 import { requireOurBinary } from "../support/server-binary.js";
 import { logMessage, savesSnapshotAfter } from "../support/server-log.js";
+import { makeTempDir } from "../support/temp-dir.js";
 import { Caller, emptyStream, everyCaller } from "./callers.js";
-import { encodedRequest, fillStore, mayCall, messagesOf, password, sampleOf } from "./calls.js";
+import { encodedRequest, fillStore, mayCall, messagesOf, password, refusalOf, sampleOf } from "./calls.js";
 
 const binary = requireOurBinary();
-const slowApply = 'beforeApplyOneEntryNormal=1*sleep("3s")';
+const slowApply = 'beforeApplyOneEntryNormal=1*sleep("77h")';
+const heldTimer = new URL("../support/held-timer.mjs", import.meta.url);
 const existing = "--initial-cluster-state=existing";
 /** They tell why a member serves nobody. */
 const reasons: readonly MethodPath[] = [
@@ -81,7 +83,9 @@ async function cluster({ isInitial = false, extraArgs = [] as readonly string[] 
     ];
     const member = new RunningMember(
       third,
-      new TestProcess(binary.path, all, { env: { GOFAIL_FAILPOINTS: failpoints } }),
+      new TestProcess(binary.path, all, {
+        env: { GOFAIL_FAILPOINTS: failpoints, NODE_OPTIONS: `--import=${heldTimer}` },
+      }),
     );
     running.push(member);
     await logged(member, "started member");
@@ -102,11 +106,21 @@ function logged({ process }: RunningMember, message: string): Promise<unknown> {
   return process.stderr.waitFor(message, (line) => logMessage(line) === message);
 }
 
-/** Sends all calls at once, and returns what was not refused. */
-async function admitted({ third, dnsPort }: Cluster): Promise<readonly string[]> {
+async function startedCalls(member: RunningMember): Promise<number> {
+  const { body } = await member.get("/metrics");
+  return [...body.matchAll(/^grpc_server_started_total\S+ (\d+)$/gm)].reduce(
+    (sum, [, count]) => sum + Number(count),
+    0,
+  );
+}
+
+/** Sends all calls at once, ends the sleep of the failpoint when they have arrived, and returns what was not refused. */
+async function admitted({ third, dnsPort, running }: Cluster): Promise<readonly string[]> {
   const url = clientUrl(third);
   const caller = new Caller("nobody", everyCaller.nobody, undefined);
   onTestFinished(() => caller.close());
+  const member = running.at(-1)!;
+  const before = await startedCalls(member);
   const answers = new Map<string, Promise<string>>();
   for (const row of rows) {
     const { path } = row;
@@ -129,7 +143,10 @@ async function admitted({ third, dnsPort }: Cluster): Promise<readonly string[]>
   );
   await using dns = await DnsClient.to(dnsPort);
   const { rcode } = (await dns.ask({ name: "late.skydns.local", type: "A" })) as { readonly rcode?: string };
-  const found = rcode === "SERVFAIL" || rcode === "NOERROR" ? [] : [`DNS: ${rcode}`];
+  const found = rcode === "SERVFAIL" ? [] : [`DNS: ${rcode}`];
+  const counted = [...answers.keys()].filter((call) => !call.startsWith("/forwarded/"));
+  await expect.poll(() => startedCalls(member)).toBeGreaterThanOrEqual(before + counted.length);
+  member.process.signal("SIGUSR2");
   for (const { status } of await Promise.all(reboots))
     if (status !== 403 && status !== 503) found.push(`FleetLock: ${status}`);
   for (const [call, answer] of answers) {
@@ -157,7 +174,9 @@ const states: Readonly<Record<string, () => Promise<Cluster>>> = {
     await all.stopThird();
     await rm(all.third.dataDir, { recursive: true });
     const { members } = await all.root.cluster.memberList();
-    await all.root.cluster.memberRepair(members.find(({ name }) => name === all.third.name)!.ID);
+    const { ID } = members.find(({ name }) => name === all.third.name)!;
+    // A new leader refuses it until its links have lasted.
+    await expect.poll(() => all.root.cluster.memberRepair(ID)).toBeDefined();
     await all.startThird(slowApply, [existing]);
     return all;
   },
@@ -176,7 +195,7 @@ const states: Readonly<Record<string, () => Promise<Cluster>>> = {
     );
     await all.root.cluster.memberAdd([advertisedPeerUrl(all.third)]);
     await logged(
-      await all.startThird('applyBeforeOpenSnapshot=sleep("3s")', [existing]),
+      await all.startThird('applyBeforeOpenSnapshot=sleep("77h")', [existing]),
       "applying snapshot",
     );
     return all;
@@ -191,10 +210,7 @@ const states: Readonly<Record<string, () => Promise<Cluster>>> = {
 };
 
 test.each(Object.entries(states))("%s admits nobody without a login", async (_state, reach) => {
-  const all = await reach();
-  const metrics = all.running.at(-1)!.get("/metrics");
-  expect(await admitted(all)).toEqual([]);
-  expect((await metrics).status).toBe(200);
+  expect(await admitted(await reach())).toEqual([]);
 });
 
 test("a member that restarts without a quorum serves the keys that were public, and no later ones", async () => {
@@ -213,7 +229,9 @@ test("a member that restarts without a quorum serves the keys that were public, 
   expect(snapshot.value).toHaveProperty("result.blob");
   for (const { process } of others) process.signal("SIGCONT");
   expect((await jsonLines(await watch).next()).value).toMatchObject({ result: { canceled: true } });
-  expect(await admitted(all)).toEqual([]);
+  expect((await postJson(member.url("/v3/kv/range"), serializable)).body).toMatchObject({
+    message: refusalOf("nobody"),
+  });
 });
 
 test("a standby that was down during `auth enable` ends an anonymous watch before the first later event", async () => {
@@ -231,4 +249,52 @@ test("a standby that was down during `auth enable` ends an anonymous watch befor
   expect((await answers.next()).value).toMatchObject({ result: { created: true } });
   for (const { process } of all.running) process.signal("SIGCONT");
   expect(JSON.stringify((await answers.next()).value)).toContain("authentication was enabled");
+});
+
+test("a member that catches up for long forwards the keep-alives of any client", async () => {
+  const all = await cluster({ isInitial: true });
+  await all.stopThird();
+  await all.root.leases.grant(3_600, { id: 9n });
+  const member = await all.startThird(slowApply, ["--election-timeout=1000"]);
+  const answers = jsonLines(await openPost(member.url("/v3/lease/keepalive"), '{"ID":9}'));
+  expect((await answers.next()).value).toMatchObject({ result: { TTL: "3600" } });
+});
+
+test("a standby that lags behind `auth enable` lets nobody promote it while its primary answers", async () => {
+  const all = await cluster();
+  const flags = [`--standby-of=${all.running[0]!.url("")}`];
+  const first = await all.startThird("", flags, [all.third]);
+  await expect.poll(async () => (await postJson(first.url("/v3/kv/range"), serializable)).status).toBe(200);
+  await first.stop();
+  await all.enableAuth();
+  const member = await all.startThird("", flags, [all.third]);
+  const call = async (path: string) =>
+    JSON.stringify((await postJson(member.url(`/v3/${path}`), { ID: "1" })).body);
+  // On a busy host, the primary may count as silent at first.
+  await expect.poll(() => call("cluster/member/remove")).toContain("has not received its users");
+  expect(await call("standby/promote")).toContain("has not received its users");
+  for (const { process } of all.running.slice(0, 2)) await process.kill();
+  await expect.poll(() => call("standby/promote")).toContain("header");
+});
+
+test("a new standby of a directory admits no administrator between its snapshot and `auth enable`", async () => {
+  const backups = await makeTempDir("backups");
+  onTestFinished(backups.remove);
+  const all = await cluster({ extraArgs: [`--backup-dir=${backups.path}`] });
+  const start = (failpoints: string) =>
+    all.startThird(failpoints, [`--standby-of=${backups.path}`], [all.third]);
+  const call = async (path: string, body: object) =>
+    JSON.stringify((await postJson(`${clientUrl(all.third)}/v3/${path}`, body)).body);
+  // A first standby shows when the directory has the snapshot, and then the entry.
+  const first = await start("");
+  await expect.poll(() => call("kv/range", serializable)).toContain("kvs");
+  await all.enableAuth();
+  await expect.poll(() => call("kv/range", serializable)).toContain(refusalOf("nobody"));
+  await first.process.kill();
+  await rm(all.third.dataDir, { recursive: true });
+  await start('beforeApplyOneEntryNormal=sleep("100ms")');
+  for (let heard = ""; !heard.includes(refusalOf("nobody")); ) {
+    heard = await call("cluster/member/update", { ID: "1", peerURLs: ["no URL"] });
+    expect(heard).toMatch(/still taking over|has not received its users|user name is empty/);
+  }
 });

@@ -3,10 +3,12 @@
  * date. The log is read as it grows. A copy may have any file half, and may get a later file before an earlier one.
  */
 
+import { atMost } from "../../base/at-most.js";
 import type { EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
 import { inSteps } from "../../base/next-turn.js";
+import { RequestField, requestFieldOf } from "../../core/apply/raft-request.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import type { Timeline } from "../../core/replication/timelines.js";
@@ -128,6 +130,30 @@ export class DirectorySource implements Source {
         throw error;
       }
     }
+  }
+
+  async enablesAuth(): Promise<boolean> {
+    const { clock, own } = this.deps;
+    const store = own();
+    let [batches, isFound] = [0, false];
+    const read = async (): Promise<void> => {
+      const series = this.seriesOf(store, await this.survey(await this.list()));
+      const tail = new LogTail(store.logPosition, this.archive);
+      for await (const batch of tail.next(series?.backups ?? [])) {
+        batches++;
+        isFound = tail
+          .followed(batch)
+          .entries.some(({ data }) => requestFieldOf(data) === RequestField.AuthEnable);
+        if (isFound) return;
+      }
+    };
+    // The replicator reports why the log cannot be read.
+    const reading = read().catch(() => {});
+    for (let before = -1; before < batches; ) {
+      before = batches;
+      await atMost(standbyLimits.fenceMsMax, reading, clock);
+    }
+    return isFound;
   }
 
   /** A snapshot, always as a whole: its file does not say how it became what it is. */

@@ -23,6 +23,7 @@ import { DirectorySource } from "./directory-source.js";
 import { Fence, type SiteState } from "./fence.js";
 import { type FollowedBackups, type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
+import { heedingPrimaryAuth } from "./primary-auth.js";
 import { forwardingOf } from "./primary-link.js";
 import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
 import { Probe } from "./probe.js";
@@ -105,7 +106,7 @@ export function standbyInstance(
     wrapMethod: (method) =>
       method.path === "/etcdserverpb.Maintenance/Status"
         ? reporting(method, () => parts?.status.troubles() ?? [])
-        : method,
+        : heedingPrimaryAuth(method, () => parts!),
     methods: (context) => {
       const { primary, status, commands, probe } = partsOn(context);
       return [
@@ -175,7 +176,7 @@ function partsOf(settings: SourceSettings, context: MemberExtensionContext, port
     switchover,
   });
   return {
-    ...{ member: context.member, conditions, source, roles },
+    ...{ member: context.member, conditions, source, roles, risks },
     ...{ primary, replicator, verification, probe, status, switchover, commands },
   };
 }

@@ -166,7 +166,7 @@ export class Risks {
     this.otherPrimaryUrls = [];
   }
 
-  private relatedAt(urls: readonly string[]): readonly Answer[] {
+  relatedAt(urls: readonly string[]): readonly Answer[] {
     const outcomes = [...new Set(urls)].flatMap((url) => this.outcomes.get(url) ?? []);
     return outcomes.filter((one) => "status" in one).filter((answer) => this.isRelated(answer));
   }

@@ -91,7 +91,8 @@ export class StandbyPolicy implements RoutingPolicy {
     const { member, roles } = this.site!;
     if (roles.role.kind === "joining") return notReadyText(roles.awaited!);
     const { standby } = member.access;
-    return standby.isPartial ? notReadyText(standby.others) : undefined;
+    if (!standby.isPartial) return undefined;
+    return `${notReadyText(standby.others)}; to name another source, restart it with that --standby-of`;
   }
 
   /**

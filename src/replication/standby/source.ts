@@ -62,6 +62,8 @@ export interface Source {
     },
     signal: AbortSignal,
   ): AsyncIterable<StandbyTakeResponse>;
+  /** For a source that is not probed: true if its log has an `auth enable` that the standby lacks. False if it cannot be read. */
+  enablesAuth?(): Promise<boolean>;
   /** The standby has a revision on its disks, or leaves. */
   confirm?(request: StandbyConfirmRequest): Promise<void>;
   /** Called after a failure: the next call should try another way. */
