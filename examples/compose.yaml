@@ -4,7 +4,7 @@
 name: quorate
 
 x-member: &member
-  image: quorate/etcd:0.4.0
+  image: quorate/etcd:0.4.1
   read_only: true
   restart: unless-stopped
 
