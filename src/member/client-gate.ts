@@ -134,7 +134,7 @@ export class ClientGate implements Gate {
   }
 
   /**
-   * As in etcd, a watch from before `auth enable` continues. But a standby, or a member that needs a snapshot, hears of that entry at any
+   * As in etcd, a watch from before `auth enable` continues. But a read-only site, or a member that needs a snapshot, hears of that entry at any
    * time later, so its open streams may be from after it.
    */
   private noteAuth({ isLate }: { readonly isLate: boolean }): void {
