@@ -89,7 +89,7 @@ function runOnThisHost(name, env = {}) {
   runTests(name, { ...process.env, ...env });
   const missing = missingPrograms();
   const { length } = tally.skipped();
-  if (length > 0 && missing !== undefined) console.log(`${length} tests were left out; ${missing}`);
+  if (length > 0) console.log(`${length} tests were left out${missing === undefined ? "" : `; ${missing}`}`);
 }
 
 function succeeds([command, ...rest], env) {
