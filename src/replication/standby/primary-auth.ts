@@ -28,7 +28,7 @@ export function heedingPrimaryAuth(method: ServiceMethod, depsNow: () => Primary
     const isAhead = await primaryHasAuth(depsNow());
     if (isAhead && !depsNow().member.access.auth.enabled) {
       const text =
-        'etcdserver: the primary has enabled authentication, and this standby has not received its users yet; see "quorate standby status"';
+        'etcdserver: the primary has enabled authentication, and this standby has not received its users yet; see "quorate standby status". To fail over without them, first stop all members of the primary';
       throw new StoreError({ code: "Other", status: "Unavailable", text });
     }
     return method.handle(request, renew(request, caller, call), call, renew);
