@@ -128,7 +128,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const intake = new DiskIntake(own, { ...context, space, cluster });
   const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster, intake });
   const gate = new ClientGate(own, { ...context, requests, cluster, intake, keeper });
-  const stall = new StalledWrites(own, { ...context, keeper });
+  const stall = new StalledWrites(own, { ...context, keeper, space });
   const election = new EarlyElection(own, context);
   replaceStalledLeader(own, context);
 

@@ -10,6 +10,7 @@ const lastIndex = 50;
 function cluster({ leader = 1n, down = [] as bigint[], pendingBytes = 0 } = {}) {
   const voters = [1n, 2n, 3n];
   const memory = {
+    firstIndex: () => 10,
     lastIndex: () => lastIndex,
     dataBytes: (after: number) => (lastIndex - after) * entryBytes,
   };
@@ -62,6 +63,15 @@ test("writes wait for a leader whose own writes may need all of its space, unles
   expect([space.admit(1), space.shortage(1)]).toEqual([false, undefined]);
   report(2n, 1);
   expect(space.shortage(10 * entryBytes)).toContain("nearly full");
+});
+
+test("writes wait for a lagging member, but not for one that lacks the space for its snapshot", () => {
+  const { space, report } = cluster();
+  report(2n, 0);
+  report(3n, 5, 9);
+  expect([space.holdsWrites, space.shortage(1)]).toEqual([true, undefined]);
+  report(3n, 5, 8);
+  expect([space.holdsWrites, space.shortage(1)]).toEqual([false, expect.stringContaining("m2, m3")]);
 });
 
 test("a report expires, because its member may now run a release that sends none", () => {

@@ -8,7 +8,8 @@ test("writes are stalled from a request timeout without an applied entry until t
   const state = { leader: 0n, log: { committed: 0, lastIndex: () => 2 } };
   const core = { applied: 0, raft: { state } };
   const driver = fakeDriver();
-  const deps = { core, driver, keeper: { busy: false }, logger: silentLogger } as unknown as Parts;
+  const space = { holdsWrites: false };
+  const deps = { core, space, driver, keeper: { busy: false }, logger: silentLogger } as unknown as Parts;
   const stall = new StalledWrites({ heartbeatMs: 100, requestTimeoutMs: 1_000 }, deps);
   const after = (ticks: number): string | undefined => {
     for (let count = 0; count < ticks; count++) driver.passTick();
@@ -21,4 +22,6 @@ test("writes are stalled from a request timeout without an applied entry until t
   expect([after(1), after(10)]).toEqual([undefined, expect.stringContaining("store")]);
   core.applied = 2;
   expect(after(20)).toBeUndefined();
+  space.holdsWrites = true;
+  expect(after(10)).toContain("disk space");
 });

@@ -56,8 +56,10 @@ export class QuorumSpace {
     const loggedBytes = copiesWritten * memory.dataBytes(applied, memory.lastIndex());
     const isSettled = clientRoomBytes > 0 && loggedBytes + pendingBytes() === 0;
     const settledBytes = isSettled ? deleteRoomBytes : Number.POSITIVE_INFINITY;
+    // A member that needs a snapshot applies nothing, so no later report would be better.
+    const isStuck = applied + 1 < memory.firstIndex() && clientRoomBytes <= loggedBytes;
     const room = {
-      refusedBytes: clientRoomBytes === 0 ? 0 : settledBytes,
+      refusedBytes: clientRoomBytes === 0 || isStuck ? 0 : settledBytes,
       clientRoomBytes: clientRoomBytes - loggedBytes,
       deleteRoomBytes: deleteRoomBytes - loggedBytes,
       ticksLeft: reportElections * this.options.electionTicks,
@@ -88,6 +90,12 @@ export class QuorumSpace {
       this.commonRoom((id) => this.putRoomOf(id)) > diskBytes && headroom.admit(bytes, pendingBytes());
     if (fits) this.count(diskBytes);
     return fits;
+  }
+
+  /** True if the reports would make any put wait, and refuse none. */
+  get holdsWrites(): boolean {
+    if (this.rooms.size === 0 || this.commonRoom((id) => this.putRoomOf(id)) > 0) return false;
+    return this.shortage(0) === undefined;
   }
 
   /** As `DiskHeadroom.deleteRoomBytes`, for this member, the leader and a quorum. */
