@@ -12,7 +12,7 @@
  */
 
 import { atMost } from "../base/at-most.js";
-import { StoreError } from "../base/etcd/errors.js";
+import { isTimeout, StoreError } from "../base/etcd/errors.js";
 import { RequestField, requestFieldOf } from "../core/apply/raft-request.js";
 import type { Caller } from "../core/auth/caller.js";
 import { hasJoined } from "../core/identity/origin.js";
@@ -27,7 +27,7 @@ interface GateDeps extends PartContext<"core" | "driver" | "clock"> {
   readonly requests: Pick<Requests, "linearize">;
   readonly cluster: Pick<Cluster, "isCutOff">;
   readonly intake: Pick<DiskIntake, "isPaused">;
-  readonly keeper: Pick<StoreKeeper, "busy" | "onBusyChange" | "installed" | "apart">;
+  readonly keeper: Pick<StoreKeeper, "busy" | "onBusyChange" | "installed" | "apart" | "checkJoined">;
 }
 
 export class ClientGate implements Gate {
@@ -67,14 +67,11 @@ export class ClientGate implements Gate {
   }
 
   async pass(needed: KnownPermissions, caller: Caller): Promise<void> {
-    const { requests, keeper, clock } = this.deps;
+    const { clock } = this.deps;
     for (this.review(); !this.admits(needed); this.review()) {
       if (this.hold !== undefined) throw unavailable(this.hold);
-      if (needed === "current") {
-        await requests.linearize(caller);
-        this.known = "current";
-        await keeper.installed();
-      } else if (this.refusal !== undefined) throw unavailable(this.refusal);
+      if (needed === "current") await this.catchUp(caller);
+      else if (this.refusal !== undefined) throw unavailable(this.refusal);
       else await atMost(this.closure!.overdueMs - clock.monotonicMs(), this.closure!.ended, clock);
     }
   }
@@ -97,6 +94,19 @@ export class ClientGate implements Gate {
   onRevoke(listener: (error: Error) => void): () => void {
     this.revokeListeners.add(listener);
     return () => this.revokeListeners.delete(listener);
+  }
+
+  private async catchUp(caller: Caller): Promise<void> {
+    const { requests, keeper } = this.deps;
+    try {
+      await requests.linearize(caller);
+    } catch (error) {
+      // A member whose data the others refuse never catches up, so its clients get that reason.
+      if (isTimeout(error)) keeper.checkJoined();
+      throw error;
+    }
+    this.known = "current";
+    await keeper.installed();
   }
 
   private get hold(): string | undefined {

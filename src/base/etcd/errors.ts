@@ -142,3 +142,8 @@ export class DamageError extends Error {
 export class RefusalError extends Error {
   override readonly name = "RefusalError";
 }
+
+/** True if a request has waited in vain for the cluster. */
+export function isTimeout(error: unknown): boolean {
+  return isStoreError(error, "Timeout") || isStoreError(error, "TimeoutDueToLeaderFail");
+}

@@ -1,6 +1,6 @@
 /** Checks the caller of each request of one call by its row. */
 
-import { isStoreError, StoreError } from "../../../base/etcd/errors.js";
+import { isTimeout, StoreError } from "../../../base/etcd/errors.js";
 import { checkAdmin, checkIdentified, isCurrent } from "../../../core/auth/access.js";
 import { anonymous, type Caller, type Identity } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
@@ -86,9 +86,7 @@ export class CallerCheck {
     try {
       await this.passGate(undefined, call, this.deps.clock.monotonicMs() + waitMsMax);
     } catch (error) {
-      throw isStoreError(error, "Timeout") || isStoreError(error, "TimeoutDueToLeaderFail")
-        ? withdrawn
-        : error;
+      throw isTimeout(error) ? withdrawn : error;
     }
     if (call.cancelled) throw cancelledStatus();
   }
