@@ -71,7 +71,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "acknowledge-append-early": { seeds: 3, foundBy: ["committed is durable"] },
   "ask-for-votes-early": { seeds: 1, foundBy: ["candidate's term is durable"] },
   "forget-vote": { seeds: 5, foundBy: ["durable vote"] },
-  "commit-older-term": { seeds: 30, first: 9, foundBy: ["commits only its own term"] },
+  "commit-older-term": { seeds: 30, foundBy: ["commits only its own term"] },
   "revision-goes-down": {
     seeds: 40,
     // "process": the member itself stops, because it refuses a store that is older than its own compaction.
