@@ -236,6 +236,7 @@ function statusOf(node: File | Folder | undefined) {
     mode: 0o700,
     mtimeMs: node?.mtimeMs ?? 0,
     isFile: () => node instanceof File,
+    isSymbolicLink: () => false,
     isDirectory: () => node instanceof Folder,
     isFIFO: () => false,
   };
