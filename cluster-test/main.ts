@@ -16,6 +16,9 @@
  * `npm run cluster-test -- never-worse [rounds] [--seed <n>] [--faults cut,killed-leader] [--seconds <n>] [--link-delay-ms <n>]` compares
  * what clients lose with quorate, without its mitigation, and with etcd. Variants: `--login passwords|certificates`, `--programs <commit or path>`.
  * `npm run cluster-test -- container [--memory-mib <n>] [--faults tiny-keys,leases] [--programs quorate,etcd,<commit>]` fills a member in a cgroup.
+ * `npm run cluster-test -- overload [--loads put,txn+small,all] [--times 2,5] [--seconds <n>] [--programs quorate,etcd,release,<commit or path>]`
+ * floods a cluster. Variants: `--hosts <n>`, `--cpu-percent <n>`, `--link-delay-ms <n>`, `--beside <program>`, `--server-flags=<flags>`,
+ * `--logs <directory>`, `--plot <file>`, `--short`.
  * With `--plant <bug>`, the members have a bug (planted/bugs.ts), which the scenario should find.
  * `npm run cluster-test -- planted-bugs [--bugs <name>,<name>]` shows that mix finds such bugs.
  * `npm run cluster-test -- list` lists the scenarios.
@@ -24,6 +27,7 @@ import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../test/support/script-help.js";
 import { requireOurBinary, type ServerBinary } from "../test/support/server-binary.js";
 import { printHistory } from "./mix/print-history.js";
+import { overloadOptions } from "./overload/options.js";
 import { serverBugs } from "./planted/bugs.js";
 import { buildPlanted } from "./planted/build.js";
 import type { Scenario, ScenarioContext } from "./scenario.js";
@@ -55,6 +59,7 @@ const { positionals, values } = parseArgs({
     plant: { type: "string" },
     edn: { type: "boolean", default: false },
     into: { type: "string" },
+    ...overloadOptions,
   },
   allowPositionals: true,
 });
@@ -90,6 +95,7 @@ if (wanted === "list") {
     secure: values.secure,
     oneEndpoint: values["one-endpoint"],
     bugs: values.bugs?.split(","),
+    overload: values,
     plan: values.plan,
     shrinkMinutes:
       values["shrink-minutes"] === "0" ? 0 : positive("--shrink-minutes", values["shrink-minutes"]),

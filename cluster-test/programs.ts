@@ -2,12 +2,12 @@
 import { resolve } from "node:path";
 import { type Missing, type ServerBinary, versionOf } from "../test/support/server-binary.js";
 import { etcdOf } from "../test/tools/go-tools.js";
-import { buildRelease, findCommit, type OldRelease } from "./old-release.js";
+import { buildRelease, findCommit, lastReleaseCommit, type OldRelease } from "./old-release.js";
 
 /** The server of this checkout. */
 export const ours = "quorate";
 
-/** `program` is "quorate", "etcd", a commit of this repository, or the path of `bin/etcd` in another build of it. */
+/** `program` is "quorate", "etcd", "release" for the last one, a commit of this repository, or the path of `bin/etcd` in another build of it. */
 export async function serverOf(program: string, own: ServerBinary): Promise<OldRelease | Missing> {
   const found = program === ours ? own : program === "etcd" ? await etcdOf("3.7") : findBuild(program);
   if ("missing" in found) return found;
@@ -15,7 +15,7 @@ export async function serverOf(program: string, own: ServerBinary): Promise<OldR
 }
 
 function findBuild(program: string): ServerBinary | ReturnType<typeof findCommit> {
-  if (!program.endsWith("bin/etcd")) return findCommit(program);
+  if (!program.endsWith("bin/etcd")) return findCommit(program === "release" ? lastReleaseCommit : program);
   const path = resolve(program);
   const version = versionOf(path);
   if (version === undefined) throw new Error(`${path} does not start`);

@@ -1,5 +1,6 @@
 /** One long test with real processes. It throws at the first broken promise. */
 import type { ServerBinary } from "../test/support/server-binary.js";
+import type { OverloadOptions } from "./overload/options.js";
 
 export interface ScenarioContext {
   readonly binary: ServerBinary;
@@ -16,9 +17,9 @@ export interface ScenarioContext {
   readonly seed: number | undefined;
   /** Kinds of faults, by name. Undefined: all. */
   readonly faults: readonly string[] | undefined;
-  /** For `mix` and `never-worse`: the one-way delay of all links between members. */
+  /** For `mix`, `never-worse` and `overload`: the one-way delay of all links between members. */
   readonly linkDelayMs: number | undefined;
-  /** For `degraded` and `never-worse`. Undefined: the default of the scenario. */
+  /** For `degraded`, `never-worse` and `overload`. Undefined: the default of the scenario. */
   readonly seconds: number | undefined;
   readonly programs: readonly string[] | undefined;
   readonly client: string | undefined;
@@ -28,6 +29,7 @@ export interface ScenarioContext {
   readonly login: string | undefined;
   /** For `container`. Undefined: each size in turn. */
   readonly memoryMib: number | undefined;
+  readonly overload: OverloadOptions;
   /** For `planted-bugs`: those to look for. Undefined: all. */
   readonly bugs: readonly string[] | undefined;
   /** A saved plan, to be run instead of one that is drawn. */

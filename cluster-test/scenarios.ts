@@ -22,6 +22,7 @@ import { mix } from "./mix/scenario.js";
 import { type MixedReport, runMixed } from "./mixed.js";
 import { neverWorse } from "./never-worse/scenario.js";
 import { buildRelease, findCommit, lastReleaseCommit } from "./old-release.js";
+import { overload } from "./overload/scenario.js";
 import { plantedBugs } from "./planted/hunt.js";
 import { runReboots } from "./reboots.js";
 import { runRenewal } from "./renewal.js";
@@ -347,6 +348,7 @@ export const scenarios: readonly Scenario[] = [
   leaseMass,
   watchCrowd,
   clientCrowd,
+  overload,
   greedy,
   container,
   upgrade,

@@ -81,6 +81,11 @@ async function runSecondLevel() {
       process.env,
     );
   runOnThisHost("rest", { QUORATE_LEFT_OUT: list });
+  // It measures a capacity, so no other test may run beside it.
+  if (args.length === 0 && process.platform === "linux") {
+    const clusterTest = [tool("vite-node"), "-c", "vitest.config.ts", "cluster-test/main.ts", "--"];
+    await runStep("overload", [...clusterTest, "overload", "--short"], process.env);
+  }
   if (process.env.CI === "true" && args.length === 0)
     tally.failures.push(...tally.skipped(started).map((test) => `${test}: skipped at the second level`));
 }

@@ -1,13 +1,12 @@
 /** A control group with a limit on memory, as a container has. The kernel kills a process that exceeds it. */
-import { randomUUID } from "node:crypto";
 import { existsSync, rmdirSync } from "node:fs";
-import { mkdir, readFile, statfs, writeFile } from "node:fs/promises";
+import { readFile, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { TestProcess } from "../../test/support/child-process.js";
 import { type Missing, repositoryRoot } from "../../test/support/server-binary.js";
+import { createGroup } from "../control-groups.js";
 
-const root = "/sys/fs/cgroup";
 /** TMPFS_MAGIC in statfs(2). */
 const tmpfsType = 0x01021994;
 
@@ -45,9 +44,8 @@ export class MemoryGroup {
       return { missing: "temporary files are in memory, and would count for the container: set TMPDIR" };
     let group: MemoryGroup | undefined;
     try {
-      const { parent, version } = await findParent();
-      const path = join(parent, `quorate-test-${randomUUID()}`);
-      await mkdir(path);
+      const { path, version: number } = await createGroup("memory");
+      const version = number === 1 ? v1 : v2;
       group = new MemoryGroup(path, version);
       const bytes = limitMib * 2 ** 20;
       await writeFile(join(path, version.limit), String(bytes), { flag: "r+" });
@@ -85,16 +83,4 @@ export class MemoryGroup {
   remove(): void {
     rmdirSync(this.path);
   }
-}
-
-/**
- * The group of this process, so that its limits still hold. In version 2, a group with processes gives no controller to its children, so it is
- * the group above.
- */
-async function findParent(): Promise<{ readonly parent: string; readonly version: Version }> {
-  const groups = await readFile("/proc/self/cgroup", "utf8");
-  const [, old] = /^\d+:memory:(.*)$/m.exec(groups) ?? [];
-  if (old !== undefined) return { parent: join(root, "memory", old), version: v1 };
-  const [, unified = "/"] = /^0::(.*)$/m.exec(groups) ?? [];
-  return { parent: join(root, dirname(unified)), version: v2 };
 }

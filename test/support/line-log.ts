@@ -15,6 +15,7 @@ export class LineLog {
   /** True if old lines were dropped. */
   truncated = false;
   readonly #waiters = new Set<LineWaiter>();
+  readonly #listeners: ((line: string) => void)[] = [];
   #ended = false;
   #partial = "";
 
@@ -44,6 +45,11 @@ export class LineLog {
     });
   }
 
+  /** Calls `listener` with each line from now on. */
+  onLine(listener: (line: string) => void): void {
+    this.#listeners.push(listener);
+  }
+
   #receive(text: string): void {
     const parts = (this.#partial + text).split("\n");
     this.#partial = parts.pop() ?? "";
@@ -51,6 +57,7 @@ export class LineLog {
   }
 
   #append(line: string): void {
+    for (const listener of this.#listeners) listener(line);
     this.lines.push(line);
     if (this.lines.length > linesKept) {
       this.lines.shift();

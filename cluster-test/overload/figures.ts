@@ -1,0 +1,110 @@
+/** What a flood did, and whether that meets the targets. */
+import type { Load } from "./loads.js";
+
+/** Rates are calls a second. */
+export interface Figures {
+  readonly capacity: number;
+  readonly wanted: number;
+  /** Without retries. */
+  readonly offered: number;
+  readonly goodput: number;
+  readonly leasesLost: number;
+  readonly bystanderFailed: number;
+  readonly bystanderP99Ms: number;
+  readonly eventP99Ms: number;
+  /** The time that a write spends on links between members. */
+  readonly travelMs: number;
+  /** From the end of the flood to the start of the last light write that failed or was slow. */
+  readonly outageMs: number;
+  readonly hasRecovered: boolean;
+  readonly patientFailed: number;
+  readonly elections: number;
+  readonly degraded: number;
+  readonly closedConnections: number;
+  readonly refusedEffects: string;
+  readonly lines: number;
+  readonly memberCores: readonly number[];
+  readonly generatorCores: number;
+  readonly generatorLagMs: number;
+  readonly errors: readonly (readonly [kind: string, count: number])[];
+}
+
+export interface Targets {
+  readonly goodputPercent: number;
+  readonly bystanderP99Ms: number;
+  readonly outageMs: number;
+}
+
+export const quietHost: Targets = { goodputPercent: 80, bystanderP99Ms: 250, outageMs: 2_000 };
+/** Other work changes the capacity while it is measured. A collapse still misses each of these by far. */
+export const noisyHost: Targets = { goodputPercent: 40, bystanderP99Ms: 1_500, outageMs: 6_000 };
+
+/** Calls without a deadline may wait for the server's own timeout. */
+const serverTimeoutMs = 7_000;
+
+export interface Verdict {
+  readonly figure: string;
+  readonly value: string;
+  /** Absent if the figure is only reported. */
+  readonly target?: string;
+  readonly isMissed?: boolean;
+}
+
+export function isGeneratorBound({ offered, wanted }: Pick<Figures, "offered" | "wanted">): boolean {
+  return offered < 0.95 * wanted;
+}
+
+export function judge(figures: Figures, load: Load, targets: Targets): readonly Verdict[] {
+  const { capacity, offered, goodput } = figures;
+  const percent = Math.round((100 * goodput) / Math.min(capacity, offered));
+  const p99MsMax = targets.bystanderP99Ms + figures.travelMs;
+  const outageMsMax = targets.outageMs + (load.hasDeadline ? 0 : serverTimeoutMs);
+  const remark = isGeneratorBound(figures) ? "; the generator is the limit" : "";
+  return [
+    { figure: "capacity", value: `${Math.round(capacity)}/s` },
+    {
+      figure: "offered",
+      value: `${Math.round(offered)}/s, ${(offered / capacity).toFixed(1)} times${remark}`,
+    },
+    {
+      figure: "confirmed in time",
+      value: `${Math.round(goodput)}/s, ${percent} %`,
+      target: `${targets.goodputPercent} %`,
+      isMissed: percent < targets.goodputPercent,
+    },
+    atMost("hosts that lost their lease", figures.leasesLost, 0),
+    atMost("failed writes of the bystander", figures.bystanderFailed, 0),
+    atMost("p99 of the bystander", figures.bystanderP99Ms, p99MsMax, " ms"),
+    atMost("p99 of its events", figures.eventP99Ms, 2 * p99MsMax, " ms"),
+    atMost(
+      `out of service afterwards${figures.hasRecovered ? "" : ", at least"}`,
+      figures.outageMs,
+      outageMsMax,
+      " ms",
+    ),
+    atMost("failed calls of patient callers", figures.patientFailed, 0),
+    atMost("elections", figures.elections, 0),
+    atMost("reports of a degraded member", figures.degraded, 0),
+    atMost("closed connections", figures.closedConnections, 0),
+    { figure: "refused writes that took effect", value: figures.refusedEffects, target: "0" },
+    { figure: "log lines", value: String(figures.lines) },
+    {
+      figure: "cores of the members",
+      value: figures.memberCores.map((cores) => cores.toFixed(2)).join(", "),
+    },
+    {
+      figure: "generator",
+      value: `${figures.generatorCores.toFixed(2)} cores, p99 lag ${Math.round(figures.generatorLagMs)} ms`,
+    },
+  ];
+}
+
+/** NaN, the percentile of no samples, misses its bound. */
+function atMost(figure: string, value: number, bound: number, unit = ""): Verdict {
+  return {
+    figure,
+    value: `${Math.round(value)}${unit}`,
+    target: `${bound}${unit}`,
+    isMissed: !(value <= bound),
+  };
+}
