@@ -42,6 +42,7 @@ const secondWithoutProcesses = [
   "replication/standby/copied-backups.test.ts",
   "replication/standby/sites.ts",
   "sim/library/library.test.ts",
+  "sim/overload/overload.test.ts",
   "sim/shrink.test.ts",
   "sim/sites/sites.test.ts",
 ];

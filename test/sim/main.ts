@@ -14,6 +14,7 @@
  * npm run sim -- --sites --help    for two clusters, of which one follows the other
  * npm run sim -- --library --help   for programs that use the client library
  * npm run sim -- --lifecycle --help for lost volumes, twins and restores
+ * npm run sim -- --overload --help  for more load than the members have CPU time for
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
@@ -38,6 +39,10 @@ if (process.argv.includes("--library")) {
 }
 if (process.argv.includes("--lifecycle")) {
   await import("./lifecycle/main.js");
+  process.exit();
+}
+if (process.argv.includes("--overload")) {
+  await import("./overload/main.js");
   process.exit();
 }
 printHelpIfAsked(import.meta.url);

@@ -30,6 +30,7 @@ import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js"
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
 import { testMemory } from "../support/test-memory.js";
 import type { Branch, Coverage } from "./coverage.js";
+import { Cpu } from "./cpu.js";
 import { Dice } from "./dice.js";
 import { LocalClock } from "./local-clock.js";
 import { measuredHeadroom } from "./measured-headroom.js";
@@ -91,6 +92,7 @@ export class MemberProcess implements Process {
   running: Running | undefined;
   readonly dice: Dice;
   readonly clock: LocalClock;
+  readonly cpu: Cpu | undefined;
   /** What works beside the member in this process, as the extensions of a server. */
   beside: { close(): unknown } | undefined;
 
@@ -101,6 +103,9 @@ export class MemberProcess implements Process {
   ) {
     this.dice = Dice.of(deps.options.seed, `process ${machine.name} ${life}`);
     this.clock = new LocalClock(deps.scheduler, this, machine.clock);
+    const { scheduler, options } = deps;
+    this.cpu =
+      options.cpu && new Cpu(options.cpu, scheduler, (action) => this.alive && scheduler.runAs(this, action));
   }
 
   get name(): string {
@@ -158,6 +163,8 @@ export class MemberProcess implements Process {
    * free space between their slices.
    */
   private hasFullDisk(): boolean {
+    // A run that measures a capacity has no faults.
+    if (this.cpu !== undefined) return false;
     return Dice.of(this.deps.options.seed, `room ${this.name} ${this.life}`).chance(0.2);
   }
 
@@ -231,8 +238,7 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
-      // An event takes no simulated time.
-      cpuTimeMs: () => 0,
+      cpuTimeMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
       hashPassword: String,
       observer: this.observer(store, opened.recovered),
       // The machines see in `observed` that a member was removed, and switch it off.
@@ -252,8 +258,8 @@ export class MemberProcess implements Process {
     const { deps, machine } = this;
     const { checks, sabotage, coverage } = deps;
     return {
-      // Durations are not measured, because an event takes no simulated time.
-      apply: { begin() {}, applied() {} },
+      // Durations are not measured, because the clock stands still within an event.
+      apply: { begin() {}, applied: () => this.cpu?.spend(this.cpu.costs.entryUs) },
       requestTimes,
       leaseMetrics: leaseCounts,
       hashed: () => {},

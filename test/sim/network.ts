@@ -12,9 +12,11 @@ import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { typeNumbers } from "../../src/core/raft/message.js";
 import { decodeMessage } from "../../src/core/raft/message-codec.js";
+import { laneOf } from "../../src/net/peer/grpc-link.js";
 import { messageMemory, takeMessage } from "../../src/net/peer/received-message.js";
 import { testMemory } from "../support/test-memory.js";
 import type { Coverage } from "./coverage.js";
+import type { Cpu } from "./cpu.js";
 import type { Dice } from "./dice.js";
 import { receiveSnapshot } from "./image-receiver.js";
 import type { Process, Running } from "./process.js";
@@ -102,7 +104,10 @@ export class Network {
 
   send(from: Process, to: MemberId, batch: readonly Uint8Array[], route: Route): void {
     const { dice, coverage, trace } = this.deps;
-    for (const bytes of batch) trace.bytes(bytes);
+    for (const bytes of batch) {
+      trace.bytes(bytes);
+      from.cpu?.spend(from.cpu.messageUs(bytes.length));
+    }
     if (!this.reaches(from.machine.id, to, route)) {
       coverage.hit("network/lost");
       // The sender notices a broken connection only sometimes.
@@ -280,13 +285,19 @@ export class Network {
   ): void {
     const { scheduler } = this.deps;
     const epoch = this.epoch;
-    scheduler.after(delayUs, undefined, () => {
+    scheduler.after(delayUs + (from.cpu?.busyUs ?? 0), undefined, () => {
       const process = this.deps.processOf(to);
       if (process === undefined || epoch !== this.epoch || !this.reaches(from.machine.id, to, route)) return;
       // The others end their connections to a suspended machine. Those of clients stay.
       if (process.machine.clock.isSuspended(scheduler.nowUs)) return;
-      scheduler.as(process, () => this.deliver(process, from, batch));
+      if (process.cpu === undefined) scheduler.as(process, () => this.deliver(process, from, batch));
+      else for (const bytes of batch) this.deliverWhenRead(process, process.cpu, from, bytes);
     });
+  }
+
+  private deliverWhenRead(process: Process, cpu: Cpu, from: Process, bytes: Uint8Array): void {
+    const socket = `${from.name} ${laneOf(decodeMessage(bytes))}`;
+    cpu.receive(socket, cpu.messageUs(bytes.length), () => this.deliver(process, from, [bytes]));
   }
 
   private deliver(process: Process, from: Process, batch: readonly Uint8Array[]): void {

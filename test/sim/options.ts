@@ -1,4 +1,5 @@
 /** The options of one run. The seed chooses all of them, unless the caller overrides some. */
+import type { CpuCosts } from "./cpu.js";
 import { Dice } from "./dice.js";
 import type { PlantedBug } from "./planted-bugs.js";
 
@@ -79,6 +80,8 @@ export interface SimOptions {
   /** Size of a Raft log segment. */
   readonly segmentBytes: number;
   readonly preVote: boolean;
+  /** Absent: work takes no time. */
+  readonly cpu?: CpuCosts;
   readonly bug: PlantedBug | undefined;
   /** Keep every line of the trace, including each message and request. */
   readonly verbose: boolean;

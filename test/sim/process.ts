@@ -6,6 +6,7 @@ import type { MemberParts, RunningMember } from "../../src/member/member.js";
 import type { InitialMember } from "../../src/member/start/bootstrap.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import type { Branch } from "./coverage.js";
+import type { Cpu } from "./cpu.js";
 import type { SimulatedDisk } from "./disk.js";
 import type { MachineClock } from "./local-clock.js";
 import type { LogBook } from "./log-book.js";
@@ -52,6 +53,7 @@ export interface Running extends MemberParts<Links> {
 export interface Process extends Owner {
   readonly machine: Machine;
   readonly name: string;
+  readonly cpu: Cpu | undefined;
   /** Undefined until the start is complete. */
   readonly running: Running | undefined;
   readonly sleep: (delayUs: number) => Promise<void>;

@@ -10,6 +10,8 @@ export interface Owner {
   readonly alive: boolean;
   /** No event of this owner runs before this time. */
   readonly pausedUntilUs: number;
+  /** Its events wait here while it is busy. Undefined: its work takes no time. */
+  readonly cpu?: { enqueue(action: () => void): void } | undefined;
 }
 
 interface ScheduledEvent {
@@ -48,7 +50,7 @@ export class Scheduler {
   as(owner: Owner, action: () => void): void {
     if (!owner.alive) return;
     if (owner.pausedUntilUs > this.nowUs) this.pushNew(owner.pausedUntilUs, owner, action, true);
-    else this.runAs(owner, action);
+    else this.dispatch(owner, action);
   }
 
   /** Call this when the pause of `owner` ends early. Its waiting events run now, in the order in which they were due. */
@@ -97,10 +99,16 @@ export class Scheduler {
       }
     }
     this.count++;
-    this.runAs(owner, event.action);
+    this.dispatch(owner, event.action);
   }
 
-  private runAs(owner: Owner | undefined, action: () => void): void {
+  private dispatch(owner: Owner | undefined, action: () => void): void {
+    if (owner?.cpu === undefined) this.runAs(owner, action);
+    else owner.cpu.enqueue(action);
+  }
+
+  /** Runs `action` now, whatever the state of `owner` is. */
+  runAs(owner: Owner | undefined, action: () => void): void {
     this.current = owner;
     action();
     drainMicrotasks();

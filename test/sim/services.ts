@@ -44,6 +44,7 @@ export interface Services {
   admitRead(request: RangeRequest, user: string): Caller;
   readonly watch: AnyStream;
   readonly keepAlive: AnyStream;
+  put(request: Uint8Array, call: CallContext): Promise<Uint8Array>;
   grant(request: Uint8Array): Promise<Uint8Array>;
   revoke(request: Uint8Array): Promise<Uint8Array>;
   times(request: Uint8Array): Promise<Uint8Array>;
@@ -66,7 +67,9 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
   const watchOptions = { progressNotifyMs, fragmentBytes };
   const methods = new Map<string, RpcMethod>();
   const { clock } = deps;
+  const kv = kvMethods(member, { txnOpsMax: 128 }, { clock, times, rangeTimes: times });
   const declared = [
+    ...kv,
     ...watchMethods(member, watchOptions, { clock, registry, random }),
     ...leaseMethods(member, { ttlSecondsMin: 1 }),
   ];
@@ -78,7 +81,6 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
   for (const method of served(declared, { member, identification, clock, leaderLoss, registry })) {
     methods.set(method.path.slice(method.path.lastIndexOf("/") + 1), method);
   }
-  const kv = kvMethods(member, { txnOpsMax: 128 }, { clock, times, rangeTimes: times });
   const checkOf = (path: MethodPath): CallerCheck =>
     new CallerCheck(kv.find((method) => method.path === path)!, { member, identification, clock });
   const writes = new Map(
@@ -95,6 +97,7 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
     admitRead: (message, user) => range.admit({ message }, callOf(user), Number.POSITIVE_INFINITY),
     watch: methods.get("Watch") as AnyStream,
     keepAlive: methods.get("LeaseKeepAlive") as AnyStream,
+    put: (request, call) => answer(methods.get("Put") as AnyUnary, request, call),
     grant: unary("LeaseGrant"),
     revoke: unary("LeaseRevoke"),
     times: unary("LeaseTimeToLive"),
@@ -102,7 +105,7 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
   };
 }
 
-async function answer(method: AnyUnary, request: Uint8Array): Promise<Uint8Array> {
-  const encoded = method.encode(await method.handle(method.decode(request), callOf("root")));
+async function answer(method: AnyUnary, request: Uint8Array, call = callOf("root")): Promise<Uint8Array> {
+  const encoded = method.encode(await method.handle(method.decode(request), call));
   return encoded instanceof Uint8Array ? encoded : concatBytes(encoded as readonly Uint8Array[]);
 }

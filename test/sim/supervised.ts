@@ -11,6 +11,15 @@ testMemory.pool.overwritesFree = true;
 /** `violated` gets each error. */
 export function supervised(seed: number, violated: (error: unknown) => void, act: () => void): void {
   const restoreLimits = makeLimitsSmall(Dice.of(seed, "steps"));
+  try {
+    catchingAll(violated, act);
+  } finally {
+    restoreLimits();
+  }
+}
+
+/** The same with the real limits. */
+export function catchingAll(violated: (error: unknown) => void, act: () => void): void {
   const onRejection = (error: unknown): void => {
     if (!(error instanceof SimulatedCrash)) violated(error);
   };
@@ -21,6 +30,5 @@ export function supervised(seed: number, violated: (error: unknown) => void, act
     violated(error);
   } finally {
     process.off("unhandledRejection", onRejection);
-    restoreLimits();
   }
 }

@@ -1,0 +1,86 @@
+/** Three members with slow CPUs and no faults. */
+import type { MemberId } from "../../../src/base/brand.js";
+import { Coverage } from "../coverage.js";
+import { Dice } from "../dice.js";
+import { History } from "../history.js";
+import type { LogBook } from "../log-book.js";
+import { initialMembersOf, Machines } from "../machines.js";
+import type { MemberProcess } from "../member-process.js";
+import { Network } from "../network.js";
+import { optionsOf } from "../options.js";
+import { RaftChecks } from "../raft-checks.js";
+import { Scheduler } from "../scheduler.js";
+import { Trace } from "../trace.js";
+import { type OverloadOptions, slowCpu } from "./options.js";
+
+export class Cluster {
+  readonly scheduler = new Scheduler(() => {});
+  readonly trace = new Trace({ verbose: false, now: () => this.scheduler.nowUs });
+  readonly members: readonly MemberProcess[];
+  /** How often a member has become degraded. */
+  degraded = 0;
+  /** In appends to all followers. Without repetitions, each entry counts twice. */
+  entriesSent = 0;
+
+  constructor(flood: OverloadOptions, violated: (error: unknown) => void) {
+    const options = optionsOf(flood.seed, {
+      ...{ members: 3, faults: new Set(), preVote: true, cpu: slowCpu },
+      ...{ snapshotCount: 10_000, catchUpEntries: 5_000, segmentBytes: 2 ** 20, ...flood.cluster },
+    });
+    const common = {
+      scheduler: this.scheduler,
+      trace: this.trace,
+      coverage: new Coverage(),
+      history: new History(),
+      books: new Map<MemberId, LogBook>(),
+    };
+    const machines: Machines = new Machines({
+      ...{ ...common, options, violated, initialMembers: initialMembersOf(options.members, 1n) },
+      network: () => network,
+      raftChecks: new RaftChecks(common),
+      // Other simulations compare the stores, which takes too long with so many keys.
+      stateChecks: { restored: async () => {}, core: () => {} },
+      leaseChecks: {
+        sent: (message) => {
+          if (message.type === "MsgApp") this.entriesSent += message.entries.length;
+        },
+      },
+      started: (process) => this.countDegradations(process),
+    });
+    const network = new Network({
+      ...common,
+      dice: Dice.of(flood.seed, "network"),
+      processOf: (id) => machines.processOf(id),
+    });
+    network.conditions.distanceUs = Math.max(1, 1_000 * flood.linkDelayMs);
+    for (const place of machines.places.values()) {
+      place.machine.disk.conditions.syncUs = 1_000 * flood.syncMs;
+      machines.start(place);
+    }
+    this.members = machines.processes();
+  }
+
+  get term(): number {
+    return Math.max(...this.members.map(({ running }) => running!.core.raft.state.term));
+  }
+
+  /** Where work waits. */
+  describe(): string {
+    const parts = this.members.map(({ role, running, cpu }) => {
+      const { core, requests } = running!;
+      const unapplied = core.raft.state.log.lastIndex() - core.applied;
+      return `${role}: applied ${core.applied}, ${unapplied} more in the log, ${requests.proposalsPending} pending, ${Math.round(cpu!.unreadUs / 1_000)} ms unread`;
+    });
+    return [`${this.entriesSent} entries sent`, ...parts].join(" | ");
+  }
+
+  private countDegradations({ running }: MemberProcess): void {
+    const { health } = running!;
+    let wasDegraded = false;
+    health.onChange(() => {
+      const isDegraded = health.degradation !== undefined;
+      if (isDegraded && !wasDegraded) this.degraded++;
+      wasDegraded = isDegraded;
+    });
+  }
+}

@@ -1,0 +1,44 @@
+/** The options of one flood. */
+import type { CpuCosts } from "../cpu.js";
+import type { Overrides } from "../options.js";
+
+export interface OverloadOptions {
+  readonly seed: number;
+  /** The rate of the flood, as a multiple of the measured capacity. */
+  readonly times: number;
+  readonly floodSeconds: number;
+  /** The light clients go on for so long after the flood. */
+  readonly afterSeconds: number;
+  readonly at: "all" | "follower" | "leader";
+  readonly connections: number;
+  readonly valueBytes: number;
+  readonly hasDeadline: boolean;
+  readonly patientWriters: number;
+  readonly leaseHolders: number;
+  /** Between members, in each direction. */
+  readonly linkDelayMs: number;
+  readonly syncMs: number;
+  readonly cluster: Overrides;
+}
+
+export const usualFlood: OverloadOptions = {
+  seed: 1,
+  times: 2,
+  floodSeconds: 15,
+  afterSeconds: 10,
+  at: "all",
+  connections: 12,
+  valueBytes: 400,
+  hasDeadline: true,
+  patientWriters: 200,
+  leaseHolders: 30,
+  linkDelayMs: 0.2,
+  syncMs: 1,
+  cluster: {},
+};
+
+/**
+ * Chosen, not measured: three members get about the capacity that they have with a quarter of a core each and values of 4 kB. A byte here
+ * stands for ten, because a run keeps all data in memory.
+ */
+export const slowCpu: CpuCosts = { requestUs: 60, messageUs: 100, byteUs: 0.3, entryUs: 300 };
