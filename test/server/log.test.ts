@@ -147,6 +147,29 @@ describe("the writer", () => {
     expect(last.lines).toBe(count - output.batches[0]!.split("\n").length + 1);
   });
 
+  test("writes 100 warnings a second with the same message, and counts the others", () => {
+    const output = new MemoryOutput();
+    const log = new LogWriter({ level: "info", format: "json" }, [output], testMemory.shares);
+    vi.useFakeTimers();
+    try {
+      for (let at = 0; at < 5_000; at++) log.warn("a", "request stats", { at });
+      log.warn("a", "slow fdatasync");
+      vi.advanceTimersByTime(1_000);
+      log.warn("a", "request stats");
+      vi.advanceTimersByTime(1_000);
+    } finally {
+      vi.useRealTimers();
+    }
+    const lines = output.batches.join("").trim().split("\n");
+    expect(lines).toHaveLength(103);
+    expect(lines.slice(99).map((line) => JSON.parse(line))).toMatchObject([
+      { msg: "request stats", at: 99 },
+      { msg: "slow fdatasync" },
+      { msg: "suppressed repeated log lines", message: "request stats", lines: 4_900 },
+      { msg: "request stats" },
+    ]);
+  });
+
   test("counts the lines that an output drops, and logs that when it accepts lines again", async () => {
     const output = new MemoryOutput();
     const log = new LogWriter({ level: "info", format: "json" }, [output], testMemory.shares);

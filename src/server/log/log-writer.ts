@@ -12,6 +12,7 @@ import type { LogConfig } from "../flags/config-parts.js";
 import type { LogOutput } from "./log-file.js";
 import { formatConsoleLine, formatJsonLine, type LogLine, LogTimestamps } from "./log-format.js";
 import { openLogOutput } from "./log-output.js";
+import { LogSampler } from "./log-sampler.js";
 
 /** Time to write the waiting lines to a full pipe or a slow disk when the process ends. */
 const flushMsMax = 200;
@@ -24,6 +25,10 @@ export class LogWriter implements Logger {
   private linesLength = 0;
   private scheduled = false;
   private droppedLines = 0;
+  /** For warnings and errors. Lower levels record changes, such as those of users, or were asked for. */
+  private readonly sampler = new LogSampler((message, lines) =>
+    this.write("warn", "server/log", "suppressed repeated log lines", { message, lines }),
+  );
 
   constructor(
     config: Pick<LogConfig, "level" | "format">,
@@ -43,11 +48,11 @@ export class LogWriter implements Logger {
   }
 
   warn(caller: string, message: string, fields?: LogFields): void {
-    this.write("warn", caller, message, fields);
+    if (this.sampler.passes(message)) this.write("warn", caller, message, fields);
   }
 
   error(caller: string, message: string, fields?: LogFields): void {
-    this.write("error", caller, message, fields);
+    if (this.sampler.passes(message)) this.write("error", caller, message, fields);
   }
 
   /** For the last line of a process that cannot continue. The line is written before this returns. */
