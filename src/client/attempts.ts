@@ -2,6 +2,7 @@
  * The attempts of one call. With endpoints at two sites, it looks for the one that accepts writes: a cluster that follows another one, or
  * has handed over to it, refuses a call before it has any effect.
  */
+import { backoffMs } from "../base/backoff.js";
 import { pause } from "../base/timers.js";
 import type { EndpointChannel } from "./endpoint-channel.js";
 import { startingRole } from "./errors.js";
@@ -14,11 +15,14 @@ export interface AttemptsOptions {
   readonly deadlineMs: number;
   /** Time to reach one of the endpoints. */
   readonly dialMs: number;
+  /** Ends a pause. */
+  readonly signal: AbortSignal | undefined;
 }
 
 export class Attempts {
   count = 1;
   private firstRefusalMs: number | undefined;
+  private overloadPauseMs: number | undefined;
   private readonly roles = new Set<string>();
   private readonly refusedBy = new Set<EndpointChannel>();
 
@@ -47,14 +51,25 @@ export class Attempts {
     return this.refusedBy.size < endpoints && nowMs - this.firstRefusalMs < dialMs;
   }
 
+  /** An overloaded member has refused the call. Returns true if there is time to back off. The jitter spreads calls that were refused together. */
+  mayBackOff(): boolean {
+    const backoff = {
+      firstMs: clientLimits.clientRetryPauseMs,
+      msMax: clientLimits.clientOverloadPauseMsMax,
+    };
+    this.overloadPauseMs = backoffMs(backoff, this.count) * (0.5 + Math.random() / 2);
+    return this.hasTimeLeft;
+  }
+
   /** Before the next attempt. It gives the members time to elect a leader. */
   async pause(): Promise<void> {
     const leftMs = this.options.deadlineMs - performance.now();
-    await pause(Math.min(this.pauseMs, Math.max(0, leftMs)));
+    await pause(Math.min(this.pauseMs, Math.max(0, leftMs)), this.options.signal);
+    this.overloadPauseMs = undefined;
     this.count++;
   }
 
   private get pauseMs(): number {
-    return clientLimits.clientRetryPauseMs * this.count;
+    return this.overloadPauseMs ?? clientLimits.clientRetryPauseMs * this.count;
   }
 }

@@ -8,6 +8,7 @@ import {
   AuthError,
   authProblemOf,
   GrpcCode,
+  isOverload,
   isShortage,
   QuorateClientError,
   refusingRole,
@@ -27,7 +28,7 @@ export function toQuorateError(error: unknown, method: { readonly repeatable: bo
 /** `requestBytes`: size of the encoded request. */
 export function toClientError(
   status: RpcStatus,
-  method: { readonly repeatable: boolean; readonly waits?: boolean },
+  method: { readonly path: string; readonly repeatable: boolean; readonly waits?: boolean },
   call: SentCall,
   requestBytes: number,
 ): QuorateClientError {
@@ -40,7 +41,10 @@ export function toClientError(
   const isNotBegun = method.waits === true ? message === "etcdserver: no leader" : isShortage(status);
   const isRefused =
     isNotBegun || refusingRole(message) !== undefined || readWaitingText(message) !== undefined;
-  const isUnknown = !method.repeatable && !isRefused && isOutcomeUnknown(status, requestBytes);
+  const mayHaveEffect = isOverload(status)
+    ? !isOneEntry(method)
+    : !isRefused && isOutcomeUnknown(status, requestBytes);
+  const isUnknown = !method.repeatable && mayHaveEffect;
   const cause = code === GrpcCode.Canceled && call.signal?.aborted === true ? call.signal.reason : status;
   return code === GrpcCode.Canceled && isOverdue(call)
     ? new QuorateClientError(
@@ -51,6 +55,16 @@ export function toClientError(
         cause,
       )
     : new QuorateClientError(code, message, isUnknown, endpoint, cause);
+}
+
+const servicesOfOneEntry = /^\/(?:etcdserverpb\.(?:KV|Lease|Auth)|v3lockpb\.Lock|v3electionpb\.Election)\//;
+
+/**
+ * True if the whole effect of a write is one log entry, which an overloaded member refuses before it proposes it. Other writes have several
+ * steps, and a later one can be refused: a lock has queued its caller, a role was taken from its users, a member was promoted.
+ */
+function isOneEntry({ path, waits }: { readonly path: string; readonly waits?: boolean }): boolean {
+  return servicesOfOneEntry.test(path) && waits !== true && path !== "/etcdserverpb.Auth/RoleDelete";
 }
 
 /**

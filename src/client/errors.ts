@@ -235,6 +235,11 @@ export function isShortage({ code, message }: { readonly code: number; readonly 
   return code === GrpcCode.Unavailable && shortage.test(message);
 }
 
+/** True if an overloaded member has refused a request. The code says nothing: ours is ResourceExhausted, and etcd's is Unknown. */
+export function isOverload(error: unknown): boolean {
+  return error instanceof Error && error.message === "etcdserver: too many requests";
+}
+
 /** True if `error` is a failed call with this code and, if `text` is given, with exactly this message. */
 export function isClientError(error: unknown, code: GrpcCode, text?: string): error is QuorateClientError {
   return (

@@ -2,7 +2,7 @@
  * Sends calls with their deadline, abort signal and token, and retries them after a failure.
  *
  * A call is sent again only if the server cannot execute it twice: a read after `Unavailable`, and any call
- * that certainly was not sent. If the outcome of a write is unknown, the caller gets the error and must
+ * that certainly had no effect. If the outcome of a write is unknown, the caller gets the error and must
  * decide.
  */
 
@@ -21,6 +21,7 @@ import {
   canceledBy,
   GrpcCode,
   isClientError,
+  isOverload,
   isShortage,
   isTokenProblem,
   learnerText,
@@ -203,9 +204,9 @@ export class GrpcConnection implements Connection {
     for (const listener of this.moveListeners) listener();
   }
 
-  private attempts({ endpoint }: EndpointCallOptions, deadlineMs: number): Attempts {
+  private attempts({ endpoint, signal }: EndpointCallOptions, deadlineMs: number): Attempts {
     const endpoints = endpoint === undefined ? this.channels.size : 1;
-    return new Attempts({ endpoints, deadlineMs, dialMs: this.dialMs });
+    return new Attempts({ endpoints, deadlineMs, dialMs: this.dialMs, signal });
   }
 
   private leave(channel: EndpointChannel): void {
@@ -302,6 +303,8 @@ export class GrpcConnection implements Connection {
     if (isSilent && !isOutdated) this.leaveUnanswered(target.channel);
     if (attempts.count >= clientLimits.clientAttemptsMax) return false;
     if (error instanceof AuthError) return this.hasOtherToken(error.problem, target, attempts.count);
+    // The client stays: all members apply each write, and its streams would have to move too.
+    if (isOverload(error)) return !error.mayHaveBeenApplied && attempts.mayBackOff();
     const role = refusingRole(error.message);
     if (role !== undefined) {
       this.leave(target.channel);

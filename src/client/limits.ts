@@ -14,6 +14,8 @@ export const clientLimits = {
   clientAttemptsMax: 100,
   /** Pause before the next attempt, in ms, multiplied by the attempt number; etcd's defaultBackoffWaitBetween. */
   clientRetryPauseMs: 25,
+  /** After each refusal by an overloaded member that pause doubles, up to this many ms: the default deadline still has several attempts. */
+  clientOverloadPauseMsMax: 1_000,
   /** A call that the server cancels this many ms before its deadline, or later, has timed out: their clocks differ. */
   clientDeadlineSlackMs: 50,
   /** A member that leaves a call unanswered for so many ms until the caller aborts it may be cut off from the others. */

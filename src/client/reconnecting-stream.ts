@@ -6,6 +6,7 @@ import {
   ClosedError,
   GrpcCode,
   isClientError,
+  isOverload,
   learnerText,
   QuorateClientError,
   refusingRole,
@@ -47,7 +48,7 @@ function isWrongMember(error: QuorateClientError): boolean {
 /** True if another endpoint or a later attempt may succeed. */
 export function isTransient(error: unknown): error is QuorateClientError {
   if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
-  return transientCodes.includes(error.code) || isWrongMember(error);
+  return transientCodes.includes(error.code) || isOverload(error) || isWrongMember(error);
 }
 
 export class ReconnectingStream<Request, Response> {

@@ -119,11 +119,56 @@ test("a shortage of memory leaves the outcome open if it may come after an effec
   expect(await failureOf(forwarding.lockService.lock("job", 7n))).toMatchObject(unknown);
 });
 
-test("a mutex waits out a shortage of memory that outlasts a call", async () => {
+const overloadText = "etcdserver: too many requests";
+const overloaded = failWith(GrpcCode.ResourceExhausted, () => overloadText);
+
+test.each([
+  ["quorate", GrpcCode.ResourceExhausted],
+  ["etcd", GrpcCode.Unknown],
+])("a write that an overloaded %s refuses is repeated after growing pauses", async (_server, code) => {
+  const timesMs: number[] = [];
+  const client = await clientOf((...call) => {
+    const isRefused = timesMs.push(performance.now()) <= 3;
+    (isRefused ? failWith(code, () => overloadText) : failWith(GrpcCode.NotFound, () => "served"))(...call);
+  });
+  expect((await failureOf(client.kv.put("k", "v", { timeoutMs: Infinity }))).message).toBe("served");
+  expect(timesMs[3]! - timesMs[2]!).toBeGreaterThan(90);
+});
+
+test("a refusal for overload is the error of a write whose deadline comes first, and an abort ends the pause", async () => {
+  const usual = { ...clientLimits };
+  opened.push({ stop: () => void Object.assign(clientLimits, usual) });
+  Object.assign(clientLimits, { clientRetryPauseMs: 1e8, clientOverloadPauseMsMax: 1e8 });
+  const client = await clientOf(overloaded);
+  const over = new AbortController();
+  const pausing = failureOf(client.kv.put("k", "v", { timeoutMs: Infinity, signal: over.signal }));
+  const failure = await failureOf(client.kv.put("k", "v", { timeoutMs: 1e7 }));
+  expect(failure).toMatchObject({ message: overloadText, mayHaveBeenApplied: false });
+  over.abort();
+  expect(await pausing).toMatchObject({ code: GrpcCode.Canceled, mayHaveBeenApplied: false });
+});
+
+test("a write with several steps is not repeated after a refusal for overload", async () => {
+  const answer = vi.fn(overloaded);
+  const client = await clientOf(answer);
+  const calls = [
+    client.lockService.lock("job", 7n),
+    client.auth.roleDelete("r"),
+    client.cluster.memberPromote(1n),
+  ];
+  for (const failure of await Promise.all(calls.map(failureOf)))
+    expect(failure.mayHaveBeenApplied).toBe(true);
+  expect(answer).toHaveBeenCalledTimes(calls.length);
+});
+
+test.each([
+  ["a shortage of memory", GrpcCode.Unavailable, memoryText],
+  ["an overload", GrpcCode.ResourceExhausted, overloadText],
+])("a mutex waits out %s that outlasts a call", async (_what, code, text) => {
   await using server = await startServer();
   const client = server.client();
   await using session = await openSession(client);
-  const refusal = new QuorateClientError(GrpcCode.Unavailable, memoryText, false, server.endpoint);
+  const refusal = new QuorateClientError(code, text, false, server.endpoint);
   const commit = vi.spyOn(Object.getPrototypeOf(client.txn()), "commit").mockRejectedValueOnce(refusal);
   opened.push({ stop: () => commit.mockRestore() });
   await new Mutex(session, "job").lock();

@@ -3,7 +3,7 @@ import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { setTimeout } from "../../base/timers.js";
 import { type BytesLike, toBytes, toKeyRange } from "../bytes.js";
-import { canceledBy, GrpcCode, type QuorateClientError, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, isOverload, type QuorateClientError, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { FollowedKeys } from "./followed-keys.js";
 import type { StoredPair } from "./key-store.js";
@@ -74,7 +74,8 @@ function opened(keys: FollowedKeys, options: LiveOptions): Promise<() => void> {
       changed() {},
       connectionChanged(change: QuorateClientError | undefined) {
         problem = change;
-        const isOver = timeoutMs === undefined || !transientCodes.includes(change?.code ?? 0);
+        const mayPass = transientCodes.includes(change?.code ?? 0) || isOverload(change);
+        const isOver = timeoutMs === undefined || !mayPass;
         if (change !== undefined && !keys.isOpen && isOver) fail(change);
       },
       failed: fail,

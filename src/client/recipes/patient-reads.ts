@@ -1,5 +1,6 @@
 /** Reads and background work that continue when a member is cut off. */
 import { pause } from "../../base/timers.js";
+import { isOverload } from "../errors.js";
 import {
   type BytesLike,
   type CallOptions,
@@ -29,7 +30,7 @@ export async function readPatiently(
     try {
       return await client.kv.get(key, options);
     } catch (error) {
-      const isLate = isClientError(error, GrpcCode.DeadlineExceeded);
+      const isLate = isClientError(error, GrpcCode.DeadlineExceeded) || isOverload(error);
       if (!isLate || attempt === readAttemptsMax || options.timeoutMs !== undefined) throw error;
     }
   }

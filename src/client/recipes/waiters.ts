@@ -11,7 +11,7 @@
 import { utf8Bytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
-import { canceledBy, isShortage } from "../errors.js";
+import { canceledBy, isOverload, isShortage } from "../errors.js";
 import type { BytesLike, CallOptions, KeyValue, RequestOp, TxnResponse } from "../index.js";
 import { compare, del, GrpcCode, get, isClientError, put, QuorateClientError } from "../index.js";
 import { KeyNames } from "./key-names.js";
@@ -135,7 +135,7 @@ export class Waiters {
         if (isUnknown) this.strays.expectLate(waiter.name);
         if (isUnknown) ownAbove = newestRevision;
         const isPassing = isClientError(error, GrpcCode.Unavailable) && (isUnknown || isShortage(error));
-        if (!isPassing && !isClientError(error, GrpcCode.DeadlineExceeded)) {
+        if (!isPassing && !isOverload(error) && !isClientError(error, GrpcCode.DeadlineExceeded)) {
           // An earlier campaign keeps its key.
           if (waiter.revision === undefined) await this.giveUp(waiter);
           throw isClientError(error, GrpcCode.NotFound) ? sessionLost(error) : error;
