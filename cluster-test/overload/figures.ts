@@ -12,7 +12,7 @@ export interface Figures {
   readonly bystanderFailed: number;
   readonly bystanderP99Ms: number;
   readonly eventP99Ms: number;
-  /** The time that a write spends on links between members. */
+  /** The time that a write spends on slow links and disks. */
   readonly travelMs: number;
   /** From the end of the flood to the start of the last light write that failed or was slow. */
   readonly outageMs: number;

@@ -25,7 +25,7 @@ export class Flooder {
   private readonly refused: number[] = [];
 
   constructor(
-    private readonly load: Load,
+    readonly load: Load,
     private readonly requests: Requests,
     readonly connections: readonly PlainConnection[],
   ) {}

@@ -14,7 +14,7 @@ export class LightClient {
   private readonly running = new Map<number, number>();
   private readonly over = new AbortController();
 
-  /** `travelMs`: the time that a write spends on links between members. */
+  /** `travelMs`: the time that a write spends on slow links and disks. */
   constructor(
     connections: readonly PlainConnection[],
     private readonly travelMs: number,

@@ -99,8 +99,8 @@ async function floodAndRecover(
   perSecond: number,
   lastsMs: number,
 ) {
-  // A write at a follower takes two round trips.
-  const travelMs = 4 * (setup.linkDelayMs ?? 0);
+  // A write at a follower takes two round trips, and can wait for two syncs at two members.
+  const travelMs = 4 * (setup.linkDelayMs ?? 0) + 4 * flooder.load.syncDelayMs;
   hosts.eventDelaysMs = [];
   using bystander = new LightClient(bystanders, travelMs, (connection, number) =>
     hosts.announce(connection, number),
