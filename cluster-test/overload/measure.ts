@@ -44,6 +44,7 @@ export async function measure(cluster: Cluster, flood: Flood): Promise<Figures &
   try {
     for (const connection of connections) await connection.open();
     const scale = setup.linkDelayMs === undefined ? 1 : distantScale;
+    for (const target of cluster.targets) await requests.open?.(target, scale * load.patientCallers);
     await flooder.patiently(cluster.isWarm ? warmUpMs.later : warmUpMs.first, scale);
     flooder.errors.clear();
     cluster.isWarm = true;

@@ -12,7 +12,7 @@ import {
   RangeRequest,
   TxnRequest,
 } from "../../src/gen/etcdserver.js";
-import { JsonPool, type PlainConnection } from "./connections.js";
+import { JsonPool, type PlainConnection, type Target } from "./connections.js";
 
 export interface Requests {
   /** Each call has an id of its own, above zero. */
@@ -21,6 +21,8 @@ export interface Requests {
   effects?(): Promise<ReadonlySet<number>>;
   /** Removes what the calls have left. If it is absent, the cluster is not used again. */
   undo?(): Promise<void>;
+  /** Opens the connections that so many calls at once need. Otherwise the capacity would be that of handshakes. */
+  open?(target: Target, calls: number): Promise<unknown>;
   close?(): void;
 }
 
@@ -92,6 +94,8 @@ export const jsonPuts: RequestKind = async (operator, value) => {
     ...writtenKeys(operator),
     send: ({ target }, id, timeoutMs) =>
       pool.post(target, "/v3/kv/put", `{"key":"${btoa(prefix + id)}","value":"${encoded}"}`, timeoutMs),
+    open: (target, length) =>
+      Promise.all(Array.from({ length }, () => pool.post(target, "/v3/maintenance/status", "{}", undefined))),
     close: () => pool.close(),
   };
 };
