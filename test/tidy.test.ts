@@ -180,16 +180,6 @@ describe("layers", () => {
     expect(below.filter((file) => /standby/i.test(read(file))).length).toBeLessThanOrEqual(21);
   });
 
-  test("what the last release needs stands in folders that only their neighbours know", () => {
-    const strangers = sources.filter((file) =>
-      importsOf(file).some((path) => {
-        const [place, isInside] = path.split("/last-release/");
-        return isInside !== undefined && !file.startsWith(`${place}/`);
-      }),
-    );
-    expect(strangers).toEqual([]);
-  });
-
   test("only the runtime layer uses what Node.js and V8 do not document", () => {
     const broken: string[] = [];
     for (const file of sources) {

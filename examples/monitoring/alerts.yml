@@ -3,21 +3,22 @@ groups:
   - name: quorate
     rules:
       - alert: NoQuorum
-        expr: sum by (job, site) (up{job="quorate"}) < floor(count by (job, site) (up{job="quorate"}) / 2) + 1
+        # A process that waits to become a member is up, but has no vote.
+        expr: sum by (job, site) (0 * quorate_start_waiting{job="quorate"} or ignoring (reason) up{job="quorate"}) < floor(count by (job, site) (up{job="quorate"}) / 2) + 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "The cluster has lost its quorum and accepts no writes."
 
       - alert: MemberDown
-        expr: up{job="quorate"} == 0
+        expr: up{job="quorate"} == 0 or max without (reason) (quorate_start_waiting{job="quorate"})
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
+          summary: "{{ $labels.instance }} does not answer, or waits to become a member."
 
       - alert: NoLeader
-        expr: etcd_server_has_leader{job="quorate"} == 0
+        expr: etcd_server_has_leader{job="quorate"} == 0 unless ignoring (reason) quorate_start_waiting{job="quorate"}
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -1,6 +1,6 @@
 /** Turns the status of a failed call into an error of this client, and finds out if a failed write may have had an effect. */
 
-import { readWaitingText } from "../base/etcd/waiting-text.js";
+import { readWaiting } from "../base/etcd/waiting-status.js";
 import { LostStatus } from "../http2/client-call.js";
 import { RefusedStatus, type RpcStatus } from "../http2/rpc.js";
 import type { SentCall } from "./call-target.js";
@@ -39,8 +39,7 @@ export function toClientError(
   // A member without a leader refuses a waiting call before it begins. One that has queued the caller may forward the call, and pass
   // on the shortage of another member.
   const isNotBegun = method.waits === true ? message === "etcdserver: no leader" : isShortage(status);
-  const isRefused =
-    isNotBegun || refusingRole(message) !== undefined || readWaitingText(message) !== undefined;
+  const isRefused = isNotBegun || refusingRole(message) !== undefined || readWaiting(status) !== undefined;
   const mayHaveEffect = isOverload(status)
     ? !isOneEntry(method)
     : !isRefused && isOutcomeUnknown(status, requestBytes);

@@ -1,12 +1,13 @@
 import { clusterVersion } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
 import { nextTurn } from "../base/next-turn.js";
+import type { Start } from "../core/lifecycle/next-step.js";
 import { assembleMember } from "../member/assemble.js";
 import type { RunningMember } from "../member/member.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
-import { Bootstrap, type NewIdentity } from "./bootstrap/bootstrap.js";
+import type { Bootstrap } from "./bootstrap/bootstrap.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
@@ -18,7 +19,6 @@ import type { ServerConfig } from "./flags/server-config.js";
 import { lifecyclePort } from "./lifecycle-port.js";
 import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import type { KnownAddresses } from "./network/known-addresses.js";
-import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import type { OpenedPart } from "./opened-parts.js";
 import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
 
@@ -26,9 +26,9 @@ import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
 const headroomCheckMs = 500;
 
 /** What all steps of a start use. */
-export type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
+export type Common = Omit<MemberPortsDeps, "applyObserver"> &
   Pick<ExtensionContext, "clock" | "measured"> & {
-    readonly comesAs: NewIdentity | undefined;
+    readonly bootstrap: Bootstrap;
     /** Makes the process start this member again, once, with --force-new-cluster. */
     readonly restartForced: () => void;
     readonly addresses: KnownAddresses;
@@ -36,24 +36,21 @@ export type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dial
 
 interface OpenedMember extends OpenedPart {
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
-  readonly bootstrap: Bootstrap;
-  readonly dialers: PeerDialers;
   /** To open another store after a snapshot was received. */
   readonly storeDeps: RevisionStoreDeps;
 }
 
-export async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMember> {
+export async function openMember(config: ServerConfig, start: Start, deps: Common): Promise<OpenedMember> {
   const { host, clock, logger, registry } = deps;
   const { memory } = host;
   const headroom = openHeadroom(config, logger);
   const restAfter = compactionRest(config.compactionPace, clock);
   const observed = storeObserver(registry, clock);
   const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom, memory };
-  const dialers = peerDialers(config, host, deps);
-  const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
+  const { identity, isForced: forceNewCluster = false } = start;
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
   const lineage = new LineageFile(config.dataDir, logger);
-  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage, clock });
+  const storage = await openStorage(config, { storeDeps, headroom, wal, identity, lineage, clock });
   const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
   const ports = memberPorts(
     config,
@@ -63,10 +60,11 @@ export async function openMember(config: ServerConfig, deps: Common): Promise<Op
       nextStores: nextStores(config, storeDeps),
       saveWrites: writesSaver(config.dataDir),
     },
-    { ...deps, dialers, bootstrap, applyObserver: observer },
+    { ...deps, applyObserver: observer },
   );
-  const lifecycle = lifecyclePort(config, { ...deps, dialers });
-  const member = await assembleMember(config.member, { ...ports, lifecycle }).catch((error: unknown) => {
+  const lifecycle = lifecyclePort(config, deps);
+  const options = { ...config.member, forceNewCluster };
+  const member = await assembleMember(options, { ...ports, lifecycle }).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
   await headroom.prepare();
@@ -81,7 +79,7 @@ export async function openMember(config: ServerConfig, deps: Common): Promise<Op
     // The caller may remove the directory, or start another member in it.
     await Promise.all([checked, lineage.saved]);
   };
-  return { member, bootstrap, storeDeps, dialers, close };
+  return { member, storeDeps, close };
 }
 
 /** Refuses data that do not fit the flags or this release, and damaged data. */

@@ -17,15 +17,14 @@ import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
-import type { NewIdentity } from "./bootstrap/bootstrap.js";
-import type { Successor } from "./bootstrap/successor.js";
+import { Bootstrap } from "./bootstrap/bootstrap.js";
 import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { withAdvice } from "./data-dir/damage-advice.js";
-import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
+import { afterRemoval, decideStart, type Restart } from "./decide-start.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
@@ -33,7 +32,7 @@ import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
-import type { PeerDialers } from "./network/peer-connector.js";
+import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import { OpenedParts } from "./opened-parts.js";
 import { dataSizes } from "./process/member-memory.js";
 import { prepareResources } from "./process/resources.js";
@@ -49,11 +48,8 @@ export interface RunningServer {
   stop(): Promise<void>;
   /** Resolves with the error if the member cannot continue. Otherwise it never resolves. */
   readonly failed: Promise<Error>;
-  /**
-   * Resolves if the member was removed from the cluster. With a successor, it was removed to be repaired, and comes back as that
-   * member. Otherwise it never resolves.
-   */
-  readonly removed: Promise<Successor | undefined>;
+  /** Resolves only if the member was removed from the cluster: with undefined if it does not come back. */
+  readonly removed: Promise<Restart | undefined>;
   /** Resolves if an operator has asked for a restart with --force-new-cluster. */
   readonly forced: Promise<void>;
   /** Closes everything at once. To the other members and the clients it looks like a crash. */
@@ -80,19 +76,19 @@ const refuseAfterMs = servedMsMax - 100;
 const closeGraceMs = 100;
 
 /**
- * With `comesAs`, it starts without data, in place of a removed member. Rejects with ConfigError, DamageError, RefusalError, or an error
+ * `restart`: how the last member of this process has ended. Rejects with ConfigError, DamageError, RefusalError, or an error
  * of a socket or file. Everything opened before is closed then.
  */
 export async function startServer(
   config: ServerConfig,
   host: Host,
   logger: Logger,
-  comesAs?: NewIdentity,
+  restart?: Restart,
 ): Promise<RunningServer> {
   prepareResources(logger, host.memory.readings);
   const opened = new OpenedParts();
   try {
-    return await openAll(config, opened, { host, logger, comesAs });
+    return await openAll(config, opened, { host, logger }, restart);
   } catch (error) {
     // The first error is the cause.
     await opened.close().catch(() => {});
@@ -104,7 +100,8 @@ export async function startServer(
 async function openAll(
   config: ServerConfig,
   opened: OpenedParts,
-  { host, logger, comesAs }: Pick<Common, "host" | "logger" | "comesAs">,
+  { host, logger }: Pick<Common, "host" | "logger">,
+  restart: Restart | undefined,
 ): Promise<RunningServer> {
   const { clock, memory } = host;
   const tenant = opened.add(memory.join());
@@ -138,12 +135,17 @@ async function openAll(
   const tokensOf = readTokenConfig(config.auth.token, context);
   for (const open of config.extensions) instances.push(opened.add(await open(context)));
   const addresses = new KnownAddresses(config, { log: logger });
-  const common = { ...context, host, comesAs, requestTimes, removed, restartForced, instances, addresses };
+  const dialers = peerDialers(config, host, { logger, addresses });
+  const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger });
+  const network = { addresses, dialers, bootstrap };
+  const common = { ...context, ...network, host, requestTimes, removed, restartForced, instances };
+  // After the extensions, so that a wrong flag ends the process before a cluster has admitted it.
+  const start = await decideStart(config, common, restart);
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
   const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
-  const { member, bootstrap, storeDeps, dialers } = opened.add(await openMember(config, common));
+  const { member, storeDeps } = opened.add(await openMember(config, start, common));
   tenant.onShortage(() => member.parts.keeper.store.emptyCache());
   tenant.holds(() => dataSizes(member.parts.core, member.parts.keeper.store));
   await checkData(config, member, logger);
@@ -204,7 +206,7 @@ async function openAll(
       member.refuseNewRequests();
       // The others have sent the last answers, and end their links.
       clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
-      return successorOf(member, config.member, { bootstrap, clock });
+      return afterRemoval(config, member, common);
     }),
     stop: async () => {
       await sendClientsAway(member, { listeners, clock, redirectCalls });

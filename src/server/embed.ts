@@ -11,13 +11,14 @@ import { endAlarm } from "../member/upkeep/alarm-request.js";
 import { DataAdmission } from "../memory/data-admission.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
+import type { Restart } from "./decide-start.js";
 import { extensions } from "./extensions.js";
 import { ConfigError } from "./flags/config-error.js";
 import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
 import { memoryOfProcess } from "./process/process-memory.js";
-import { endOf, type MemberEnd, type Restart, startMember, stopFor } from "./restarts.js";
+import { endOf, type MemberEnd, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 export type { RunningServer } from "./compose.js";

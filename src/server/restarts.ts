@@ -1,18 +1,15 @@
 /** A process outlives its member: after a repair, `member force`, or a self-managed member's removal or damage, it starts the next one. */
 import { DamageError, isStoreError } from "../base/etcd/errors.js";
 import type { Logger } from "../base/logger.js";
-import type { Unusable } from "./auto/start-managed.js";
-import type { Successor } from "./bootstrap/successor.js";
+import { watchSoleVoter } from "../member/start/sole-voter.js";
+import { watchForRemoval } from "../member/start/survey.js";
+import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import { type RunningServer, startServer } from "./compose.js";
-import { successorOfDamaged } from "./data-dir/removal.js";
-import { setDataAside } from "./data-dir/set-aside.js";
+import { knownTo } from "./compose-member.js";
+import { withAdvice } from "./data-dir/damage-advice.js";
+import type { Restart } from "./decide-start.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
-
-export type Restart =
-  | { readonly kind: "repaired"; readonly successor: Successor }
-  | { readonly kind: "forced" }
-  | { readonly kind: "unusable"; readonly cause: Unusable };
 
 export type MemberEnd =
   | Restart
@@ -30,10 +27,7 @@ export function endOf(server: RunningServer, { bootstrap }: ServerConfig): Promi
           ? { kind: "unusable", cause: error }
           : { kind: "failed", error },
     ),
-    server.removed.then((successor): MemberEnd => {
-      if (!isManaged) return successor === undefined ? { kind: "removed" } : { kind: "repaired", successor };
-      return { kind: "unusable", cause: server.member.parts.identity.data === "empty" ? "empty" : "removed" };
-    }),
+    server.removed.then((restart): MemberEnd => restart ?? { kind: "removed" }),
   ]);
 }
 
@@ -60,34 +54,31 @@ export async function stopFor(restart: Restart, server: RunningServer): Promise<
 
 /** Starts the first member of a process, or the next one. Rejects as `startServer` does. */
 export async function startMember(
-  flags: ServerConfig,
+  config: ServerConfig,
   host: Host,
   logger: Logger,
   restart: Restart | undefined,
 ): Promise<RunningServer> {
-  const forceNewCluster = restart === undefined ? flags.member.forceNewCluster : restart.kind === "forced";
-  const config = { ...flags, member: { ...flags.member, forceNewCluster } };
-  if (config.bootstrap.state === "auto") {
-    const { startManaged } = await import("./auto/start-managed.js");
-    return startManaged(config, host, logger, restart?.kind === "unusable" ? restart.cause : undefined);
-  }
-  if (restart?.kind === "repaired") {
-    await setDataAside(config, restart.successor.oldData, logger);
-    return startServer(config, host, logger, restart.successor.identity);
-  }
-  try {
-    return await startServer(config, host, logger);
-  } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
-    const successor = await successorOfDamaged(config, host, logger);
-    if (successor === undefined) throw error;
-    logger.warn(
-      "server/main",
-      "the data are damaged, and the cluster has a new member in place of this one",
-      {
-        error: error.message,
-      },
-    );
-    return startMember(config, host, logger, { kind: "repaired", successor });
-  }
+  const server = await startServer(config, host, logger, restart).catch((cause: unknown) => {
+    // Damage shows only when the data are loaded. In those of a new member, it has a cause that no rebuild cures.
+    if (!(cause instanceof DamageError) || (restart !== undefined && restart.kind !== "forced")) throw cause;
+    return startServer(config, host, logger, { kind: "unusable", cause });
+  });
+  return config.bootstrap.state === "auto" ? watched(server, config, host) : server;
+}
+
+/** A self-managed member also listens to the processes in its flags, which its log may not name. */
+function watched(server: RunningServer, config: ServerConfig, { clock }: Host): RunningServer {
+  const options = surveyOptions(config);
+  const ports = { ...peerCalls(config, server.dialers), clock };
+  const stopWatching = watchForRemoval(server.member, options, ports);
+  server.ready.then(stopWatching, stopWatching);
+  const outgrown = server.ready.then(() => watchSoleVoter(server.member, options, ports));
+  const failed = new Promise<Error>((resolve) => {
+    void server.failed.then(resolve);
+    outgrown.catch((error: Error) => {
+      if (!isStoreError(error, "Stopped")) resolve(withAdvice(error, knownTo(server.member)) as Error);
+    });
+  });
+  return { ...server, failed };
 }

@@ -13,6 +13,7 @@ import type { Memory } from "../memory/memory.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
+import type { Restart } from "./decide-start.js";
 import { extensions } from "./extensions.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import { FlagTable } from "./flags/flag-table.js";
@@ -33,7 +34,7 @@ import { describeStartFailure, ExitStatus, guardProcess, ProcessLife } from "./p
 import { memoryOfProcess } from "./process/process-memory.js";
 import { notifySystemd } from "./process/systemd.js";
 import { architectureName, versionText } from "./process/version-text.js";
-import { endOf, isReadyBefore, type Restart, startMember, stopFor } from "./restarts.js";
+import { endOf, isReadyBefore, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 // Most requests and entries have a few hundred bytes. With a larger pool, fewer allocations are needed.

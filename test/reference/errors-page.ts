@@ -2,6 +2,7 @@
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { GrpcCode } from "../../src/base/grpc-code.js";
 import { ExitCode } from "../../src/cli/failure.js";
+import { reasons } from "../../src/core/lifecycle/reasons.js";
 import { noConnection } from "../../src/http2/rpc.js";
 import { httpStatuses } from "../../src/net/api/json/json-call.js";
 import { ExitStatus } from "../../src/server/process/process-life.js";
@@ -126,6 +127,13 @@ const refusals = [
   ),
 ];
 
+function reasonTable(rows: Readonly<Record<string, readonly string[]>>): string {
+  return table(
+    ["Code", "Text", "Advice"],
+    Object.entries(rows).map(([name, texts]) => [name, ...texts].map((text) => text && code(text))),
+  );
+}
+
 export const errorsPage = page(
   "Errors and exit codes",
   "## Errors of the API",
@@ -136,6 +144,14 @@ The other errors of our own [limits](limits.md) and of a [standby](../recover/st
   `The call had no effect, so a write is safe to repeat. \`quorate/client\` repeats it until its deadline. The exceptions are the Lock and Election
 services: they may have granted a lease or queued the caller before the refusal.`,
   table(errorColumns, refusals),
+  "## Why a start waits",
+  `A [self-managed](../operate/self-managed.md) process that is no member yet refuses each call with the status Unavailable, and the call has no effect.
+The code is the \`reason\` in its log, in the metric \`quorate_start_waiting\`, and in a \`google.rpc.ErrorInfo\` of the domain \`start.quorate\` in the
+details of the status.`,
+  reasonTable(reasons.wait),
+  "## Why a start exits",
+  "The code is the `reason` at the end of the log. Errors of flags, files and sockets have none.",
+  reasonTable(reasons.exit),
   "## Exit codes of commands",
   "For `quorate`, `etcdctl` and `etcdutl`. If `lock` runs a program that fails, it exits with that program's code.",
   exitTable(ExitCode, commandExits),

@@ -4,8 +4,8 @@ import { mkdir, readdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
+import type { Disposal } from "../../src/core/lifecycle/disk.js";
 import type { Origin } from "../../src/core/replication/identity.js";
-import type { Successor } from "../../src/server/bootstrap/successor.js";
 import { intactLineage, writeLineage } from "../../src/server/data-dir/lineage-file.js";
 import { discardNamedData, dropDataAside, setDataAside } from "../../src/server/data-dir/set-aside.js";
 import { dataDirOf, separateWalDirOf } from "../../src/server/flags/data-dir-flag.js";
@@ -35,9 +35,9 @@ async function create(dataId: string): Promise<void> {
   writeLineage({ memberDir }, { dataId, backupId: "", inLog: true, known: own.dataIds });
 }
 
-async function repair(dataId: string, oldData: Successor["oldData"]): Promise<void> {
+async function repair(dataId: string, disposal: Disposal): Promise<void> {
   await create(dataId);
-  await setDataAside(config, oldData, silentLogger);
+  await setDataAside(config, disposal, silentLogger);
 }
 
 /** Lets the successor look once. Returns whether it still waits. */
@@ -56,9 +56,9 @@ function look(origin: Origin, isVoter: boolean): boolean {
 }
 
 test("the data of a removed member stay until its successor has a vote", async () => {
-  await repair("a", "damaged");
+  await repair("a", "replace");
   // The successor was repaired too, before it had a vote.
-  await repair("d", "damaged");
+  await repair("d", "replace");
   expect(look(own, false)).toBe(true);
   expect(await left()).toEqual(replaced);
   expect(intactLineage(join(config.dataDir, "member.replaced"))?.dataId).toBe("a");
@@ -71,7 +71,7 @@ test.each([
   ["forced", { ...own, forcedId: "f" }],
   ["bootstrapped again", { ...own, dataIds: { 2: "x", 3: "y" } }],
 ])("in a cluster that was %s, they stay until the operator names them", async (_how, origin) => {
-  await repair("a", "damaged");
+  await repair("a", "replace");
   look(origin, true);
   await expect.poll(left).toEqual(["member.kept", "wal.kept"]);
   const [name] = await readdir(config.dataDir);
@@ -81,10 +81,10 @@ test.each([
 
 test("neither a full disk nor older data delete what is not shown to be continued", async () => {
   space.freeBytes = 0;
-  await repair("a", "damaged");
+  await repair("a", "replace");
   expect(await left()).toEqual([]);
-  await repair("d", "unproven");
-  await repair("e", "unproven");
+  await repair("d", "keep");
+  await repair("e", "keep");
   expect(await left()).toEqual(["member.kept", "member.kept", "wal.kept", "wal.kept"]);
 });
 
@@ -98,7 +98,7 @@ test.each(["/", "//", "/.", "/missing/.."])(
     await create("a");
     const given = flags(config.walDir);
     config = { dataDir: dataDirOf(given), walDir: separateWalDirOf(given)! };
-    await setDataAside(config, "damaged", silentLogger);
+    await setDataAside(config, "replace", silentLogger);
     expect(await left()).toEqual(replaced);
   },
 );
@@ -108,13 +108,13 @@ test("the target of a linked --wal-dir stays, and a warning names it", async () 
   const walDir = join(config.dataDir, "link");
   await symlink("wal", walDir);
   const warn = vi.fn();
-  await setDataAside({ ...config, walDir }, "empty", { ...silentLogger, warn });
+  await setDataAside({ ...config, walDir }, "delete", { ...silentLogger, warn });
   expect(await left()).toEqual(["wal"]);
   expect(warn.mock.calls[0]![2]).toMatchObject({ target: "wal" });
 });
 
 test("--discard-data deletes only the named data, and not under a running member", async () => {
-  await repair("a", "damaged");
+  await repair("a", "replace");
   await create("d");
   await discard("b");
   await expect(discard("d", () => Promise.reject(new Error("locked")))).rejects.toThrow("locked");

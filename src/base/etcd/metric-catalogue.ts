@@ -241,6 +241,7 @@ export const metricCatalogue = {
     "Age of the newest state in the archived log; only with --backup-dir",
   ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
+  quorate_start_waiting: gauge("1 while this process waits to become a member, for this reason", ["reason"]),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
     "reason",

@@ -132,13 +132,13 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
       for (const labels of series.keys()) if (`,${labels},`.includes(pair)) series.delete(labels);
   }
 
-  /** The text of all metrics, sorted by name and labels. */
-  text(format: "prometheus" | "openmetrics" = "prometheus"): string {
+  /** The text of all metrics, or of those that match `names`, sorted by name and labels. */
+  text(format: "prometheus" | "openmetrics" = "prometheus", names?: RegExp): string {
     const lines: string[] = [];
     const isOpen = format === "openmetrics";
     for (const name of [...this.families.keys()].sort()) {
       const { spec, series } = this.families.get(name)!;
-      if (series.size === 0) continue;
+      if (series.size === 0 || names?.test(name) === false) continue;
       const [family, kind] = isOpen ? openFamily(name, spec) : [name, spec.kind];
       lines.push(`# HELP ${family} ${spec.help}`, `# TYPE ${family} ${kind}`);
       for (const labels of [...series.keys()].sort())

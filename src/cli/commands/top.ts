@@ -108,7 +108,7 @@ async function diagnose(
   ]);
   signal.throwIfAborted();
   const view = await reader.read(signal);
-  return { problems: [...waiting, ...problemsOf(view)], members: view.members };
+  return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
 }
 
 function escaped({ text, advice }: Problem): Problem {

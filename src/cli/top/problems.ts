@@ -38,7 +38,10 @@ const slowWriteMs = 200;
 const mainShare = 0.5;
 
 /** The most urgent comes first. */
-export function problemsOf(view: ClusterView): readonly Problem[] {
+export function problemsOf(
+  view: ClusterView,
+  waiting: readonly { readonly name: string }[] = [],
+): readonly Problem[] {
   const { members, alarms, newestIndex } = view;
   const problems: Problem[] = [];
   const nameOf = (id: string): string => {
@@ -72,7 +75,9 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
   }
   if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited)) problems.push(noLeaderProblem(members));
   problems.push(...membershipProblems(members));
-  problems.push(...silent.map((member) => silentProblem(member, members)), ...linkProblems(members));
+  // A waiting process has said itself why it does not answer as a member.
+  const unexplained = silent.filter((member) => !waiting.some(({ name }) => name === member.name));
+  problems.push(...unexplained.map((member) => silentProblem(member, members)), ...linkProblems(members));
   problems.push(...toleranceProblems(members));
   for (const { name, status } of members) {
     const lag = status === undefined || isApart(status) ? 0 : newestIndex - status.appliedIndex;

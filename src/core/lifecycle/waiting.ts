@@ -1,16 +1,5 @@
-/** What a process tells and hears while it is no working member (--initial-cluster-state=auto). */
-import type { ClusterId } from "../../base/brand.js";
+import type { MemberRecord } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
-import type { Origin } from "../replication/identity.js";
-
-/** Data on which no member can run. */
-export interface OldData {
-  readonly kind: "removed" | "damaged" | "rolledBack";
-  /** Each is undefined if it cannot be read. */
-  readonly clusterId: ClusterId | undefined;
-  readonly origin: Origin | undefined;
-  readonly dataId: string | undefined;
-}
 
 /** The state with which a process would begin a new cluster. */
 export interface InitialState {
@@ -61,9 +50,6 @@ export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: str
   readonly at: PeerAddress;
   /** Of the initial member that belongs there. Undefined for an address of the service. */
   readonly name: string | undefined;
+  /** With the state existing: this process among the answering cluster's members, or how those differ from --initial-cluster. */
+  readonly match?: MemberRecord | string;
 };
-
-export interface WaitReason {
-  readonly text: string;
-  readonly advice: string;
-}

@@ -6,20 +6,20 @@ import { PeersDefinition, WaitingResponse } from "../../gen/peer.js";
 import type { GrpcChannel } from "../../http2/client.js";
 import { pathOf } from "../../http2/generated-codec.js";
 import type { RpcMethod, UnaryMethod } from "../../http2/rpc.js";
-import type { PlaceFinder } from "../../member/start/find-place.js";
+import type { StartLoop } from "../../member/start/start-loop.js";
 import { type Asking, askThrough } from "./ask.js";
 import { speaksOtherProtocol } from "./refusal-status.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 
 const waitingPath = pathOf(PeersDefinition, "waiting");
 
-export function waitingMethods(finder: Pick<PlaceFinder, "process" | "confirmJoin">): readonly RpcMethod[] {
+export function waitingMethods(loop: Pick<StartLoop, "process" | "confirmJoin">): readonly RpcMethod[] {
   const { decodeRequest, encodeAnswer } = rpcCodecs.confirmJoin;
   return [
-    method(waitingPath, () => encode(finder.process)),
+    method(waitingPath, () => encode(loop.process)),
     method(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
       const nonce = decodeRequest(bytes);
-      return encodeAnswer(finder.confirmJoin(nonce), nonce);
+      return encodeAnswer(loop.confirmJoin(nonce), nonce);
     }),
   ];
 }

@@ -5,7 +5,7 @@ import { discardAdvice } from "../../core/identity/conflicts.js";
 import { emptyState } from "../../core/lifecycle/waiting.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision } from "../../core/replication/first-revision.js";
-import type { PlacePorts } from "../../member/start/find-place.js";
+import type { StartPorts } from "../../member/start/start-loop.js";
 import { idsAside } from "../data-dir/set-aside.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -15,7 +15,7 @@ import { type RestoreRequest, readRestoreRequest } from "./restore-request.js";
 export function initialState(
   config: ServerConfig,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): Pick<PlacePorts, "readState" | "restore"> {
+): Pick<StartPorts, "readState" | "restore"> {
   const { name, dataDir, walDir, bootstrap } = config;
   const newest = async ({ location, identityFile }: RestoreRequest) => {
     if (config.backups === undefined) throw new Error("this program was built without backups");

@@ -1,19 +1,19 @@
 /** How a self-managed member calls the processes that its flags name. */
 import { isStoreError } from "../../base/etcd/errors.js";
+import { addedLearner } from "../../core/lifecycle/disk.js";
 import type { PeerAddress } from "../../core/lifecycle/waiting.js";
 import type { GrpcChannel } from "../../http2/client.js";
 import { stretched } from "../../member/settings.js";
-import type { PlacePorts } from "../../member/start/find-place.js";
+import type { StartPorts } from "../../member/start/start-loop.js";
 import type { SurveyOptions, SurveyPorts } from "../../member/start/survey.js";
 import { type Asking, askThrough } from "../../net/peer/ask.js";
 import { askProcess } from "../../net/peer/waiting.js";
 import { joinTimeoutMs } from "../bootstrap/bootstrap.js";
 import { lookupAll } from "../bootstrap/host-resolver.js";
 import { foundingOf, parseInitialCluster, verifyUnique } from "../bootstrap/initial-cluster.js";
-import { findSuccessor } from "../bootstrap/successor.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
-import { parseServerUrl, urlTexts } from "../flags/urls.js";
+import { isLoggedOneOf, parseServerUrl, urlTexts } from "../flags/urls.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 
 /** A silent process delays each round by this. */
@@ -35,7 +35,7 @@ export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOption
 export function peerCalls(
   config: ServerConfig,
   dialers: PeerDialers,
-): SurveyPorts & Pick<PlacePorts, "join"> {
+): SurveyPorts & Pick<StartPorts, "join"> {
   const call = async <Answer>(
     { url, address }: PeerAddress,
     defaultMs: number,
@@ -58,10 +58,9 @@ export function peerCalls(
           if (!isStoreError(error, "NotCapable")) throw error;
         }
         const directory = await askThrough(channel, "describe", undefined, asking);
-        const own = { clusterId: request.clusterId, memberId: 0n };
-        const peerUrls = config.advertisePeerUrls;
-        const repaired = findSuccessor({ peerUrls, own, data: "empty", isDamaged: false }, [directory]);
-        if (repaired !== undefined) return { kind: "admitted", memberId: repaired.identity.memberId };
+        const learner = addedLearner(directory, isLoggedOneOf(config.advertisePeerUrls));
+        if (learner && directory.clusterId === request.clusterId)
+          return { kind: "admitted", memberId: learner.id };
         const reason = `${at.address ?? at.url} runs an older release; finish the upgrade before you add members, and use "quorate member repair" for a lost one`;
         return { kind: "wait", reason };
       }),

@@ -1,13 +1,14 @@
 /** The ports of a process that is no member yet. It is alive and not ready, and tells each caller why. */
-import { waitingText } from "../../base/etcd/waiting-text.js";
+import { waitingStatus } from "../../base/etcd/waiting-status.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { GrpcService, type ServedMethod } from "../../http2/grpc-service.js";
 import { respondError, respondText, targetOf } from "../../http2/respond.js";
 import { type BidiMethod, type CallContext, type RpcMethod, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { HttpHandler } from "../../http2/server-contract.js";
-import type { PlaceFinder } from "../../member/start/find-place.js";
+import type { StartLoop } from "../../member/start/start-loop.js";
 import { withAccessControl } from "../../net/api/http/access-control.js";
+import { waitingMetrics } from "../../net/api/http/metrics.js";
 import { noConnection, repeatsUnaryCalls } from "../../net/api/routing/clients.js";
 import { waitingMethods } from "../../net/peer/waiting.js";
 import { connectionOptions } from "../compose-services.js";
@@ -20,18 +21,20 @@ const noMember = new RpcStatus(StatusCode.Unavailable, "its process runs, and wa
 /** Rejects as `Listeners.open` does. */
 export async function openWaitingPorts(
   config: ServerConfig,
-  finder: PlaceFinder,
+  loop: StartLoop,
   { listeners, logger }: { readonly listeners: Listeners; readonly logger: Logger },
 ): Promise<void> {
-  const reason = (): string => waitingText(finder.reason);
-  const refusal = (call: CallContext): RpcStatus =>
-    repeatsUnaryCalls(call) ? noConnection : new RpcStatus(StatusCode.Unavailable, reason());
-  const common = { ...connectionOptions(config), http: probes(reason) };
+  const refusal = (call: CallContext): RpcStatus => {
+    if (repeatsUnaryCalls(call)) return noConnection;
+    const { message, details } = waitingStatus(loop.waiting);
+    return new RpcStatus(StatusCode.Unavailable, message, details);
+  };
+  const common = { ...connectionOptions(config), http: probes(loop) };
   await listeners.open(config.listenPeerUrls, config.peerTls, {
     ...common,
     endpoint: "peer",
     keepaliveMinTimeMs: 0,
-    service: new RefusingService(waitingMethods(finder), () => noMember, logger),
+    service: new RefusingService(waitingMethods(loop), () => noMember, logger),
   });
   const client = {
     ...common,
@@ -44,13 +47,14 @@ export async function openWaitingPorts(
   await listeners.open(config.listenMetricsUrls, config.clientTls, client);
 }
 
-function probes(reason: () => string): HttpHandler {
+function probes(loop: StartLoop): HttpHandler {
   return (request, response) => {
     const [, endpoint] = targetOf(request).path.split("/");
-    if (endpoint === "livez") respondText(response, 200, "ok\n");
-    else if (endpoint === "health")
-      respondError(response, 503, JSON.stringify({ health: "false", reason: reason() }));
-    else respondError(response, 503, reason());
+    const reason = waitingStatus(loop.waiting).message;
+    if (endpoint === "metrics") waitingMetrics(loop.waiting.code, response);
+    else if (endpoint === "livez") respondText(response, 200, "ok\n");
+    else if (endpoint === "health") respondError(response, 503, JSON.stringify({ health: "false", reason }));
+    else respondError(response, 503, reason);
   };
 }
 

@@ -1,10 +1,9 @@
-/**
- * What a member without data does first: it finds out who it is. It forms a new cluster with the members that the flags,
- * DNS or a discovery service name, or it joins a running one.
- */
+/** Finds the members that the flags, DNS or a discovery service name, and asks them in either peer protocol. */
 
 import { isTestedEtcd } from "../../base/etcd/version.js";
 import type { Logger } from "../../base/logger.js";
+import type { Disk } from "../../core/lifecycle/disk.js";
+import type { HeardMember, Round } from "../../core/lifecycle/next-step.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import { type MemberIdentity, stretched } from "../../member/settings.js";
@@ -14,12 +13,12 @@ import { askAt } from "../../net/peer/ask.js";
 import { speaksOtherProtocol } from "../../net/peer/refusal-status.js";
 import { ConfigError, DiscoveryError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
+import { urlTexts } from "../flags/urls.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 import { patientResolver } from "./host-resolver.js";
-import { foundingOf, parseInitialCluster } from "./initial-cluster.js";
-import { type AskDirectory, askAll, identityOfEmpty, joinCluster, otherUrls } from "./join.js";
+import { foundingOf, type InitialCluster, parseInitialCluster } from "./initial-cluster.js";
+import { matchMembers } from "./join.js";
 import { findInitialCluster } from "./resolve.js";
-import { findSuccessor, type Predecessor, type Successor } from "./successor.js";
 
 export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
   /** Ends the wait for host names that are not known yet. */
@@ -38,54 +37,41 @@ const knownTimeoutMs = 1_000;
 /** Time for one member of a running cluster to answer a new one, ms; etcd's. */
 export const joinTimeoutMs = 10_000;
 
-/** Who a member without a log is. `dataId`: if it has told the others one. */
-export type NewIdentity = MemberIdentity & { readonly dataId?: string };
-
-/** A self-managed member has no log, and must wait to bootstrap or join (auto/start-managed.ts). */
-export class NoIdentity extends Error {}
-
 export class Bootstrap {
   private founding: Promise<Founding> | undefined;
 
   constructor(
     private readonly config: ServerConfig,
     private readonly deps: BootstrapDeps,
-    /** The member as which a removed one comes back (successor.ts). */
-    private readonly comesAs?: NewIdentity,
   ) {}
 
-  /** Which member of which cluster this is, for a member without a log. Throws DiscoveryError or NoIdentity. */
-  async identity(): Promise<NewIdentity> {
-    if (this.comesAs !== undefined) return this.comesAs;
-    if (this.config.bootstrap.state === "auto") throw new NoIdentity();
+  /** `StartPorts.hear` for the states new and existing. `urls`: the peers of a removed member. Errors: DiscoveryError. */
+  async hear(
+    disk: Disk,
+    urls: readonly string[] | undefined,
+    isEnough: (answers: readonly HeardMember[]) => boolean,
+  ): Promise<Pick<Round, "answers" | "initial">> {
     try {
-      if (this.config.bootstrap.state === "existing") return await this.join();
+      if (urls || disk.kind !== "empty")
+        return { answers: await this.askAll(urls ?? (await this.configuredUrls())) };
+      if (this.config.bootstrap.state === "existing") return { answers: await this.askInTurn(isEnough) };
       const { memberId, clusterId, otherUrls } = await this.found();
-      const own = { memberId, clusterId };
-      const answers = await askAll(otherUrls, this.asker(knownTimeoutMs));
-      const { name, advertisePeerUrls: peerUrls } = this.config;
-      return identityOfEmpty({ name, own, peerUrls }, answers);
+      return { answers: await this.askAll(otherUrls), initial: { memberId, clusterId } };
     } catch (error) {
-      throw error instanceof ConfigError ? new DiscoveryError(error.message) : error;
+      if (!(error instanceof ConfigError)) throw error;
+      // Damage is the more important error.
+      if (disk.kind !== "empty") return { answers: [] };
+      throw new DiscoveryError(error.message);
     }
-  }
-
-  /** The learner that `member repair` has added in place of this member, if the members at `urls` know one. */
-  async successor(
-    predecessor: Omit<Predecessor, "peerUrls">,
-    urls: readonly string[],
-  ): Promise<Successor | undefined> {
-    const answers = await askAll(urls, this.asker(knownTimeoutMs));
-    return findSuccessor({ ...predecessor, peerUrls: this.config.advertisePeerUrls }, answers);
   }
 
   /** As `Surroundings.describeAt`. */
   describeAt(url: string): Promise<ClusterDirectory> {
-    return this.asker(joinTimeoutMs)(url);
+    return this.ask(url, joinTimeoutMs);
   }
 
   /** The peer URLs of the others in the flags. */
-  async configuredUrls(): Promise<readonly string[]> {
+  private async configuredUrls(): Promise<readonly string[]> {
     // To ask a discovery service again could count this member twice.
     if (this.config.bootstrap.discovery !== undefined) return [];
     const { cluster } = await this.initialCluster();
@@ -119,9 +105,27 @@ export class Bootstrap {
     }
   }
 
-  private async join(): Promise<MemberIdentity> {
+  private async askAll(urls: readonly string[]): Promise<readonly HeardMember[]> {
+    const hear = async (url: string) => heardAt(url, await this.ask(url, knownTimeoutMs));
+    return (await Promise.all(urls.map((url) => hear(url).catch(() => [])))).flat();
+  }
+
+  /** A silent member, or a host that DNS has forgotten, costs many seconds. So this asks and resolves no more than it must. */
+  private async askInTurn(isEnough: (answers: readonly HeardMember[]) => boolean) {
+    const { name } = this.config;
     const { cluster, resolveHost } = await this.initialCluster();
-    return joinCluster(this.config.name, cluster, { ask: this.asker(joinTimeoutMs), resolveHost });
+    const answers: HeardMember[] = [];
+    for (const url of otherUrls(name, cluster)) {
+      const directory = await this.describeAt(url).catch((error: unknown) => {
+        if (error instanceof ConfigError) throw error;
+      });
+      if (directory === undefined) continue;
+      const heard = heardAt(url, directory);
+      if (isEnough([heard])) return [heard];
+      answers.push({ ...heard, match: await matchMembers(name, cluster, directory, resolveHost) });
+      if (isEnough(answers)) break;
+    }
+    return answers;
   }
 
   /** Asks once only: a second answer of DNS could differ. */
@@ -144,22 +148,29 @@ export class Bootstrap {
     return { cluster: await findInitialCluster(this.config, resolveHost, logger), resolveHost };
   }
 
-  private asker(defaultMs: number): AskDirectory {
+  private async ask(url: string, defaultMs: number): Promise<ClusterDirectory> {
     const timeoutMs = stretched(defaultMs, this.config.member);
     const { connect, openRequest } = this.deps;
-    return async (url) => {
-      try {
-        return await askAt([url], "describe", undefined, { connect, metadata: {}, timeoutMs });
-      } catch (error) {
-        if (!speaksOtherProtocol(error)) throw error;
-      }
-      const { etcdRelease, ...directory } = await describeByHttp({ open: openRequest, url, timeoutMs });
-      if (!this.config.untestedEtcd && !isTestedEtcd(etcdRelease)) {
-        throw new ConfigError(
-          `the member at ${url} runs etcd ${etcdRelease}, which was not tested with this release; --allow-untested-etcd joins it`,
-        );
-      }
-      return directory;
-    };
+    try {
+      return await askAt([url], "describe", undefined, { connect, metadata: {}, timeoutMs });
+    } catch (error) {
+      if (!speaksOtherProtocol(error)) throw error;
+    }
+    const { etcdRelease, ...directory } = await describeByHttp({ open: openRequest, url, timeoutMs });
+    if (!this.config.untestedEtcd && !isTestedEtcd(etcdRelease)) {
+      throw new ConfigError(
+        `the member at ${url} runs etcd ${etcdRelease}, which was not tested with this release; --allow-untested-etcd joins it`,
+      );
+    }
+    return directory;
   }
+}
+
+function heardAt(url: string, directory: ClusterDirectory): HeardMember {
+  return { kind: "member", at: { url }, name: undefined, directory };
+}
+
+/** The peer URLs of all members but `name`, in sorted order. */
+function otherUrls(name: string, cluster: InitialCluster): readonly string[] {
+  return [...cluster].flatMap(([other, urls]) => (other === name ? [] : urlTexts(urls))).sort();
 }

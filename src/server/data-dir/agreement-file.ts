@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { DamageError } from "../../base/etcd/errors.js";
-import type { BootstrapRecord } from "../../member/start/find-place.js";
+import type { BootstrapRecord } from "../../member/start/start-loop.js";
 import { syncDirectory } from "../../storage/directory.js";
 import { replaceFile } from "../../storage/replace-file.js";
 import type { ServerConfig } from "../flags/server-config.js";

@@ -5,6 +5,7 @@ import { DamageError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { nextTurn } from "../../base/next-turn.js";
+import type { Start } from "../../core/lifecycle/next-step.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { pause } from "../../member/pause.js";
@@ -17,15 +18,12 @@ import { refusal } from "../../storage/refusal.js";
 import { ReserveFile } from "../../storage/reserve-file.js";
 import { createWal, openWal, walExists } from "../../storage/wal/open.js";
 import type { WalDeps } from "../../storage/wal/wal.js";
-import type { Bootstrap } from "../bootstrap/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
-import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { storeAgreement } from "./agreement-file.js";
 import { clusterInLog, withAdvice } from "./damage-advice.js";
 import { keepEtcdOut } from "./etcd-guard.js";
 import { existingLineage, type LineageFile, newLineage } from "./lineage-file.js";
-import { discardNamedData } from "./set-aside.js";
 
 interface OpenStorageDeps {
   readonly storeDeps: RevisionStoreDeps;
@@ -34,7 +32,7 @@ interface OpenStorageDeps {
   readonly clock: Pick<Clock, "nowMs">;
   readonly wal: Omit<WalDeps, "releaseReserve">;
   /** Says which member this is if there is no log yet. */
-  readonly bootstrap: Pick<Bootstrap, "identity">;
+  readonly identity: Start["identity"];
 }
 
 export function storeDirectory(config: ServerConfig): string {
@@ -60,10 +58,9 @@ export async function openStorage(
   const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: headroom.giveUp.bind(headroom) };
-  const open = () =>
-    headroom.measure().then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
-  await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
-  const opening = open();
+  const opening = headroom
+    .measure()
+    .then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
   const log = openOrCreateLog(config, opening, { ...deps, wal })
     .then(async (opened) => {
       // With its agreement, a member that has voted and then lost its log would begin again under the same id.
@@ -80,22 +77,18 @@ export async function openStorage(
     keepEtcdOut(join(config.dataDir, "member"));
     return { store, log };
   } catch (error) {
-    if (error instanceof DamageError) throw withAdvice(error, await clusterInLog(config.walDir));
-    throw asRefusal(storeDir, error);
+    return storeFailure(config, error);
   }
 }
 
-/** Rejects if another process has the store's lock. None runs on a damaged store. */
-async function checkUnused(open: () => Promise<RevisionStore>): Promise<void> {
-  try {
-    await (await open()).close();
-  } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
-  }
+/** Rejects with the error of a store that does not open, and its advice. */
+export async function storeFailure(config: ServerConfig, error: unknown): Promise<never> {
+  if (error instanceof DamageError) throw withAdvice(error, await clusterInLog(config.walDir));
+  throw asRefusal(storeDirectory(config), error);
 }
 
 /** An error of the file system says nothing about the data, and often does not name the file. */
-function asRefusal(path: string, error: unknown): unknown {
+export function asRefusal(path: string, error: unknown): unknown {
   const isSystemError = error instanceof Error && "syscall" in error;
   return isSystemError ? refusal(path, error) : error;
 }
@@ -108,7 +101,7 @@ export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps)
 async function openOrCreateLog(
   config: ServerConfig,
   storeOpening: Promise<RevisionStore>,
-  { bootstrap, lineage, wal, clock }: OpenStorageDeps & { readonly wal: WalDeps },
+  { identity: decided, lineage, wal, clock }: OpenStorageDeps & { readonly wal: WalDeps },
 ): Promise<OpenedLog> {
   const segmentBytes = limits.walSegmentBytes;
   const exists = await walExists(config.walDir);
@@ -121,15 +114,9 @@ async function openOrCreateLog(
     const knownPeers = existingLineage(lineage, { walDir: config.walDir, loggedId });
     return { ...opened, identity, knownPeers };
   }
-  const usual = usualWalDir(config.dataDir);
-  // The store of a young member is still empty.
-  if ((await fromIndex) > 0 || (await walExists(usual))) {
-    const isLost = config.bootstrap.state === "auto" && config.walDir === usual;
-    throw new (isLost ? DamageError : ConfigError)(
-      `${config.dataDir} has a store, but there is no Raft log in ${config.walDir}; set --wal-dir to the directory used before`,
-    );
-  }
-  const { dataId, ...identity } = await bootstrap.identity();
+  if ((await fromIndex) > 0 || decided === undefined)
+    throw new ConfigError(`another process has changed ${config.dataDir} during the start`);
+  const { dataId, ...identity } = decided;
   const knownPeers = newLineage(lineage, clock.nowMs(), dataId);
   const metadata = encodeIdentity(identity, knownPeers.dataId);
   return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, knownPeers };

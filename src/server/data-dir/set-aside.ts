@@ -1,5 +1,5 @@
 /**
- * Moves the data of a removed member out of the way of its successor (bootstrap/successor.ts), and is the only code that deletes a member's
+ * Moves the data of a removed member out of the way of the next one (core/lifecycle/disk.ts), and is the only code that deletes a member's
  * directory. It does so if the data are damaged and their own cluster replaces them, or if the operator names them in `--discard-data`.
  *
  *   <data-dir>/member.replaced    damaged data, until the successor has a vote, and with it all data
@@ -13,12 +13,12 @@ import { dirname, join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
+import type { Disposal } from "../../core/lifecycle/disk.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
 import { renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
 import { explainUnmovable, walExists } from "../../storage/wal/open.js";
-import type { Successor } from "../bootstrap/successor.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { intactLineage, newDataId } from "./lineage-file.js";
 
@@ -30,11 +30,7 @@ const lookIntervalMs = 5_000;
 
 type DataDirs = Pick<ServerConfig, "dataDir" | "walDir">;
 
-export async function setDataAside(
-  config: DataDirs,
-  oldData: Successor["oldData"],
-  logger: Logger,
-): Promise<void> {
+export async function setDataAside(config: DataDirs, disposal: Disposal, logger: Logger): Promise<void> {
   const { walDir } = config;
   // The target is not moved or deleted, because it may hold more than the log.
   if (lstatSync(walDir, { throwIfNoEntry: false })?.isSymbolicLink())
@@ -44,17 +40,17 @@ export async function setDataAside(
       advice:
         "the old log stays in the target; to use that disk again, stop the member, move the new log there, and name it in --wal-dir",
     });
-  await moveAside(config, oldData, logger).catch((error: NodeJS.ErrnoException) => {
+  await moveAside(config, disposal, logger).catch((error: NodeJS.ErrnoException) => {
     throw error.path === walDir ? explainUnmovable(walDir, error) : error;
   });
 }
 
 /** The store first: a start that finds a log without its store asks for its successor again. */
-async function moveAside(config: DataDirs, oldData: Successor["oldData"], logger: Logger): Promise<void> {
-  if (oldData === "unproven") return keep(config, "", logger);
+async function moveAside(config: DataDirs, disposal: Disposal, logger: Logger): Promise<void> {
+  if (disposal === "keep") return keep(config, "", logger);
   // The older ones stay, because these belong to a successor that never had a vote.
   const hasOlder = pathsOf(config, replaced).some((path) => existsSync(path));
-  let isDeleted = oldData === "empty" || hasOlder;
+  let isDeleted = disposal === "delete" || hasOlder;
   for (const path of pathsOf(config, "")) {
     if (!existsSync(path)) continue;
     const [usedBytes, { freeBytes }] = [await bytesIn(path), await spaceOf(path)];

@@ -106,6 +106,11 @@ export function isOneOf(urls: readonly ServerUrl[]): (url: ServerUrl) => boolean
   return (url) => texts.has(normalText(url));
 }
 
+/** The same for a URL in a log. */
+export function isLoggedOneOf(urls: readonly ServerUrl[]): (text: string) => boolean {
+  return (text) => loggedUrls([text]).some(isOneOf(urls));
+}
+
 /** Returns the texts of the URLs, for log lines and other members. */
 export function urlTexts(urls: readonly ServerUrl[]): readonly string[] {
   return urls.map((url) => url.text);

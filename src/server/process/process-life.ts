@@ -11,6 +11,7 @@
 import { AssertionError } from "../../base/assert.js";
 import { ignoresHangup } from "../../base/runtime/signals.js";
 import { setTimeout } from "../../base/timers.js";
+import { reason } from "../../core/lifecycle/reasons.js";
 import type { RunningServer } from "../compose.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { LogWriter } from "../log/log-writer.js";
@@ -69,8 +70,8 @@ export class ProcessLife {
   leave(): void {
     if (this.stopping) return;
     this.removed = true;
-    const error = "the member has been permanently removed from the cluster";
-    this.log.warn("server/main", "server error", { error });
+    const { code, text: error } = reason("removed", {});
+    this.log.warn("server/main", "server error", { error, reason: code });
     this.log.warn("server/main", "data-dir used by this member must be removed");
     this.stopInTime();
   }
@@ -80,7 +81,11 @@ export class ProcessLife {
     if (error instanceof AssertionError || error instanceof TypeError || !(error instanceof Error)) {
       panic(this.log, message, error);
     }
-    this.log.fatal("server/main", message, { error });
+    this.log.fatal(
+      "server/main",
+      message,
+      "reason" in error ? { reason: String(error.reason), error } : { error },
+    );
     process.exit(ExitStatus.failure);
   }
 

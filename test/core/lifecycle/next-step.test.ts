@@ -1,12 +1,8 @@
-/** The decisions of a process without usable data. A wrong one forms a second cluster, or replaces the last copy. */
+/** The decisions of a starting process. A wrong one forms a second cluster, or replaces the last copy. */
 import { expect, test } from "vitest";
-import { nextStep, type OwnSituation } from "../../../src/core/lifecycle/next-step.js";
-import {
-  emptyState,
-  type Heard,
-  type OldData,
-  type WaitingProcess,
-} from "../../../src/core/lifecycle/waiting.js";
+import { type Disk, emptyDisk } from "../../../src/core/lifecycle/disk.js";
+import { nextStep, type Policy, type Round } from "../../../src/core/lifecycle/next-step.js";
+import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/lifecycle/waiting.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../../src/core/ports/peer-rpcs.js";
 
@@ -35,34 +31,63 @@ const record = { id: 1n, name: "a", peerUrls: ["http://a"], clientUrls: ["http:/
 
 function member(
   name: string,
-  change: { clusterId?: bigint; origin?: Partial<MemberOrigin>; a?: Partial<MemberRecord> } = {},
+  change: {
+    clusterId?: bigint;
+    origin?: Partial<MemberOrigin>;
+    a?: Partial<MemberRecord>;
+    said?: Partial<ClusterDirectory>;
+  } = {},
 ): Heard {
   const directory: Partial<ClusterDirectory> = {
     clusterId: change.clusterId ?? 7n,
     members: [{ ...record, ...change.a }],
     origin: { ...origin, dataId: name, sinceMs: 0, isRestored: false, survivors: [], ...change.origin },
+    ...change.said,
   };
   return { kind: "member", ...at(name), directory: directory as ClusterDirectory };
 }
 
-const empty: OwnSituation = {
-  self: processOf("a"),
+type Own = Policy & Omit<Round, "answers"> & { readonly disk: Disk };
+
+const empty: Own = {
+  state: "auto",
+  name: "a",
   peerUrls: ["http://a"],
-  initialNames: ["a", "b", "c"],
-  oldData: undefined,
-  agreed: undefined,
+  isOwnUrl: (url) => url === "http://a",
+  initialMembers: ["a", "b", "c"].map((name) => ({ name })),
+  forceNewCluster: false,
+  disk: emptyDisk,
+  self: processOf("a"),
   isStateFresh: true,
+  awaitsRepair: false,
 };
-const agreed = { ...empty, self: processOf("a", { agreement }), agreed: { clusterId: 7n, memberId: 1n } };
-const oldData: OldData = { kind: "damaged", clusterId: 7n, origin, dataId: "a" };
-const damaged = { ...empty, oldData };
-const unreadable = { ...empty, oldData: { ...oldData, clusterId: undefined, origin: undefined } };
+
+function outcome(own: Own, answers: readonly Heard[] | undefined): string {
+  const step = nextStep(own, own.disk, answers && { ...own, answers });
+  const parts = [
+    step.kind === "start" && step.identity && `as ${step.identity.memberId}`,
+    step.kind === "start" && step.isForced && "forced",
+    "disposal" in step && step.disposal,
+    "reason" in step && step.reason?.code,
+  ];
+  const text = "reason" in step ? ` ${step.reason?.text}; ${step.reason?.advice}` : "";
+  return `(${[step.kind, ...parts.filter(Boolean)].join(" ")})${text}`;
+}
+
+const ids = { clusterId: 7n, memberId: 1n };
+const agreed = { ...empty, self: processOf("a", { agreement }), initial: ids };
+const on = (kind: Disk["kind"], change: Partial<Disk> = {}): Own => ({
+  ...empty,
+  disk: { kind, hasFiles: true, own: ids, origin, dataId: "a", ...change },
+});
+const damaged = on("damaged", { damage: "wrong checksum" });
+const unreadable = on("damaged", { damage: "wrong checksum", own: undefined, origin: undefined });
 const [b, c] = [waiting("b"), waiting("c")];
 const awaited = { a: { clientUrls: [] } };
 const foreign = { origin: { dataIds: { 1: "x", 2: "y" } } };
 const diverged = { origin: { terms: [{ term: 3, first: 21, last: 50, checksum: 0 }] } };
 
-test.each<[string, OwnSituation, Heard[], string]>([
+test.each<[string, Own, Heard[], string]>([
   ["all are empty", empty, [b, c], "(agree)"],
   ["its own URL is unreachable", empty, [silent("a"), b, c], "(agree)"],
   ["the backups were read long ago", { ...empty, isStateFresh: false }, [b, c], "(readState)"],
@@ -109,7 +134,7 @@ test.each<[string, OwnSituation, Heard[], string]>([
   ["it was wiped before it had joined", empty, [member("b", awaited), c], "(join)"],
   ["two clusters answer", empty, [member("b"), member("c", { clusterId: 8n })], "b in 7, c in 8"],
   ["two clusters have one id", empty, [member("b"), member("c", foreign)], "different clusters"],
-  ["damaged, beside its cluster", damaged, [member("b"), silent("c")], "(join)"],
+  ["damaged, beside its cluster", damaged, [member("b"), silent("c")], "(join replace)"],
   ["damaged, beside empty members", damaged, [b, c], "no member of its cluster answers"],
   ["damaged, beside another cluster", damaged, [member("b", { clusterId: 8n }), c], "not shown"],
   ["damaged, beside another one with its id", damaged, [member("b", foreign), c], "not shown"],
@@ -119,18 +144,135 @@ test.each<[string, OwnSituation, Heard[], string]>([
     "unreadable, after a repair",
     unreadable,
     [member("b", { a: { clientUrls: [], isLearner: true } }), c],
-    "(join)",
+    "(join keep)",
   ],
 ])("%s", (_name, own, heard, expected) => {
-  const step = nextStep(own, heard);
-  expect(step.kind === "wait" ? step.reason.text : `(${step.kind})`).toContain(expected);
+  expect(outcome(own, heard)).toContain(expected);
 });
 
 test("a restore takes the largest bump, so that a slow clock reuses no revision", () => {
   const bump = (revisionBump: number) => ({ state: { waitReason: "", backup: "x", revisionBump } });
   const own = { ...empty, self: processOf("a", bump(1)) };
-  expect(nextStep(own, [waiting("b", bump(3)), waiting("c", bump(2))])).toEqual({
+  expect(
+    nextStep(own, emptyDisk, { ...own, answers: [waiting("b", bump(3)), waiting("c", bump(2))] }),
+  ).toEqual({
     kind: "agree",
     agreement: { ...agreement, backup: "x", revisionBump: 3 },
   });
+});
+
+const learner = { id: 9n, name: "", clientUrls: [], isLearner: true };
+const repaired = (change: Parameters<typeof member>[1] = {}) =>
+  member("b", { ...change, a: { ...learner, ...change.a } });
+const forced = { origin: { forcedId: "f" } };
+
+test.each<[string, Own, Heard, string | undefined]>([
+  ["damaged data, by their own cluster", damaged, repaired(), "replace"],
+  ["intact data, by their own cluster", on("removed"), repaired(), "keep"],
+  ["an old volume, by its own cluster", on("rolledBack"), repaired(), "keep"],
+  ["damaged data, by a forced cluster", damaged, repaired(forced), "keep"],
+  ["damaged data, by a release without origins", damaged, repaired({ said: { origin: undefined } }), "keep"],
+  ["damaged data, by unknown members", damaged, repaired({ origin: { dataIds: { 4: "d" } } }), "keep"],
+  ["unreadable data", unreadable, repaired(), "keep"],
+  [
+    "a member that was restored alone",
+    on("removed", { origin: undefined }),
+    repaired({ clusterId: 8n }),
+    "keep",
+  ],
+  ["intact data, by another cluster", on("removed"), repaired({ clusterId: 8n }), undefined],
+  ["damaged data, by another cluster", damaged, repaired({ clusterId: 8n }), undefined],
+  [
+    "damaged data, by a second bootstrap",
+    damaged,
+    repaired({ origin: { dataIds: { 1: "a", 2: "x" } } }),
+    undefined,
+  ],
+])("all states agree on a repair of %s", (_name, own, answer, disposal) => {
+  expect(outcome(own, [answer])).toContain(disposal ? `(join ${disposal})` : "(wait other_cluster)");
+  for (const state of ["new", "existing"] as const)
+    expect(outcome({ ...own, state }, [answer])).toContain(disposal ? `(start as 9 ${disposal})` : "(exit ");
+});
+
+const manual = (own: Own): Own => ({ ...own, state: "new", initial: ids });
+const [first, removed] = [manual(empty), manual(on("removed"))];
+const added: Own = { ...empty, state: "existing" };
+const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
+const beside = (a: Partial<MemberRecord>, clusterId = 7n) =>
+  member("b", { clusterId, said: { members: [{ ...record, ...a }, other] } });
+const differing = (heard: Heard): Heard => ({ ...heard, match: "member count is unequal" });
+const matching = (a: Partial<MemberRecord>): Heard => ({ ...member("b"), match: { ...record, ...a } });
+
+test.each<[string, Own, Heard[] | undefined, string]>([
+  ["auto: intact data ask nobody", on("intact"), undefined, "(start)"],
+  ["auto: the files of an interrupted start", on("empty"), undefined, "(clear)"],
+  ["new: the force flag", { ...manual(on("intact")), forceNewCluster: true }, undefined, "(start forced)"],
+  ["new: nobody was asked", first, undefined, "(ask)"],
+  ["new: nobody answers", first, [], "(start as 1)"],
+  ["new: a cluster awaits it", first, [beside(awaited.a)], "(start as 1)"],
+  [
+    "new: a peer has other flags, and no cluster",
+    first,
+    [member("b", { ...awaited, clusterId: 8n })],
+    "(start as 1)",
+  ],
+  ["new: it has lost its disk", first, [member("b")], "(exit data_lost)"],
+  ["new: only one peer knows of its repair", first, [member("c"), repaired()], "(start as 9)"],
+  ["new: another cluster has added it", first, [beside(learner, 8n)], "(exit wrong_state)"],
+  [
+    "new: it was removed",
+    first,
+    [member("b", { a: other })],
+    "quorate member add a --learner --auto-promote",
+  ],
+  [
+    "new: it has a later id",
+    first,
+    [beside({ id: 9n })],
+    '"quorate member repair 9 --endpoints=http://b:2379"',
+  ],
+  [
+    "new: a peer was restored",
+    first,
+    [member("b", { ...awaited, origin: { isRestored: true } })],
+    "(exit peer_restored)",
+  ],
+  ["existing: nobody answers", added, [], "(exit no_answer)"],
+  ["existing: nobody has added it", added, [differing(member("b"))], "member count is unequal"],
+  ["existing: it has lost its disk", added, [matching({})], "(exit data_lost)"],
+  [
+    "existing: two peers lag",
+    added,
+    [differing(member("b")), matching({}), matching(learner)],
+    "(start as 9)",
+  ],
+  ["existing: repaired, with outdated flags", added, [differing(repaired())], "(start as 9)"],
+  [
+    "existing: wrong flags beside etcd",
+    added,
+    [differing(repaired({ said: { origin: undefined } }))],
+    "(exit different_members)",
+  ],
+  [
+    "existing: a newer cluster",
+    added,
+    [repaired({ said: { clusterVersion: "3.99.0" } })],
+    "(exit newer_cluster)",
+  ],
+  ["removed just now", { ...removed, awaitsRepair: true }, [], "(ask)"],
+  ["removed without data", manual(on("empty")), [], "(exit removed)"],
+  ["repaired without data", manual(on("empty")), [repaired()], "(start as 9 delete)"],
+  [
+    "the learner has started before",
+    removed,
+    [repaired({ a: { clientUrls: ["http://a:2379"] } })],
+    "(exit removed)",
+  ],
+  ["the new member votes", removed, [repaired({ a: { isLearner: false } })], "(exit removed)"],
+  ["the learner is the removed member", removed, [repaired({ a: { id: 1n } })], "(exit removed)"],
+  ["the learner has another URL", removed, [repaired({ a: { peerUrls: ["http://x"] } })], "(exit removed)"],
+  ["damaged, and not repaired", manual(damaged), [member("b")], "(exit damaged) wrong checksum"],
+  ["damaged, and repaired by another cluster", manual(damaged), [repaired(foreign)], "--discard-data=a"],
+])("%s", (_name, own, answers, expected) => {
+  expect(outcome(own, answers)).toContain(expected);
 });

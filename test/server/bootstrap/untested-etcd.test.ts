@@ -4,6 +4,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
+import { emptyDisk } from "../../../src/core/lifecycle/disk.js";
 import { Bootstrap } from "../../../src/server/bootstrap/bootstrap.js";
 import { connectTo } from "../../net/peer/link-member.js";
 import { openRequest } from "../../support/open-request.js";
@@ -39,12 +40,14 @@ async function join(...flags: readonly string[]): Promise<unknown> {
     stopSignal: new AbortController().signal,
     logger: silentLogger,
   };
-  return new Bootstrap(config, deps).identity();
+  return new Bootstrap(config, deps).hear(emptyDisk, undefined, () => false);
 }
 
 test("a cluster of an etcd release that nobody tried is joined only with --allow-untested-etcd", async () => {
   await expect(join()).rejects.toThrow(
     "runs etcd 3.8.0, which was not tested with this release; --allow-untested-etcd",
   );
-  expect(await join("--allow-untested-etcd")).toEqual({ clusterId: 0xc1n, memberId: 2n });
+  expect(await join("--allow-untested-etcd")).toMatchObject({
+    answers: [{ directory: { clusterId: 0xc1n }, match: { id: 2n } }],
+  });
 });

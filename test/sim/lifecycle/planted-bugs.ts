@@ -16,7 +16,11 @@ export const plantedLifecycleBugs = {
   "trusted-cluster-id": [
     ignoredSurvivor,
     beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
-    beginning("server/bootstrap/successor.ts", "findSuccessor", "isDamaged = true"),
+    beginning(
+      "core/lifecycle/next-step.ts",
+      "nextStep",
+      'if (disk.kind === "removed") disk = { ...disk, kind: "damaged" }',
+    ),
   ],
   /** Equal data ids count as one log, so a majority on old volumes overwrites the third member. */
   "ignored-divergence": [beginning("core/identity/term-spans.ts", "haveDiverged", "return false")],
@@ -32,9 +36,9 @@ export const plantedLifecycleBugs = {
   "second-cluster": [
     ignoredSurvivor,
     beginning(
-      "server/bootstrap/join.ts",
-      "identityOfEmpty",
-      "answers = answers.filter(({ clusterId }) => clusterId === member.own.clusterId)",
+      "core/lifecycle/next-step.ts",
+      "asInitial",
+      "answers = answers.filter(({ directory }) => directory.clusterId === own.clusterId)",
     ),
   ],
   /** Empty initial members bootstrap, although later ones have the data. */
@@ -44,7 +48,13 @@ export const plantedLifecycleBugs = {
   /** After the loss of all volumes, the cluster comes up ready and empty beside its backups. */
   "ignored-backups": [beginning("server/auto/initial-state.ts", "earlierData", 'return ""')],
   /** Damaged data count as none. */
-  "deletes-damaged": [beginning("server/auto/start-managed.ts", "asUnusable", 'return "empty"')],
+  "deletes-damaged": [
+    beginning(
+      "server/data-dir/inspect.ts",
+      "inspectDisk",
+      'if (damage) return { kind: "empty", hasFiles: true }',
+    ),
+  ],
   /** The old volume of a sole voter serves beside the cluster that has grown from it. */
   "trusted-sole-voter": [beginning("member/start/sole-voter.ts", "checkVoters", "return")],
   /** The leader waits for a learner that has lost its admission in a crash. */

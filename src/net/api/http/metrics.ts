@@ -1,7 +1,7 @@
 /** `/metrics`. Counters are updated where the events happen; what shows the current state is refreshed at each scrape. */
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import type { MetricRegistry } from "../../../base/etcd/metrics.js";
+import { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { quorateCommit } from "../../../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import { shortVersion } from "../../../core/membership/cluster-version.js";
@@ -11,6 +11,7 @@ import type { Member } from "../../../member/contract.js";
 import { refreshProcessMetrics } from "./process-metrics.js";
 
 const compress = promisify<string, Buffer>(gzip);
+const plainType = "text/plain; version=0.0.4; charset=utf-8";
 
 /** Prometheus asks for compressed text, which is a twentieth of the size. Another thread compresses it. */
 export async function metricsEndpoint(
@@ -22,13 +23,21 @@ export async function metricsEndpoint(
   refreshMemberMetrics(registry, member);
   refreshProcessMetrics(registry);
   const isOpen = registry.hasExemplars && /openmetrics-text/.test(String(request.headers.accept));
-  const type = isOpen
-    ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
-    : "text/plain; version=0.0.4; charset=utf-8";
+  const type = isOpen ? "application/openmetrics-text; version=1.0.0; charset=utf-8" : plainType;
   const text = registry.text(isOpen ? "openmetrics" : "prometheus");
   if (!/\bgzip\b/.test(String(request.headers["accept-encoding"]))) return respond(response, 200, type, text);
   response.setHeader("Content-Encoding", "gzip");
   respond(response, 200, type, await compress(text));
+}
+
+/** Of a process that is no member yet. A member's other metrics are left out, because zeros would read as measurements. */
+export function waitingMetrics(reason: string, response: HttpResponse): void {
+  const registry = new MetricRegistry();
+  registry.gauge("quorate_start_waiting", reason).set(1);
+  registry.gauge("quorate_build_info", quorateVersion, quorateCommit() ?? "unknown").set(1);
+  refreshProcessMetrics(registry);
+  const shown = /^(?:process_|quorate_start_waiting|quorate_build_info|etcd_server_has_leader)/;
+  respond(response, 200, plainType, registry.text("prometheus", shown));
 }
 
 function refreshMemberMetrics(registry: MetricRegistry, member: Member): void {

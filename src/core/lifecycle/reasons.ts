@@ -1,0 +1,100 @@
+/**
+ * Each reason why a start waits or exits: its code, its text and its advice. A code is public: it is in the log, in the status of a refused
+ * call, and a label of `quorate_start_waiting`. docs/reference/errors.md is generated from this table.
+ */
+
+const restart = "and start this one again";
+const secondCluster =
+  "a member in --initial-cluster already belongs to cluster {cluster}, so this one bootstraps no other";
+const keptData = "Its data may be the only copy. Start the other members. To delete the data: {discard}";
+
+export const reasons = {
+  /** With the state auto, the process waits. */
+  wait: {
+    asking: ["the other members have not answered yet", "Ask again"],
+    silent_peer: [
+      "no answer from {members}",
+      "A silent member may have data, so a new cluster needs all answers. Start it, or check DNS and the peer certificates",
+    ],
+    wrong_peer: ["{other} answers at {url}, the URL of {member}", "Check --name and DNS"],
+    duplicate_name: ["two processes have the name {member}", "Stop one, or give it another --name"],
+    different_flag: ["{member} has another {flag}", "Give all members the same value"],
+    not_initial: [
+      "there is no cluster yet, and {member} is not in --initial-cluster",
+      'Run "quorate why" at {members}',
+    ],
+    data_at_peer: ["no member runs, but there are data at {members}", 'Run "quorate why" there'],
+    earlier_data: [
+      "all initial members are empty, but at {member}, {finding}",
+      "To restore, start all members with a readable backup location in --restore-from " +
+        "(with the Helm chart: kubectl create secret generic STATEFULSET-restore --from-literal=from=LOCATION, " +
+        "and --from-file=identity=KEY-FILE if they are encrypted). " +
+        "To begin empty, start them without it, and with an empty --backup-dir",
+    ],
+    different_backups: [
+      "the initial members would restore different states ({states})",
+      "Give all the same backups in --restore-from, and stop any cluster that still writes there",
+    ],
+    agreeing: ["the bootstrap needs the agreement of {members}", 'If this lasts, run "quorate why" there'],
+    restoring: ["it is restoring {backup}", "It starts when that is done"],
+    restore_failed: [
+      "the restore has failed: {error}",
+      "It tries again, or joins the others once they have a leader",
+    ],
+    two_clusters: [
+      "members of different clusters answer: {members}",
+      'Run "quorate why" at each, and stop those of the wrong cluster',
+    ],
+    no_leader: [
+      "there are data at {members}, but no leader answers",
+      'Start the other members that have data. If those are lost, "quorate why" at a survivor prints the command that continues without them',
+    ],
+    not_admitted: ["{refusal}", "It keeps asking the leader"],
+    cluster_silent: ["no member of its cluster answers", keptData],
+    other_cluster: ["the cluster of {members} is not shown to be its own", keptData],
+  },
+  /** The process exits. Scripts match etcd's texts, so those get no advice appended. */
+  exit: {
+    removed: ["the member has been permanently removed from the cluster", ""],
+    damaged: ["{damage}", ""],
+    repair_unconfirmed: [
+      "{damage}. A cluster has repaired this member, but is not shown to be its own",
+      "to delete the data, {discard}",
+    ],
+    no_answer: [
+      "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",
+      "",
+    ],
+    different_members: ["error validating peerURLs {difference}", ""],
+    newer_cluster: ["incompatible with current running cluster", ""],
+    data_lost: [
+      "member {id} has already been bootstrapped, and its data is gone",
+      `run "etcdctl member repair {id}" at another member, ${restart} with the same flags; if most members have lost their data, restart one that has kept them with --force-new-cluster instead`,
+    ],
+    peer_restored: [
+      "a member in --initial-cluster was restored from a backup",
+      `restore this one from the same file, or run "etcdctl member repair {id}" at a member with a leader, ${restart}`,
+    ],
+    not_added: [secondCluster, 'to join it, run "quorate {command}", and start this member with {flags}'],
+    wrong_state: [secondCluster, "to join it, start this member with {flags}"],
+  },
+} as const;
+
+const rows = { ...reasons.wait, ...reasons.exit };
+type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | Placeholders<Rest>
+  : never;
+
+export interface Reason {
+  readonly code: keyof typeof rows;
+  readonly text: string;
+  readonly advice: string;
+}
+
+export function reason<Code extends Reason["code"]>(
+  code: Code,
+  values: Record<Placeholders<(typeof rows)[Code][0]> | Placeholders<(typeof rows)[Code][1]>, string>,
+): Reason {
+  const fill = (text: string) => text.replace(/\{(\w+)\}/g, (_, name: keyof typeof values) => values[name]);
+  return { code, text: fill(rows[code][0]), advice: fill(rows[code][1]) };
+}

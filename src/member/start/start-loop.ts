@@ -1,0 +1,270 @@
+/** Carries out the steps of core/lifecycle/next-step.ts, until a process knows which member it is, or that it must exit. */
+import { assert } from "../../base/assert.js";
+import type { Waiting } from "../../base/etcd/waiting-status.js";
+import type { Logger } from "../../base/logger.js";
+import { onAbort } from "../../base/on-abort.js";
+import { type Disk, emptyDisk } from "../../core/lifecycle/disk.js";
+import type { JoinAnswer, JoinRequest } from "../../core/lifecycle/join.js";
+import {
+  type HeardMember,
+  namesOf,
+  nextStep,
+  type Policy,
+  type Round,
+  type Start,
+  type Step,
+} from "../../core/lifecycle/next-step.js";
+import { type Reason, reason } from "../../core/lifecycle/reasons.js";
+import {
+  type Agreement,
+  agreementText,
+  emptyState,
+  type InitialState,
+  type PeerAddress,
+  type WaitingProcess,
+} from "../../core/lifecycle/waiting.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { agreedClusterId, formatId } from "../ids.js";
+import { pause } from "../pause.js";
+import type { MemberIdentity } from "../settings.js";
+import type { InitialMember } from "./bootstrap.js";
+import { surveyIntervalMs } from "./survey.js";
+
+interface StartOptions extends Policy {
+  readonly token: string;
+  readonly initialMembers: readonly InitialMember[];
+  readonly heartbeatMs: number;
+  readonly repairWaitMs: number;
+  /** What `StartPorts.store` was given last. It must be deleted once there is a log, before the member votes. */
+  readonly stored: BootstrapRecord | undefined;
+}
+
+export type BootstrapRecord = Pick<WaitingProcess, "dataId" | "state" | "agreement">;
+
+export interface StartPorts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly stopSignal: AbortSignal;
+  readonly newDataId: () => string;
+  /** Asks the other members. It may leave out the rest once `isEnough` holds. */
+  readonly hear: (
+    isEnough: (answers: Round["answers"]) => boolean,
+  ) => Promise<Pick<Round, "answers" | "initial">>;
+  readonly clear: () => Promise<void>;
+  /** Resolves when it is durable. Undefined deletes the record. */
+  readonly store: (record: BootstrapRecord | undefined) => Promise<void>;
+  /** Reads the backups. Called only while all initial members are empty. A rejection is a reason to wait. */
+  readonly readState: () => Promise<InitialState>;
+  /** Creates the data directory with the agreed backup, or rejects and leaves none. */
+  readonly restore: (agreement: Agreement, identity: AgreedIdentity) => Promise<void>;
+  readonly join: (at: PeerAddress, request: JoinRequest) => Promise<JoinAnswer>;
+}
+
+type AgreedIdentity = MemberIdentity & { readonly dataId: string };
+
+/** Reading the backups costs requests to a bucket, so it is not part of each round. */
+const stateFreshMs = 10 * surveyIntervalMs;
+
+const diskTexts: Partial<Record<Disk["kind"], string>> = {
+  removed: "it was removed from its cluster, and ",
+  damaged: "its data are damaged, and ",
+  rolledBack: "its volume was rolled back, and ",
+};
+
+export class StartLoop {
+  /** What this process tells its clients. */
+  waiting: Waiting;
+  private record: BootstrapRecord;
+  private stateReadMs = Number.NEGATIVE_INFINITY;
+  private hasRestoreFailed = false;
+
+  constructor(
+    private readonly options: StartOptions,
+    private disk: Disk,
+    private readonly ports: StartPorts,
+  ) {
+    this.record = options.stored ?? this.newRecord();
+    this.waiting = this.worded(reason("asking", {}));
+  }
+
+  /** What this process answers at its peer URLs. */
+  get process(): WaitingProcess {
+    const { name, token, initialMembers } = this.options;
+    const initialCluster = initialMembers
+      .flatMap((one) => one.peerUrls.map((url) => `${one.name}=${url}`))
+      .join();
+    return { name, token, initialCluster, hasData: this.disk.kind !== "empty", ...this.record };
+  }
+
+  /** Answers the leader's callback. */
+  confirmJoin(nonce: string): boolean {
+    return nonce === this.record.dataId;
+  }
+
+  /** Rejects with the reason of the stop signal, and with the errors of `hear`, `clear` and `store`. */
+  async run(): Promise<Extract<Step, { kind: "start" | "exit" }>> {
+    const { options, ports } = this;
+    const repairUntilMs = ports.clock.monotonicMs() + options.repairWaitMs;
+    let heard: Round | undefined;
+    while (true) {
+      const step = nextStep(options, this.disk, heard);
+      if (step.kind === "exit") return step;
+      const start = await this.take(step, heard !== undefined);
+      if (start !== undefined) return start;
+      const nowMs = ports.clock.monotonicMs();
+      const own = {
+        self: this.process,
+        initial: this.hasRestoreFailed ? undefined : this.agreedIdentity,
+        isStateFresh: nowMs - this.stateReadMs < stateFreshMs,
+      };
+      const round = (said: Pick<Round, "answers">) => ({
+        ...own,
+        ...said,
+        awaitsRepair: ports.clock.monotonicMs() < repairUntilMs,
+      });
+      const hearing = ports.hear(
+        (answers) => nextStep(options, this.disk, round({ answers })).kind === "start",
+      );
+      heard = round(await (options.state === "auto" ? this.unlessStopped(hearing) : hearing));
+    }
+  }
+
+  private async take(step: Exclude<Step, { kind: "exit" }>, hasAsked: boolean): Promise<Start | undefined> {
+    const { heartbeatMs } = this.options;
+    switch (step.kind) {
+      case "start":
+        return step.disposal ? this.logged("the cluster has a new member in place of this one", step) : step;
+      case "ask":
+        if (hasAsked) await pause(this.ports.clock, heartbeatMs);
+        return undefined;
+      case "wait":
+        return this.wait(step.reason, step.reason.code === "agreeing" ? heartbeatMs : surveyIntervalMs);
+      case "clear":
+        await this.ports.clear();
+        this.disk = emptyDisk;
+        return undefined;
+      case "readState":
+        return this.readState();
+      case "agree": {
+        assert(this.record.agreement === undefined, "a data id agrees only once");
+        const record = { ...this.record, agreement: step.agreement };
+        await this.ports.store(record);
+        this.record = record;
+        return undefined;
+      }
+      case "withdraw":
+        await this.ports.store(undefined);
+        this.record = this.newRecord();
+        return undefined;
+      case "bootstrap":
+        return this.bootstrap();
+      case "join":
+        return this.join(step);
+    }
+  }
+
+  private newRecord(): BootstrapRecord {
+    this.stateReadMs = Number.NEGATIVE_INFINITY;
+    this.hasRestoreFailed = false;
+    return { dataId: this.ports.newDataId(), state: undefined, agreement: undefined };
+  }
+
+  private get agreedIdentity(): AgreedIdentity | undefined {
+    const { agreement, dataId } = this.record;
+    const own = this.options.initialMembers.find(({ name }) => name === this.options.name);
+    if (agreement === undefined || own === undefined) return undefined;
+    return { clusterId: agreedClusterId(agreementText(agreement)), memberId: own.id, dataId };
+  }
+
+  private async readState(): Promise<undefined> {
+    const state = await this.ports.readState().catch((error: Error) => ({
+      ...emptyState,
+      waitReason: `the backups cannot be used: ${error.message.replaceAll("\n", "")}`,
+    }));
+    const known = this.record.state;
+    // The bump grows with the time, and others may have agreed on the known one.
+    if (known?.backup !== state.backup || known.waitReason !== state.waitReason)
+      this.record = { ...this.record, state };
+    this.stateReadMs = this.ports.clock.monotonicMs();
+  }
+
+  private async bootstrap(): Promise<Start | undefined> {
+    const [{ agreement }, identity] = [this.record, this.agreedIdentity];
+    assert(agreement !== undefined && identity !== undefined, "a bootstrap follows an agreement");
+    const start = (what: string) =>
+      this.logged(`${what}, because all initial members are empty`, { identity });
+    if (agreement.backup === "") return start("bootstrapping a new cluster");
+    this.report(reason("restoring", agreement));
+    try {
+      await this.ports.restore(agreement, identity);
+      return start("restored the agreed backup");
+    } catch (error) {
+      this.hasRestoreFailed = true;
+      return this.wait(reason("restore_failed", { error: (error as Error).message }), stateFreshMs);
+    }
+  }
+
+  private async join({ members, disposal }: Extract<Step, { kind: "join" }>): Promise<Start | undefined> {
+    const { name, token, peerUrls } = this.options;
+    const { dataId } = this.record;
+    const { clusterId } = members[0]!.directory;
+    // This cluster may write backups.
+    this.stateReadMs = Number.NEGATIVE_INFINITY;
+    const disk = this.disk.kind === "empty" || this.disk.kind === "removed" ? this.disk.kind : "damaged";
+    const answer = await this.askLeader(members, { clusterId, token, name, peerUrls, disk, nonce: dataId });
+    if (answer === undefined) {
+      // The others may need this member's restore for their quorum.
+      this.hasRestoreFailed = false;
+      return this.wait(reason("no_leader", { members: namesOf(members) }), surveyIntervalMs);
+    }
+    if (answer.kind === "wait")
+      return this.wait(reason("not_admitted", { refusal: answer.reason }), surveyIntervalMs);
+    const identity = { clusterId, memberId: answer.memberId, dataId };
+    return this.logged("joining the cluster as a new member", { identity, disposal });
+  }
+
+  private logged(text: string, start: Omit<Start, "kind">): Start {
+    const { clusterId, memberId } = start.identity!;
+    this.ports.logger.info("member/start", text, {
+      "cluster-id": formatId(clusterId),
+      "local-member-id": formatId(memberId),
+    });
+    return { kind: "start", ...start };
+  }
+
+  /** Undefined if no leader answers. */
+  private async askLeader(members: readonly HeardMember[], request: JoinRequest) {
+    const targets = members.map(({ at }) => at);
+    for (const at of targets) {
+      const answer = await this.unlessStopped(this.ports.join(at, request).catch(() => undefined));
+      if (answer === undefined) continue;
+      if (answer.kind !== "notLeader") return answer;
+      for (const url of answer.leaderUrls) if (!targets.some((one) => one.url === url)) targets.push({ url });
+    }
+    return undefined;
+  }
+
+  private async wait(cause: Reason, delayMs: number): Promise<undefined> {
+    this.report(cause);
+    await this.unlessStopped(pause(this.ports.clock, delayMs));
+  }
+
+  private report(cause: Reason): void {
+    const before = this.waiting.text;
+    this.waiting = this.worded(cause);
+    const { code, text, advice } = this.waiting;
+    if (text !== before) this.ports.logger.warn("member/start", text, { reason: code, advice });
+  }
+
+  private worded(cause: Reason): Waiting {
+    const { name } = this.options;
+    return { ...cause, name, text: `${name} waits: ${diskTexts[this.disk.kind] ?? ""}${cause.text}` };
+  }
+
+  private unlessStopped<Value>(work: Promise<Value>): Promise<Value> {
+    const { stopSignal } = this.ports;
+    return new Promise((resolve, reject) => {
+      work.then(resolve, reject).finally(onAbort(stopSignal, () => reject(stopSignal.reason)));
+    });
+  }
+}

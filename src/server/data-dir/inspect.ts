@@ -1,0 +1,70 @@
+/**
+ * Says what a data directory holds. To verify the data here would double the time of each start. So they count as intact, until a member
+ * on them finds damage or is removed; the next start then begins with that finding.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { DamageError, RefusalError } from "../../base/etcd/errors.js";
+import type { Logger } from "../../base/logger.js";
+import { storedOrigin } from "../../core/identity/lineage.js";
+import type { Disk } from "../../core/lifecycle/disk.js";
+import { RolledBackError } from "../../core/raft/follower-log.js";
+import type { RunningMember } from "../../member/member.js";
+import { walExists } from "../../storage/wal/open.js";
+import { ConfigError } from "../flags/config-error.js";
+import { usualWalDir } from "../flags/data-dir-flag.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { withClosedStore } from "./closed-store.js";
+import { clusterInLog, withoutAdvice } from "./damage-advice.js";
+import { intactLineage } from "./lineage-file.js";
+import { asRefusal, storeDirectory, storeFailure } from "./open-storage.js";
+import { discardNamedData } from "./set-aside.js";
+
+/** Carries out --discard-data first. Rejects as `openStorage` does. */
+export async function inspectDisk(config: ServerConfig, logger: Logger, damage?: DamageError): Promise<Disk> {
+  const { dataDir, walDir } = config;
+  const memberDir = join(dataDir, "member");
+  if (damage !== undefined) {
+    const [{ own }, lineage, cause] = [
+      await clusterInLog(walDir),
+      intactLineage(memberDir),
+      withoutAdvice(damage),
+    ];
+    logger.error("server/data-dir", "cannot run on these data", { error: cause });
+    const kind = cause instanceof RolledBackError ? "rolledBack" : "damaged";
+    const origin = lineage && storedOrigin(lineage, own?.memberId);
+    return { kind, hasFiles: true, own, origin, dataId: lineage?.dataId, damage: damage.message };
+  }
+  await discardNamedData(config, { logger, checkUnused: () => checkUnused(config, logger) });
+  if (await walExists(walDir).catch((error) => Promise.reject(asRefusal(walDir, error))))
+    return { kind: "intact", hasFiles: true };
+  const usual = usualWalDir(dataDir);
+  // The store of a young member is still empty.
+  if ((await isStoreEmpty(config, logger)) && !(await walExists(usual)))
+    return { kind: "empty", hasFiles: existsSync(memberDir) };
+  const text = `${dataDir} has a store, but there is no Raft log in ${walDir}; set --wal-dir to the directory used before`;
+  if (config.bootstrap.state !== "auto" || walDir !== usual) throw new ConfigError(text);
+  return inspectDisk(config, logger, new DamageError(text));
+}
+
+export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {
+  const { data, origin } = parts.identity;
+  const files = { hasFiles: true, own: { clusterId, memberId }, dataId: origin.dataId };
+  if (data === "empty") return { kind: "empty", ...files };
+  return { kind: "removed", ...files, origin: data, hasAuth: parts.core.state.auth.enabled };
+}
+
+async function isStoreEmpty(config: ServerConfig, logger: Logger): Promise<boolean> {
+  const directory = storeDirectory(config);
+  if (!existsSync(directory)) return true;
+  return withClosedStore(directory, logger, async (store) => store.durableApplied.index === 0).catch(
+    (error) => storeFailure(config, error),
+  );
+}
+
+/** Rejects if another process has the store's lock. None runs on a store that cannot be opened. */
+async function checkUnused(config: ServerConfig, logger: Logger): Promise<void> {
+  await isStoreEmpty(config, logger).catch((error: unknown) => {
+    if (!(error instanceof DamageError || error instanceof RefusalError)) throw error;
+  });
+}

@@ -1,0 +1,126 @@
+/** Runs the loop of a start (member/start/start-loop.ts) with a server's flags, disk and sockets. */
+import { DamageError } from "../base/etcd/errors.js";
+import { limits } from "../base/limits.js";
+import type { Disk } from "../core/lifecycle/disk.js";
+import type { Start } from "../core/lifecycle/next-step.js";
+import type { RunningMember } from "../member/member.js";
+import { pause } from "../member/pause.js";
+import { stretched } from "../member/settings.js";
+import { StartLoop } from "../member/start/start-loop.js";
+import { survey } from "../member/start/survey.js";
+import { initialState } from "./auto/initial-state.js";
+import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
+import { openWaitingPorts } from "./auto/waiting-ports.js";
+import type { Common } from "./compose-member.js";
+import { loadAgreement, storeAgreement } from "./data-dir/agreement-file.js";
+import { diskOfRemoved, inspectDisk } from "./data-dir/inspect.js";
+import { newDataId } from "./data-dir/lineage-file.js";
+import { removeEmptyMember, setDataAside } from "./data-dir/set-aside.js";
+import { DiscoveryError } from "./flags/config-error.js";
+import type { ServerConfig } from "./flags/server-config.js";
+import { isLoggedOneOf, urlTexts } from "./flags/urls.js";
+import { Listeners } from "./network/listeners.js";
+
+/** Why a process starts another member: `member force`, `member repair`, or what the last member has found out about its data. */
+export type Restart =
+  | { readonly kind: "forced" }
+  | { readonly kind: "repaired"; readonly start: Start }
+  | { readonly kind: "unusable"; readonly cause: DamageError | Disk };
+
+type Deps = Pick<Common, "host" | "logger" | "addresses" | "dialers" | "bootstrap">;
+
+/** Resolves when a member can start in the data directory. The error of a reason to exit has its code in `reason`. */
+export async function decideStart(
+  config: ServerConfig,
+  deps: Deps,
+  restart: Restart | undefined,
+): Promise<Start> {
+  if (restart?.kind === "forced") return { kind: "start", isForced: true };
+  const cause = restart?.kind === "unusable" ? restart.cause : undefined;
+  const disk = async () => (cause && "kind" in cause ? cause : inspectDisk(config, deps.logger, cause));
+  const step = restart?.kind === "repaired" ? restart.start : await runLoop(config, await disk(), deps);
+  if (step.kind === "exit") {
+    const { code, text, advice } = step.reason;
+    const error = new (cause ? DamageError : DiscoveryError)(advice ? `${text}; ${advice}` : text);
+    throw Object.assign(error, { reason: code });
+  }
+  if (step.disposal !== undefined) await setDataAside(config, step.disposal, deps.logger);
+  return step;
+}
+
+/** A repair adds its learner right after the removal. A member that is removed for good should exit within a second. */
+const repairWaitMs = 500;
+/** A member with wrong data is most likely to come back. */
+const corruptWaitMs = 5_000;
+
+/** Undefined: the process exits. That is decided before the member stops, which a stalled disk can hold up. */
+export async function afterRemoval(
+  config: ServerConfig,
+  member: RunningMember,
+  deps: Deps,
+): Promise<Restart | undefined> {
+  const disk = diskOfRemoved(member);
+  if (config.bootstrap.state === "auto") {
+    await pause(deps.host.clock, stretched(limits.peerFarewellMs, config.member));
+    return { kind: "unusable", cause: disk };
+  }
+  // `member repair` is refused there.
+  if (member.parts.core.state.membership.hasEtcd) return undefined;
+  const urls = member.cluster
+    .members()
+    .flatMap(({ id, peerUrls }) => (id === member.memberId ? [] : peerUrls));
+  const isCorrupt = member.upkeep.alarms().some(({ alarm }) => alarm === "CORRUPT");
+  const waitMs = stretched(isCorrupt ? corruptWaitMs : repairWaitMs, config.member);
+  const step = await runLoop(config, disk, deps, { urls, waitMs });
+  return step.kind === "start" ? { kind: "repaired", start: step } : undefined;
+}
+
+async function runLoop(
+  config: ServerConfig,
+  disk: Disk,
+  { host, logger, addresses, dialers, bootstrap }: Deps,
+  removal?: { readonly urls: readonly string[]; readonly waitMs: number },
+) {
+  const { name, advertisePeerUrls, member } = config;
+  const { state, token } = config.bootstrap;
+  const managed = state === "auto" ? surveyOptions(config) : undefined;
+  if (managed !== undefined && managed.initialMembers.length % 2 === 0)
+    logger.warn(
+      "server/auto",
+      "--initial-cluster has an even size, which tolerates no more failures than one less",
+    );
+  const calls = peerCalls(config, dialers);
+  const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
+  let listening: Promise<void> | undefined;
+  const loop: StartLoop = new StartLoop(
+    {
+      state,
+      name,
+      token,
+      peerUrls: urlTexts(advertisePeerUrls),
+      isOwnUrl: isLoggedOneOf(advertisePeerUrls),
+      initialMembers: managed?.initialMembers ?? [],
+      forceNewCluster: member.forceNewCluster,
+      repairWaitMs: removal?.waitMs ?? 0,
+      heartbeatMs: member.heartbeatMs,
+      stored: managed && disk.kind === "empty" ? await loadAgreement(config) : undefined,
+    },
+    disk,
+    {
+      ...host,
+      ...initialState(config, { clock: host.clock, logger }),
+      logger,
+      newDataId,
+      join: calls.join,
+      store: (record) => storeAgreement(config, record),
+      clear: () => removeEmptyMember(config),
+      hear: async (isEnough) => {
+        if (managed === undefined) return bootstrap.hear(disk, removal?.urls, isEnough);
+        listening ??= openWaitingPorts(config, loop, { listeners, logger });
+        await listening;
+        return { answers: await survey(managed, calls) };
+      },
+    },
+  );
+  return loop.run().finally(() => listening?.finally(() => listeners.close({ graceMs: 0 })));
+}
