@@ -8,9 +8,9 @@ import { Histogram } from "../../src/base/etcd/metrics.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { isOwnField, ownFeatureVersion } from "../../src/core/apply/own-requests.js";
-import { decodeRaftRequest, encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
+import { decodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
-import { anonymous, type Caller } from "../../src/core/auth/caller.js";
+import type { Caller } from "../../src/core/auth/caller.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
@@ -87,15 +87,6 @@ test("an explicit empty range end, which etcd 3.6 reads as all later keys, is no
   requests
     .propose(RequestField.DeleteRange, deletes.sent, patientClient)
     .settle({ resolve() {}, reject() {} });
-  cluster.settle();
-  expect(lastBodies(cluster)).toEqual(Array(3).fill(deletes.canonical));
-});
-
-test("nor is it if a follower of release 0.2.0 proposes it", () => {
-  const { cluster, member } = setUp();
-  cluster.elect(member);
-  const request = { id: 7n, identity: anonymous, field: RequestField.DeleteRange, body: deletes.sent };
-  cluster.followers[0]!.core.step({ type: "propose", id: 7n, data: encodeRaftRequest(request) });
   cluster.settle();
   expect(lastBodies(cluster)).toEqual(Array(3).fill(deletes.canonical));
 });

@@ -20,7 +20,7 @@ import {
   wireBytes,
   wireVarint,
 } from "../../base/protowire.js";
-import { RequestField, requestFieldOf } from "./raft-request.js";
+import { RequestField } from "./raft-request.js";
 
 /** A function returns the schema of a submessage. */
 type FieldType = "int64" | "enum" | "bool" | "bytes" | (() => Schema);
@@ -98,23 +98,6 @@ export function canonicalRequest(field: number, body: Uint8Array): Uint8Array {
   const writer = new ProtoWriter(body.length);
   rewrite(body, schema, writer, 1);
   return writer.finish();
-}
-
-/** The same for a whole entry, such as a follower of release 0.2.0 proposes. A malformed one stays as it is. */
-export function canonicalEntry(data: Uint8Array): Uint8Array {
-  try {
-    const field = requestFieldOf(data);
-    const reader = new ProtoReader(data);
-    if (!schemas.has(field) || (reader.tag() & 7) !== wireBytes) return data;
-    const body = reader.slice();
-    const canonical = canonicalRequest(field, body);
-    if (canonical === body) return data;
-    const header = data.subarray(reader.position);
-    return new ProtoWriter(data.length).bytesFieldAlways(field, canonical).raw(header).finish();
-  } catch (error) {
-    if (error instanceof ProtoError) return data;
-    throw error;
-  }
 }
 
 /** `reader` reads a part of `bytes`. Neither keys nor values are touched. */

@@ -1,16 +1,11 @@
 /** Proposals that other members have forwarded to this one. Some must wait until raft takes them, and some must not reach the log. */
 
 import type { MemoryShares } from "../../memory/port.js";
-import { canonicalEntry } from "../apply/canonical-request.js";
 import { dataBytes } from "../raft/entry-page.js";
-import type { Message, Proposal, ProposeMessage } from "../raft/message.js";
+import type { Message, ProposeMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { EntryType } from "../raft/types.js";
 import { withoutPrivate } from "./private-entries.js";
-
-function canonicalProposal({ type, data }: Proposal): Proposal {
-  return { type, data: type === EntryType.Normal ? canonicalEntry(data) : data };
-}
 
 export class ForwardedProposals {
   /** True while an etcd member comes in: entries that would end it are left out, as while one is there. */
@@ -35,8 +30,7 @@ export class ForwardedProposals {
       this.raft.step(message);
       return;
     }
-    const canonical = { ...message, entries: message.entries.map(canonicalProposal) };
-    const admitted = this.isGuarded ? withoutPrivate(canonical) : canonical;
+    const admitted = this.isGuarded ? withoutPrivate(message) : message;
     if (this.changesTooSoon(admitted)) {
       this.hold(admitted);
       return;

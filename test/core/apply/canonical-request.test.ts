@@ -1,13 +1,11 @@
 /** Entries are encoded as etcd encodes them. If this fails, an etcd member deletes other keys than ours, or crashes at each start. */
 import { type DescMessage, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { emptyBytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { ProtoWriter } from "../../../src/base/protowire.js";
-import { canonicalEntry, canonicalRequest } from "../../../src/core/apply/canonical-request.js";
-import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
-import { anonymous } from "../../../src/core/auth/caller.js";
+import { canonicalRequest } from "../../../src/core/apply/canonical-request.js";
+import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
 import type { Member } from "../../../src/member/contract.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";
@@ -106,20 +104,9 @@ function nestedTxn(depth: number, innermost: Uint8Array): Uint8Array {
   return txn;
 }
 
-const entryOf = (field: number, body: Uint8Array) =>
-  encodeRaftRequest({ id: 7n, identity: anonymous, field, body });
-
-test("an entry keeps its header, at the deepest nesting that clients may use", () => {
+test("a request is rewritten at the deepest nesting that clients may use", () => {
   const [unusual, canonical] = ["12071a050a01611200", "12051a030a0161"].map((text) =>
-    entryOf(RequestField.Txn, nestedTxn(limits.txnDepthMax, Buffer.from(text, "hex"))),
+    nestedTxn(limits.txnDepthMax, Buffer.from(text, "hex")),
   );
-  expect(hex(canonicalEntry(unusual!))).toBe(hex(canonical!));
-});
-
-test.each([
-  ["empty", emptyBytes],
-  ["cut off", entryOf(RequestField.Put, Uint8Array.of(0x0a, 0x05))],
-  ["nested too deeply", entryOf(RequestField.Txn, nestedTxn(4 * limits.txnDepthMax, emptyBytes))],
-])("an entry that is %s is left to the applier", (_title, data) => {
-  expect(canonicalEntry(data)).toBe(data);
+  expect(hex(canonicalRequest(RequestField.Txn, unusual!))).toBe(hex(canonical!));
 });
