@@ -1,8 +1,8 @@
 /**
  * What a failed call of LevelDB means. LevelDB has two kinds of errors, as texts: `IO error: <file>: <reason of the
  * system>` and `Corruption: <reason>`. Neither proves damage: it calls a missing file corruption too, and a table that is
- * cut short an "Invalid argument". So damage is only what fails a checksum. Everything else is a refusal, whatever its
- * text, because the texts of the system differ between C libraries.
+ * cut short an "Invalid argument". So damage is only what fails a checksum, and a manifest that was read and is
+ * malformed. Everything else is a refusal, whatever its text, because the texts of the system differ between C libraries.
  */
 import { type RefusalError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { refusal } from "../refusal.js";
@@ -19,6 +19,9 @@ const closedCodes: ReadonlySet<string | undefined> = new Set([
 /** LevelDB's own text for a lock in this process, and that of every system for a lock in another one. */
 const heldLock = /already held by process|Resource temporarily unavailable/;
 
+/** An open verifies only the manifest, which LevelDB also calls the descriptor. */
+const garbledManifest = /^Corruption: (?:.*checksum mismatch|no \S+ entry in descriptor|bad record length)/;
+
 /** The error of an attempt to open the database in `directory`. */
 export function openFailure(directory: string, error: unknown): Error {
   const cause = (error as { readonly cause?: unknown }).cause ?? error;
@@ -30,8 +33,7 @@ export function openFailure(directory: string, error: unknown): Error {
       text: `revision store ${directory} is in use by another process, or already open in this one (${text})`,
     });
   }
-  // Only the manifest is read with its checksums.
-  if (/^Corruption: .*checksum mismatch/.test(text)) return damagedStore(directory, `its manifest: ${text}`);
+  if (garbledManifest.test(text)) return damagedStore(directory, `its manifest: ${text}`);
   return levelRefusal(directory, text);
 }
 
