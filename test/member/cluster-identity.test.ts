@@ -125,6 +125,9 @@ test.each([
   });
   await identity.hearRemoval(3n, "p3");
   expect(removed).toHaveBeenCalledTimes(removals);
+  const selfManaged: Partial<ClusterDirectory> = { ...p3, clusterId: 8n, removed: [1n] };
+  identity.readRemoval(selfManaged as ClusterDirectory);
+  expect(removed).toHaveBeenCalledTimes(2 * removals);
 });
 
 test.each([

@@ -115,7 +115,9 @@ export class ClusterIdentity implements IdentityChecks {
   /** The same for the answer of a process that need not be a peer. */
   readRemoval(answer: ClusterDirectory): void {
     const { clusterId, memberId } = this.options;
-    if (this.isClosed || answer.clusterId !== clusterId || !answer.removed?.includes(memberId)) return;
+    // A member that was restored alone has the cluster id of its flags, and not the random one of its peers.
+    const isComparable = answer.clusterId === clusterId || this.data === undefined;
+    if (this.isClosed || !isComparable || !answer.removed?.includes(memberId)) return;
     const kinship = kinshipOf(answer.origin, this.origin);
     if (kinship === "own" || kinship === "forced" || this.yieldsTo(answer)) this.deps.removed();
   }
