@@ -288,6 +288,8 @@ export interface MembersResponse {
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;
+  /** Authentication is on. Absent from release 0.4. */
+  hasAuth?: boolean | undefined;
   origin?: Origin | undefined;
   removed: bigint[];
 }
@@ -2786,6 +2788,7 @@ function createBaseMembersResponse(): MembersResponse {
     backups: undefined,
     isSettled: false,
     switchedTo: "",
+    hasAuth: undefined,
     origin: undefined,
     removed: [],
   };
@@ -2816,6 +2819,9 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.switchedTo !== "") {
       writer.uint32(74).string(message.switchedTo);
+    }
+    if (message.hasAuth !== undefined) {
+      writer.uint32(136).bool(message.hasAuth);
     }
     if (message.origin !== undefined) {
       Origin.encode(message.origin, writer.uint32(82).fork()).join();
@@ -2900,6 +2906,14 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             message.switchedTo = reader.string();
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.hasAuth = reader.bool();
             continue;
           }
           case 10: {

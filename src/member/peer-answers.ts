@@ -56,6 +56,7 @@ export function peerAnswers(
         members: membership.members(),
         removed: membership.removedIds(),
         release: offeredVersion(clusterVersion, membership),
+        hasAuth: core.state.auth.enabled,
         isSettled: core.state.replication.isSettled,
         switchedTo: core.state.replication.switchedTo,
         backups: backups.report(),

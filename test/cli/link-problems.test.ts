@@ -9,6 +9,7 @@ interface Given {
   readonly hasLeader?: boolean;
   readonly isLearner?: boolean;
   readonly isSilent?: boolean;
+  readonly isWaiting?: boolean;
   readonly isRefusal?: boolean;
   readonly relay?: bigint;
   /** Undefined: a member that does not report its links. */
@@ -47,7 +48,10 @@ function problems(...given: readonly Given[]): readonly string[] {
     }),
   );
   const view = { members, alarms: [], revision: "1", newestIndex: 1 };
-  return problemsOf(view).map(({ text, advice }) => `${text}. ${advice}`);
+  return problemsOf(
+    view,
+    members.filter((_, at) => given[at]!.isWaiting),
+  ).map(({ text, advice }) => `${text}. ${advice}`);
 }
 
 const leader = { isLeader: true, brokenLinks: {} };
@@ -139,4 +143,13 @@ test("a relayed link is reported as broken, and its follower is not cut off", ()
   expect(problems(relayed, { brokenLinks: {} }, { brokenLinks: {} })).toEqual([
     "m1 and m3 do not reach each other. m2 relays their messages, so they depend on it. From m1 to m3: no answer",
   ]);
+});
+
+test("a process that says what it waits for is not also called down", () => {
+  const said = problems(
+    { ...leader, brokenLinks: { 3: "refused" } },
+    {},
+    { isSilent: true, isWaiting: true },
+  );
+  expect(said.join()).not.toContain("m3 does not answer");
 });

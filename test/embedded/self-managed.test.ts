@@ -2,7 +2,11 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { waitingProblems } from "../../src/cli/top/waiting-problems.js";
+import { startServer } from "../../src/embedded/testing.js";
+import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
 import { planEmbedded } from "../support/embedded-plan.js";
+import { freePorts } from "../support/ports.js";
 
 test("a stop ends the wait, and leaves nothing on disk", async () => {
   const { reason, path } = await planEmbedded(3);
@@ -84,4 +88,56 @@ test("backups keep a cluster from beginning empty, and from an outdated --restor
   await Promise.all([writeFile(file, intact), mkdir(path("m0/member.restoring-1"))]);
   await runWith(path("new"), file);
   expect(await reason({ backupDir: path("new"), restoreFrom: file })).toContain("has a later state");
+});
+
+test("a waiting process tells the code of its reason to Prometheus and to our client", async () => {
+  const { create } = await planEmbedded(3);
+  const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  create(0, { listenClientUrls: url })
+    .start()
+    .catch(() => {}); // It waits until the test stops it.
+  const metrics = async () => (await fetch(`${url}/metrics`)).text();
+  await expect.poll(metrics).toContain('quorate_start_waiting{reason="silent_peer"} 1');
+  const options = { timeoutMs: 60_000, signal: new AbortController().signal };
+  expect(await waitingProblems({ tls: undefined }, [url], options)).toMatchObject([
+    { code: "silent_peer", name: "m0", advice: expect.stringMatching(/^A silent member/) },
+  ]);
+});
+
+test("an empty manifest is damage, and --discard-data deletes a store that does not open for any reason", async () => {
+  const { create, reason, path } = await planEmbedded(1);
+  await (await create(0).start()).stop();
+  const database = path("m0/member/store/db-1");
+  const manifest = join(database, (await readFile(join(database, "CURRENT"), "utf8")).trim());
+  await writeFile(manifest, "");
+  expect(await reason()).toContain("its data are damaged");
+  await rm(manifest);
+  await expect(create(0).start()).rejects.toThrow("No damage is proven");
+  await create(0, { discardData: [intactLineage(path("m0/member"))!.dataId] }).start();
+});
+
+test("a lost primary restores itself only if an operator names the revision, because its standby may have taken over", async () => {
+  const { create, reason, path } = await planEmbedded(1);
+  const flags = { backupDir: path("backups"), restoreFrom: path("backups") };
+  const primary = await create(0, { backupDir: flags.backupDir }).start();
+  await using standby = await startServer({ standbyOf: [...primary.endpoints] });
+  const { endpoint } = standby;
+  await using client = primary.client();
+  const { revision } = (await client.kv.put("key", "the last write")).header!;
+  const archived = async () => {
+    const files = await readdir(flags.backupDir, { recursive: true });
+    const texts = await Promise.all(
+      files.map((name) => readFile(join(flags.backupDir, name), "latin1").catch(() => "")),
+    );
+    return (
+      files.some((name) => name.endsWith(".db")) &&
+      ["the last write", endpoint].every((part) => texts.join().includes(part))
+    );
+  };
+  await expect.poll(archived).toBe(true);
+  await standby.stop();
+  await primary.stop();
+  await rm(path("m0"), { recursive: true });
+  expect(await reason({ ...flags, restoreAsPrimary: "1" })).toContain(`another site (${endpoint})`);
+  await create(0, { ...flags, restoreAsPrimary: String(revision) }).start();
 });

@@ -41,3 +41,19 @@ test("all members are removed that the log names, and no entry of its log is dro
   log.append(lone.entries);
   expect(log.lastIndex()).toBe(10);
 });
+
+test.each([
+  ["its store", [2n], []],
+  ["the end of its log", [1n, 2n], [{ type: ConfChangeType.RemoveNode, nodeId: 1n }]],
+])("a member whose removal is in %s is not forced", (_where, voters, changes) => {
+  const log = new MemoryLog(testMemory.pool);
+  const data = encodeConfChangeV2({
+    version: 2,
+    transition: ConfChangeTransition.Auto,
+    changes,
+    context: empty,
+  });
+  log.append([normal(1), { ...normal(2), type: EntryType.ConfChangeV2, data }]);
+  const stored = { memberId: 1n, applied: 1, confState: { ...emptyConfState, voters } };
+  expect(() => loneLog(log, { ...stored, timeline: { hasId: false, nextId: "" } })).toThrow("was removed");
+});

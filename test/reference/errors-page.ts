@@ -149,6 +149,8 @@ services: they may have granted a lease or queued the caller before the refusal.
 The code is the \`reason\` in its log, in the metric \`quorate_start_waiting\`, and in a \`google.rpc.ErrorInfo\` of the domain \`start.quorate\` in the
 details of the status.`,
   reasonTable(reasons.wait),
+  "## Why a start ignores a flag",
+  reasonTable(reasons.warn),
   "## Why a start exits",
   "The code is the `reason` at the end of the log. Errors of flags, files and sockets have none.",
   reasonTable(reasons.exit),

@@ -54,6 +54,7 @@ export interface Start {
     | undefined;
   readonly disposal?: Disposal | undefined;
   readonly isForced?: boolean;
+  readonly warning?: Reason;
 }
 
 export type Step =
@@ -100,10 +101,12 @@ export function nextStep(policy: Policy, disk: Disk, heard: Round | undefined): 
 }
 
 function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
-  if (disk.kind === "intact") return { kind: "start", isForced: policy.forceNewCluster };
+  const isForced = policy.forceNewCluster;
+  if (disk.kind === "intact" && !(isForced && policy.state === "auto")) return { kind: "start", isForced };
   const isEmpty = disk.kind === "empty";
   if (policy.state === "auto" && isEmpty && disk.hasFiles) return { kind: "clear" };
   if (heard === undefined) return { kind: "ask" };
+  if (disk.kind === "intact") return forceIfAlone(disk, heard);
   if (policy.state !== "auto") {
     if (!isEmpty || disk.own !== undefined) return repairOrExit(policy, disk, heard);
     return policy.state === "new" ? asInitial(policy, heard) : asAdded(policy, heard);
@@ -111,6 +114,20 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   if (heard.answers.some(({ kind }) => kind === "member")) return besideCluster(policy, disk, heard);
   if (!isEmpty) return wait("cluster_silent", discardOf(disk));
   return objection(policy, heard) ?? towardsBootstrap(policy, heard);
+}
+
+/** Self-managed members share their flags. So the flag chooses this member only if all others answer that they have no data. */
+function forceIfAlone({ memberCount = 0 }: Disk, { answers, self }: Round): Start {
+  const doubtful = answers.filter((answer) => {
+    if (answer.kind !== "waiting") return answer.kind === "member" || answer.name !== self.name;
+    const { hasData, dataId } = answer.process;
+    return hasData && dataId !== self.dataId;
+  });
+  const waiting = [self, ...answers.flatMap((answer) => (answer.kind === "waiting" ? answer.process : []))];
+  const areAll = new Set(waiting.map(({ name }) => name)).size >= memberCount;
+  if (areAll && doubtful.length === 0) return { kind: "start", isForced: true };
+  const members = namesOf(doubtful) || "later members";
+  return { kind: "start", warning: reason("force_ambiguous", { members }) };
 }
 
 /** Starts as the learner that `member repair` has added. One answer is enough, because the other members may lag. */
@@ -195,6 +212,11 @@ function besideCluster({ isOwnUrl }: Policy, disk: Disk, { answers, initial }: R
     mayDisplace(one, disk, addedLearner(one, isOwnUrl) !== undefined);
   if (disk.kind !== "empty" && !clusters.some(displaces))
     return wait("other_cluster", { members: namesOf(members), ...discardOf(disk) });
+  // At a member that has never heard of `auth enable`, anybody can run `member force`.
+  const isOpen = clusters.every(
+    (one) => one.hasAuth === false && kinshipOf(one.origin, disk.origin) === "forced",
+  );
+  if (disk.hasAuth && isOpen) return wait("auth_off", { members: namesOf(members), ...discardOf(disk) });
   const awaitsThis = ({ clusterId, members: listed }: ClusterDirectory): boolean =>
     clusterId === initial?.clusterId && listed.some((one) => one.id === initial.memberId && isAwaited(one));
   if (clusters.every(awaitsThis)) return { kind: "bootstrap" };

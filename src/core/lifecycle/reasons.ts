@@ -41,6 +41,10 @@ export const reasons = {
       "the restore has failed: {error}",
       "It tries again, or joins the others once they have a leader",
     ],
+    other_site: [
+      "the state to restore names another site ({sites}), which may be the primary by now",
+      'If it is, let this site begin empty, and follow it (docs/operate/self-managed.md#flags-that-stay). If this site shall accept writes, start all with --restore-as-primary={revision} (with the Helm chart: add the key "as-primary" with that number to the Secret)',
+    ],
     two_clusters: [
       "members of different clusters answer: {members}",
       'Run "quorate why" at each, and stop those of the wrong cluster',
@@ -52,10 +56,25 @@ export const reasons = {
     not_admitted: ["{refusal}", "It keeps asking the leader"],
     cluster_silent: ["no member of its cluster answers", keptData],
     other_cluster: ["the cluster of {members} is not shown to be its own", keptData],
+    auth_off: [
+      "its data have authentication on, but the forced cluster of {members} has it off",
+      "Anybody may have forced it. If you have, enable authentication there. To join it as it is, and delete the data: {discard}",
+    ],
+  },
+  /** The member starts, but not as a flag says. */
+  warn: {
+    force_ambiguous: [
+      "ignoring --force-new-cluster, because {members} may have data and the same flag",
+      'Remove the flag. If the quorum is lost, "quorate why" prints the command that forces one member',
+    ],
   },
   /** The process exits. Scripts match etcd's texts, so those get no advice appended. */
   exit: {
     removed: ["the member has been permanently removed from the cluster", ""],
+    force_removed: [
+      "--force-new-cluster cannot continue the log of a member that was removed, or has not joined yet",
+      "its data are unchanged; force another member, or restore a backup",
+    ],
     damaged: ["{damage}", ""],
     repair_unconfirmed: [
       "{damage}. A cluster has repaired this member, but is not shown to be its own",
@@ -80,7 +99,7 @@ export const reasons = {
   },
 } as const;
 
-const rows = { ...reasons.wait, ...reasons.exit };
+const rows = { ...reasons.wait, ...reasons.warn, ...reasons.exit };
 type Placeholders<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
   ? Name | Placeholders<Rest>
   : never;
@@ -97,4 +116,14 @@ export function reason<Code extends Reason["code"]>(
 ): Reason {
   const fill = (text: string) => text.replace(/\{(\w+)\}/g, (_, name: keyof typeof values) => values[name]);
   return { code, text: fill(rows[code][0]), advice: fill(rows[code][1]) };
+}
+
+/** Carries a reason out of a step that has begun. `reason`, its code, is a field of the log line. */
+export class ReasonError extends Error {
+  readonly reason: Reason["code"];
+
+  constructor(readonly stated: Reason) {
+    super(`${stated.text}; ${stated.advice}`);
+    this.reason = stated.code;
+  }
 }

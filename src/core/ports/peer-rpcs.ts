@@ -126,6 +126,8 @@ export interface ClusterDirectory {
   readonly removed?: readonly MemberId[] | undefined;
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
+  /** Authentication is on. Absent for etcd, and for release 0.4. */
+  readonly hasAuth?: boolean | undefined;
   /** See `Replication.isSettled`. */
   readonly isSettled: boolean;
   /** See `Replication.switchedTo`. */

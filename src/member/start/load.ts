@@ -50,9 +50,9 @@ export async function load(
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
       const nextId = unpromotedId(randomId(ports.random));
-      opened.knownPeers.noteForced(nextId);
       const timeline = { hasId: state.replication.timelines.length > 0, nextId };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
+      opened.knownPeers.noteForced(nextId);
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);
       memoryLog.setHardState(lone.hardState);

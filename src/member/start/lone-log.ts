@@ -8,6 +8,7 @@
 
 import type { Index, MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
+import { ReasonError, reason } from "../../core/lifecycle/reasons.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
 import {
@@ -31,6 +32,7 @@ export interface LoneLogOptions {
   readonly timeline: { readonly hasId: boolean; readonly nextId: string };
 }
 
+/** Errors: ReasonError if the member was removed. Its id never returns, so no voter would be left. */
 export function loneLog(
   log: MemoryLog,
   { memberId, applied, confState, timeline }: LoneLogOptions,
@@ -38,7 +40,8 @@ export function loneLog(
   const { hardState } = log.initialState();
   const { term } = hardState;
   const last = log.lastIndex();
-  const { ids, isJoint } = rolesAt(log, { applied, confState });
+  const { ids, removed, isJoint } = rolesAt(log, { applied, confState });
+  if (!ids.includes(memberId) || removed.has(memberId)) throw new ReasonError(reason("force_removed", {}));
   const entries: Entry[] = [];
   const add = (type: EntryType, data: Uint8Array): void => {
     entries.push({ term, index: last + 1 + entries.length, type, data });
@@ -66,17 +69,21 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
 function rolesAt(
   log: MemoryLog,
   { applied, confState }: Pick<LoneLogOptions, "applied" | "confState">,
-): { readonly ids: readonly MemberId[]; readonly isJoint: boolean } {
+): { readonly ids: readonly MemberId[]; readonly removed: ReadonlySet<MemberId>; readonly isJoint: boolean } {
   const { voters, learners, votersOutgoing } = confState;
   const ids = new Set([...voters, ...learners, ...votersOutgoing]);
+  const removed = new Set<MemberId>();
   let isJoint = votersOutgoing.length > 0;
   for (let index = applied + 1; index <= log.lastIndex(); index++) {
     const change = entryConfChange(log.entry(index));
     if (change === undefined) continue;
     const several = toConfChangeV2(change);
-    for (const { nodeId } of several.changes) if (nodeId !== 0n) ids.add(nodeId);
+    for (const { type, nodeId } of several.changes) {
+      if (nodeId !== 0n) ids.add(nodeId);
+      if (type === ConfChangeType.RemoveNode) removed.add(nodeId);
+    }
     if (leavesJoint(several)) isJoint = false;
     else if (entersJoint(several)) isJoint = true;
   }
-  return { ids: [...ids].sort((a, b) => (a < b ? -1 : 1)), isJoint };
+  return { ids: [...ids].sort((a, b) => (a < b ? -1 : 1)), removed, isJoint };
 }

@@ -14,7 +14,7 @@ import {
   type Start,
   type Step,
 } from "../../core/lifecycle/next-step.js";
-import { type Reason, reason } from "../../core/lifecycle/reasons.js";
+import { type Reason, ReasonError, reason } from "../../core/lifecycle/reasons.js";
 import {
   type Agreement,
   agreementText,
@@ -56,7 +56,7 @@ export interface StartPorts {
   /** Reads the backups. Called only while all initial members are empty. A rejection is a reason to wait. */
   readonly readState: () => Promise<InitialState>;
   /** Creates the data directory with the agreed backup, or rejects and leaves none. */
-  readonly restore: (agreement: Agreement, identity: AgreedIdentity) => Promise<void>;
+  readonly restore: (agreement: Agreement, identity: AgreedIdentity, onBegin: () => void) => Promise<void>;
   readonly join: (at: PeerAddress, request: JoinRequest) => Promise<JoinAnswer>;
 }
 
@@ -133,6 +133,7 @@ export class StartLoop {
     const { heartbeatMs } = this.options;
     switch (step.kind) {
       case "start":
+        if (step.warning) this.warn(step.warning);
         return step.disposal ? this.logged("the cluster has a new member in place of this one", step) : step;
       case "ask":
         if (hasAsked) await pause(this.ports.clock, heartbeatMs);
@@ -194,12 +195,12 @@ export class StartLoop {
     const start = (what: string) =>
       this.logged(`${what}, because all initial members are empty`, { identity });
     if (agreement.backup === "") return start("bootstrapping a new cluster");
-    this.report(reason("restoring", agreement));
     try {
-      await this.ports.restore(agreement, identity);
+      await this.ports.restore(agreement, identity, () => this.report(reason("restoring", agreement)));
       return start("restored the agreed backup");
     } catch (error) {
       this.hasRestoreFailed = true;
+      if (error instanceof ReasonError) return this.wait(error.stated, stateFreshMs);
       return this.wait(reason("restore_failed", { error: (error as Error).message }), stateFreshMs);
     }
   }
@@ -252,8 +253,11 @@ export class StartLoop {
   private report(cause: Reason): void {
     const before = this.waiting.text;
     this.waiting = this.worded(cause);
-    const { code, text, advice } = this.waiting;
-    if (text !== before) this.ports.logger.warn("member/start", text, { reason: code, advice });
+    if (this.waiting.text !== before) this.warn(this.waiting);
+  }
+
+  private warn({ code, text, advice }: Omit<Waiting, "name">): void {
+    this.ports.logger.warn("member/start", text, { reason: code, advice });
   }
 
   private worded(cause: Reason): Waiting {

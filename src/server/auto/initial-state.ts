@@ -2,6 +2,7 @@
 
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
+import { ReasonError, reason } from "../../core/lifecycle/reasons.js";
 import { emptyState } from "../../core/lifecycle/waiting.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision } from "../../core/replication/first-revision.js";
@@ -21,6 +22,8 @@ export function initialState(
     if (config.backups === undefined) throw new Error("this program was built without backups");
     return config.backups.newest(location, logger, identityFile);
   };
+  /** By backup. They show only at the end of its log, which is not replayed again while the process waits. */
+  const sitesOf = new Map<string, readonly string[]>();
   return {
     readState: async () => {
       const request = await readRestoreRequest(bootstrap);
@@ -31,7 +34,7 @@ export function initialState(
       const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
       return { waitReason: "", backup: id, revisionBump: first - revision };
     },
-    restore: async ({ backup, revisionBump }, { clusterId, dataId }) => {
+    restore: async ({ backup, revisionBump }, { clusterId, dataId }, onBegin) => {
       const request = await readRestoreRequest(bootstrap);
       if (request === undefined) throw new Error("the request to restore was withdrawn");
       const found = await newest(request);
@@ -40,7 +43,17 @@ export function initialState(
           `the newest state is now ${found.id}, not ${backup}. Stop the cluster that writes there. ` +
             'If a member keeps saying that it "has not met a majority", restart that one with an empty --data-dir',
         );
+      // A flag that stays is no operator. The revision ties the confirmation to this one loss.
+      const revision = String(found.revision);
+      const checkSites = (sites: readonly string[]): void => {
+        sitesOf.set(backup, sites);
+        if (sites.length > 0 && ![bootstrap.restoreAsPrimary, request.asPrimary].includes(revision))
+          throw new ReasonError(reason("other_site", { sites: sites.join(", "), revision }));
+      };
+      checkSites(sitesOf.get(backup) ?? []);
+      onBegin();
       await found.restore({
+        checkSites,
         name,
         dataDir,
         walDir: walDir === usualWalDir(dataDir) ? undefined : walDir,

@@ -9,6 +9,8 @@ export interface RestoreRequest {
   readonly location: string;
   /** Undefined: that of --backup-identity-file. */
   readonly identityFile: string | undefined;
+  /** As --restore-as-primary. */
+  readonly asPrimary?: string | undefined;
 }
 
 /** Undefined if there is none. Rejects if it is incomplete, because a misspelt file name must not lead to an empty cluster. */
@@ -24,13 +26,16 @@ export async function readRestoreRequest({
     ? (await readdir(directory)).filter((name) => !name.startsWith("."))
     : [];
   if (names.length === 0) return undefined;
-  const location = names.includes("from") ? (await readFile(join(directory, "from"), "utf8")).trim() : "";
-  if (location === "" || names.some((name) => name !== "from" && name !== "identity"))
+  const read = async (name: string) =>
+    names.includes(name) ? (await readFile(join(directory, name), "utf8")).trim() : undefined;
+  const location = await read("from");
+  if (!location || names.some((name) => !["from", "identity", "as-primary"].includes(name)))
     throw new Error(
-      `${directory} needs a location in the file "from", and at most "identity" beside it, but has: ${names.join(", ")}`,
+      `${directory} needs a location in the file "from", and at most "identity" and "as-primary" beside it, but has: ${names.join(", ")}`,
     );
   // Later errors quote the location, and /readyz shows them to anybody.
   if (privateKeyPrefix.test(location))
     throw new Error(`${directory} has a private key in the file "from"; it belongs in "identity"`);
-  return { location, identityFile: names.includes("identity") ? join(directory, "identity") : undefined };
+  const identityFile = names.includes("identity") ? join(directory, "identity") : undefined;
+  return { location, identityFile, asPrimary: await read("as-primary") };
 }

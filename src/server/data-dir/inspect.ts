@@ -36,8 +36,10 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
     return { kind, hasFiles: true, own, origin, dataId: lineage?.dataId, damage: damage.message };
   }
   await discardNamedData(config, { logger, checkUnused: () => checkUnused(config, logger) });
-  if (await walExists(walDir).catch((error) => Promise.reject(asRefusal(walDir, error))))
-    return { kind: "intact", hasFiles: true };
+  if (await walExists(walDir).catch((error) => Promise.reject(asRefusal(walDir, error)))) {
+    const memberCount = config.member.forceNewCluster ? (await clusterInLog(walDir)).members : undefined;
+    return { kind: "intact", hasFiles: true, memberCount };
+  }
   const usual = usualWalDir(dataDir);
   // The store of a young member is still empty.
   if ((await isStoreEmpty(config, logger)) && !(await walExists(usual)))

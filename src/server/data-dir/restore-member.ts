@@ -12,6 +12,7 @@ import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import { decodeReplicationRecord, replicationKey } from "../../core/replication/record.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
@@ -78,6 +79,8 @@ export async function restoreMember(
           ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
           : fill(source));
         const replayedIndex = await addLater(opened, begin);
+        const { others, relatedSites } = decodeReplicationRecord(opened.getState(replicationKey));
+        flags.checkSites?.([...new Set([...others, ...relatedSites.flatMap(({ endpoints }) => endpoints)])]);
         return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
       },
     );

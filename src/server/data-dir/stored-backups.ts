@@ -33,4 +33,6 @@ export interface RestoreFlags {
   /** Both for members that have agreed on their ids. */
   readonly clusterId?: ClusterId;
   readonly dataId?: string;
+  /** Gets the standbys and primaries that the restored state names. It throws to abandon the restore. */
+  readonly checkSites?: (sites: readonly string[]) => void;
 }

@@ -85,6 +85,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
       serviceUrls: values.urls("peer-service-url"),
       sizeFile: values.text("cluster-size-file"),
       restoreFrom: values.text("restore-from"),
+      restoreAsPrimary: values.text("restore-as-primary"),
       restoreRequestDir: values.text("restore-request-dir"),
       token: values.text("discovery-token") || values.text("initial-cluster-token"),
       discoverySrv: values.text("discovery-srv"),
@@ -134,7 +135,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
 function clusterState(values: FlagValues): "new" | "existing" | "auto" {
   const state = values.text("initial-cluster-state");
   if (state === "auto") return state;
-  const needsAuto = ["restore-from", "restore-request-dir", "cluster-size-file"].filter(
+  const needsAuto = ["restore-from", "restore-as-primary", "restore-request-dir", "cluster-size-file"].filter(
     (name) => values.text(name) !== "",
   );
   if (values.urls("peer-service-url").length > 0) needsAuto.push("peer-service-url");

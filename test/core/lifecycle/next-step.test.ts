@@ -69,6 +69,7 @@ function outcome(own: Own, answers: readonly Heard[] | undefined): string {
     step.kind === "start" && step.isForced && "forced",
     "disposal" in step && step.disposal,
     "reason" in step && step.reason?.code,
+    step.kind === "start" && step.warning?.code,
   ];
   const text = "reason" in step ? ` ${step.reason?.text}; ${step.reason?.advice}` : "";
   return `(${[step.kind, ...parts.filter(Boolean)].join(" ")})${text}`;
@@ -196,6 +197,8 @@ test.each<[string, Own, Heard, string | undefined]>([
 
 const manual = (own: Own): Own => ({ ...own, state: "new", initial: ids });
 const [first, removed] = [manual(empty), manual(on("removed"))];
+const forcing = { ...on("intact", { memberCount: 3 }), forceNewCluster: true };
+const guarded = on("removed", { hasAuth: true });
 const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
 const beside = (a: Partial<MemberRecord>, clusterId = 7n) =>
@@ -206,6 +209,30 @@ const matching = (a: Partial<MemberRecord>): Heard => ({ ...member("b"), match: 
 test.each<[string, Own, Heard[] | undefined, string]>([
   ["auto: intact data ask nobody", on("intact"), undefined, "(start)"],
   ["auto: the files of an interrupted start", on("empty"), undefined, "(clear)"],
+  ["auto: the force flag asks first", forcing, undefined, "(ask)"],
+  ["auto: forced beside empty members", forcing, [waiting("a", { hasData: true }), b, c], "(start forced)"],
+  ["auto: forced beside a silent member", forcing, [b, c, silent("d")], "(start force_ambiguous)"],
+  ["auto: forced beside a running member", forcing, [b, c, member("d", forced)], "(start force_ambiguous)"],
+  ["auto: forced at the same time", forcing, [b, waiting("c", { hasData: true })], "(start force_ambiguous)"],
+  ["auto: forced, and its log has more members", forcing, [b], "(start force_ambiguous)"],
+  [
+    "auto: a force has lost the users",
+    guarded,
+    [member("b", { ...forced, said: { hasAuth: false } })],
+    "(wait auth_off)",
+  ],
+  [
+    "auto: a force has kept the users",
+    guarded,
+    [member("b", { ...forced, said: { hasAuth: true } })],
+    "(join keep)",
+  ],
+  [
+    "auto: root has disabled authentication",
+    guarded,
+    [member("b", { said: { hasAuth: false } })],
+    "(join keep)",
+  ],
   ["new: the force flag", { ...manual(on("intact")), forceNewCluster: true }, undefined, "(start forced)"],
   ["new: nobody was asked", first, undefined, "(ask)"],
   ["new: nobody answers", first, [], "(start as 1)"],

@@ -12,7 +12,7 @@ const ownFlagNames = [
   ...["quota-auto-disarm", "backup-dir", "backup-interval", "backup-keep"],
   ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation", "discard-data"],
   ...["backup-max-age", "backup-recipients-file", "backup-identity-file"],
-  ...["peer-service-url", "cluster-size-file", "restore-from", "restore-request-dir"],
+  ...["peer-service-url", "cluster-size-file", "restore-from", "restore-as-primary", "restore-request-dir"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
   ...["standby-forward", "standby-practice", "root-password-file"],
