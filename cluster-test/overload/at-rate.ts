@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 /** A generator that is behind must still read its answers. */
 const turnMsMax = 5;
 
-/** Starts calls on schedule until `over`, however long the earlier ones take. Returns how many it has started. */
+/** Starts calls on schedule until `over`, however long the earlier ones take. Returns the rate that it has reached. */
 export async function atRate(
   perSecond: number,
   over: AbortSignal,
@@ -18,5 +18,5 @@ export async function atRate(
     while (dueMs() <= nowMs && performance.now() < nowMs + turnMsMax) start(started++);
     await delay(Math.max(1, dueMs() - performance.now()));
   }
-  return started;
+  return (1_000 * started) / (performance.now() - beganMs);
 }

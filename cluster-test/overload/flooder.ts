@@ -52,11 +52,11 @@ export class Flooder {
     const { attempts, hasDeadline } = this.load;
     const over = AbortSignal.timeout(lastsMs);
     const goodput = this.confirmedBetween(lastsMs / 2, lastsMs);
-    const started = await atRate(perSecond, over, async () => {
+    const offered = await atRate(perSecond, over, async () => {
       for (let left = attempts; left > 0 && !over.aborted; left--)
         if (await this.call("flood", hasDeadline ? deadlineMs : undefined)) return;
     });
-    return { offered: (1_000 * started) / lastsMs, goodput: await goodput };
+    return { offered, goodput: await goodput };
   }
 
   /** Throws if a refused call took effect, or a confirmed one did not. Returns what it has checked. */
