@@ -12,6 +12,8 @@ x-settings: &settings
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380
+  # A member that has lost its volume is rebuilt, and two such members start no empty cluster.
+  ETCD_INITIAL_CLUSTER_STATE: auto
   # Without compaction, the history grows until the cluster rejects writes (NOSPACE).
   ETCD_AUTO_COMPACTION_RETENTION: 1h
 

@@ -1,4 +1,4 @@
-/** If this fails, a cluster that is started from an example ends in NOSPACE. */
+/** If this fails, a cluster that is started from an example ends in NOSPACE, or bootstraps twice. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -7,9 +7,11 @@ import { parse, parseAllDocuments } from "yaml";
 const read = (file: string): string =>
   readFileSync(join(import.meta.dirname, "../../examples", file), "utf8");
 
-test("each member of the Compose example compacts its history", () => {
+test("each member of the Compose example compacts its history, and manages itself", () => {
   const { services } = parse(read("compose.yaml"), { merge: true });
-  const member = { environment: { ETCD_AUTO_COMPACTION_RETENTION: "1h" } };
+  const member = {
+    environment: { ETCD_AUTO_COMPACTION_RETENTION: "1h", ETCD_INITIAL_CLUSTER_STATE: "auto" },
+  };
   expect(services).toMatchObject({ m1: member, m2: member, m3: member });
 });
 
