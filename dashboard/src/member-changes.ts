@@ -1,6 +1,7 @@
 /** Changes of the members. The leader checks each as for the commands `quorate member …`. */
 import { patiently, startSettings } from "../../src/cli/member-steps.js";
 import type { ClusterView, MemberView } from "../../src/cli/top/cluster-view.js";
+import type { SharedFlags } from "../../src/gen/trouble.js";
 import { call } from "./gateway.js";
 
 interface ChangedMembers {
@@ -10,6 +11,7 @@ interface ChangedMembers {
     readonly name?: string;
     readonly peerURLs?: readonly string[];
   }[];
+  readonly sharedFlags?: SharedFlags;
 }
 
 /** Environment variables for the process of a new member. */
@@ -59,7 +61,10 @@ function urlsOf({ peerUrls }: NewMember): readonly string[] {
   return peerUrls.split(",").map((url) => url.trim());
 }
 
-function settingsOf({ member, members }: ChangedMembers, { name, peerUrls }: NewMember): StartSettings {
+function settingsOf(
+  { member, members, sharedFlags }: ChangedMembers,
+  { name, peerUrls }: NewMember,
+): StartSettings {
   const listed = members.map((one) => ({ name: "", peerURLs: [], ...one }));
-  return startSettings({ member: member?.ID, members: listed }, name, peerUrls);
+  return startSettings({ member: member?.ID, members: listed, sharedFlags }, name, peerUrls);
 }

@@ -60,6 +60,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}). See quorate why."
 
+      # A rolling restart that changes flags or the release blocks rebuilds for a while.
+      - alert: RebuildBlocked
+        expr: quorate_rebuild_blocked{job="quorate"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} would not rebuild a member that loses its data ({{ $labels.cause }}). See quorate why."
+
       - alert: StoreAlmostFull
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes{job="quorate"}

@@ -1,11 +1,18 @@
 /** What the commands `member …` and the dashboard do alike. It runs in Node.js and in a browser. */
 import { parseAddressUrl } from "../base/go/url.js";
 import { pause } from "../base/timers.js";
+import type { SharedFlags } from "../gen/trouble.js";
 
 interface ListedMember<Id> {
   readonly ID: Id;
   readonly name: string;
   readonly peerURLs: readonly string[];
+}
+
+interface Addition<Id> {
+  readonly member: Id;
+  readonly members: readonly ListedMember<Id>[];
+  readonly sharedFlags?: SharedFlags | undefined;
 }
 
 /** Returns the reason why members refuse this URL of a member, or undefined. */
@@ -20,7 +27,7 @@ export function peerUrlProblem(url: string): string | undefined {
 
 /** The environment variables with which the process of a new member starts. `members` has the new one without a name. */
 export function startSettings<Id>(
-  { member, members }: { readonly member: Id; readonly members: readonly ListedMember<Id>[] },
+  { member, members, sharedFlags }: Addition<Id>,
   name: string,
   peerUrls: string,
 ): readonly (readonly [variable: string, value: string])[] {
@@ -29,9 +36,10 @@ export function startSettings<Id>(
   );
   return [
     ["ETCD_NAME", name],
-    ["ETCD_INITIAL_CLUSTER", cluster.join(",")],
+    ["ETCD_INITIAL_CLUSTER", sharedFlags?.initialCluster ?? cluster.join(",")],
     ["ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrls],
-    ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
+    ["ETCD_INITIAL_CLUSTER_STATE", sharedFlags ? "auto" : "existing"],
+    ...(sharedFlags?.token ? [["ETCD_INITIAL_CLUSTER_TOKEN", sharedFlags.token] as const] : []),
   ];
 }
 

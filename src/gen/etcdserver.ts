@@ -9,7 +9,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Permission, UserAddOptions } from "./auth.js";
 import { Event, KeyValue } from "./kv.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "./membership.js";
-import { MembershipReport, Trouble } from "./trouble.js";
+import { MembershipReport, SharedFlags, Trouble } from "./trouble.js";
 
 export const protobufPackage = "etcdserverpb";
 
@@ -316,6 +316,8 @@ export interface MemberAddResponse {
   header: ResponseHeader | undefined;
   member: Member | undefined;
   members: Member[];
+  /** Not in etcd. Set if the new member shall start with --initial-cluster-state=auto. */
+  sharedFlags?: SharedFlags | undefined;
 }
 
 export interface MemberRemoveRequest {
@@ -3567,7 +3569,7 @@ export const MemberAddRequest: MessageFns<MemberAddRequest> = {
 };
 
 function createBaseMemberAddResponse(): MemberAddResponse {
-  return { header: undefined, member: undefined, members: [] };
+  return { header: undefined, member: undefined, members: [], sharedFlags: undefined };
 }
 
 export const MemberAddResponse: MessageFns<MemberAddResponse> = {
@@ -3580,6 +3582,9 @@ export const MemberAddResponse: MessageFns<MemberAddResponse> = {
     }
     for (const v of message.members) {
       Member.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.sharedFlags !== undefined) {
+      SharedFlags.encode(message.sharedFlags, writer.uint32(8010).fork()).join();
     }
     return writer;
   },
@@ -3619,6 +3624,14 @@ export const MemberAddResponse: MessageFns<MemberAddResponse> = {
             }
 
             message.members.push(Member.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 1001: {
+            if (tag !== 8010) {
+              break;
+            }
+
+            message.sharedFlags = SharedFlags.decode(reader, reader.uint32());
             continue;
           }
         }

@@ -61,6 +61,15 @@ export interface SizeFileResponse {
   size: number;
 }
 
+export interface JoinFlagsRequest {
+}
+
+export interface JoinFlagsResponse {
+  /** The member has --initial-cluster-state=auto, and then this --initial-cluster-token. */
+  isAuto: boolean;
+  token: string;
+}
+
 export interface Reply {
   content:
     | //
@@ -292,6 +301,8 @@ export interface MembersResponse {
   hasAuth?: boolean | undefined;
   origin?: Origin | undefined;
   removed: bigint[];
+  /** The member has stopped serving, because its cluster runs on a later member list. */
+  isOutdated?: boolean | undefined;
 }
 
 export interface BackupReport {
@@ -684,6 +695,98 @@ export const SizeFileResponse: MessageFns<SizeFileResponse> = {
             }
 
             message.size = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseJoinFlagsRequest(): JoinFlagsRequest {
+  return {};
+}
+
+export const JoinFlagsRequest: MessageFns<JoinFlagsRequest> = {
+  encode(_: JoinFlagsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JoinFlagsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJoinFlagsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseJoinFlagsResponse(): JoinFlagsResponse {
+  return { isAuto: false, token: "" };
+}
+
+export const JoinFlagsResponse: MessageFns<JoinFlagsResponse> = {
+  encode(message: JoinFlagsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isAuto !== false) {
+      writer.uint32(8).bool(message.isAuto);
+    }
+    if (message.token !== "") {
+      writer.uint32(18).string(message.token);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JoinFlagsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJoinFlagsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isAuto = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.token = reader.string();
             continue;
           }
         }
@@ -2791,6 +2894,7 @@ function createBaseMembersResponse(): MembersResponse {
     hasAuth: undefined,
     origin: undefined,
     removed: [],
+    isOutdated: undefined,
   };
 }
 
@@ -2835,6 +2939,9 @@ export const MembersResponse: MessageFns<MembersResponse> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.isOutdated !== undefined) {
+      writer.uint32(128).bool(message.isOutdated);
     }
     return writer;
   },
@@ -2941,6 +3048,14 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             break;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.isOutdated = reader.bool();
+            continue;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
@@ -3239,6 +3354,14 @@ export const PeersDefinition = {
       requestType: SizeFileRequest as typeof SizeFileRequest,
       requestStream: false,
       responseType: SizeFileResponse as typeof SizeFileResponse,
+      responseStream: false,
+      options: {},
+    },
+    joinFlags: {
+      name: "JoinFlags",
+      requestType: JoinFlagsRequest as typeof JoinFlagsRequest,
+      requestStream: false,
+      responseType: JoinFlagsResponse as typeof JoinFlagsResponse,
       responseStream: false,
       options: {},
     },

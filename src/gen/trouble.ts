@@ -103,6 +103,12 @@ export interface MembershipReport {
   changes: ReportedChange[];
 }
 
+/** The flags that all members of a self-managed cluster have in common, and that a new one needs to join. */
+export interface SharedFlags {
+  initialCluster: string;
+  token: string;
+}
+
 export interface MembershipProblem {
   text: string;
   advice: string;
@@ -641,6 +647,63 @@ export const MembershipReport: MessageFns<MembershipReport> = {
             }
 
             message.changes.push(ReportedChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSharedFlags(): SharedFlags {
+  return { initialCluster: "", token: "" };
+}
+
+export const SharedFlags: MessageFns<SharedFlags> = {
+  encode(message: SharedFlags, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.initialCluster !== "") {
+      writer.uint32(10).string(message.initialCluster);
+    }
+    if (message.token !== "") {
+      writer.uint32(18).string(message.token);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SharedFlags {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSharedFlags();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.initialCluster = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.token = reader.string();
             continue;
           }
         }

@@ -116,9 +116,9 @@ export async function assembleMember<Peers extends MemberPeers>(
   const identity = new ClusterIdentity(own, { ...context, knownPeers, requests });
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
-  const changes = new MemberChanges(own, { ...context, decisions, leaders });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
   const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests });
+  const changes = new MemberChanges(own, { ...context, decisions, leaders, lifecycle });
   const versions = new ClusterVersions(own, { ...context, requests });
   const programs = new MemberPrograms(own, { ...context, requests });
   const publisher = new Publisher(own, { ...context, requests });

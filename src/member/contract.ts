@@ -36,7 +36,7 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
-import type { MembershipReport } from "../gen/trouble.js";
+import type { MembershipReport, SharedFlags } from "../gen/trouble.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
@@ -337,7 +337,7 @@ export interface Member {
 
 /** Whether the listed members have the data of one cluster. */
 export interface IdentityChecks {
-  /** Why this new cluster serves no client; undefined if it does. */
+  /** Why this member serves no client beside the data of other ones; undefined if it serves. */
   readonly stopReason: string | undefined;
   /** Throws StoreError Unavailable with that reason. */
   checkServing(): void;
@@ -354,4 +354,6 @@ export interface Lifecycle {
   force(dataId: string): Promise<void>;
   /** Undefined without that flag. */
   report(): MembershipReport | undefined;
+  /** For the one of `members` that was just added. Undefined if it must start with the state `existing`. */
+  sharedFlags(members: readonly MemberRecord[]): SharedFlags | undefined;
 }

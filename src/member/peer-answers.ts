@@ -61,6 +61,7 @@ export function peerAnswers(
         switchedTo: core.state.replication.switchedTo,
         backups: backups.report(),
         origin: identity.origin,
+        isOutdated: identity.isOutdated,
       };
     },
     knows: (id) => core.state.membership.member(id) !== undefined,

@@ -198,6 +198,7 @@ export function peerServices(
       isMember: (id) => core.state.membership.member(id) !== undefined,
       isRemoved: (id) => core.state.membership.isRemoved(id),
       isKnownElsewhere: (id) => peers.isKnown(id),
+      noteCaller: (caller) => member.parts.identity.noteCaller(caller),
     },
     events: {
       message: (message) => driver.push({ type: "message", message }),

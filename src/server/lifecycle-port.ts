@@ -2,8 +2,9 @@
 import { readFile } from "node:fs/promises";
 import type { LifecyclePort } from "../core/ports/lifecycle.js";
 import { stretched } from "../member/settings.js";
+import { survey } from "../member/start/survey.js";
 import { askAt } from "../net/peer/ask.js";
-import { parseInitialCluster } from "./bootstrap/initial-cluster.js";
+import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { peerPortRisk } from "./tls/peer-exposure.js";
@@ -16,11 +17,16 @@ export function lifecyclePort(
   config: ServerConfig,
   { dialers, restartForced }: { readonly dialers: PeerDialers; readonly restartForced: () => void },
 ): LifecyclePort | undefined {
-  const { state, initialCluster, token, sizeFile } = config.bootstrap;
+  const { state, token, sizeFile } = config.bootstrap;
   if (state !== "auto") return undefined;
   const asking = { connect: dialers.connect, metadata: {}, timeoutMs: stretched(callbackMs, config.member) };
+  const options = surveyOptions(config);
   return {
-    initialNames: [...parseInitialCluster(initialCluster).keys()],
+    initialMembers: options.initialMembers,
+    survey: async () =>
+      (await survey(options, peerCalls(config, dialers))).flatMap((heard) =>
+        heard.kind === "member" ? heard.directory : [],
+      ),
     token,
     confirmJoinAt: (url, nonce) => askAt([url], "confirmJoin", nonce, asking),
     readSizeFile: async () => (sizeFile === "" ? undefined : readFile(sizeFile, "utf8")),

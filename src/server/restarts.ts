@@ -1,12 +1,9 @@
 /** A process outlives its member: after a repair, `member force`, or a self-managed member's removal or damage, it starts the next one. */
 import { DamageError, isStoreError } from "../base/etcd/errors.js";
 import type { Logger } from "../base/logger.js";
-import { watchSoleVoter } from "../member/start/sole-voter.js";
 import { watchForRemoval } from "../member/start/survey.js";
 import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import { type RunningServer, startServer } from "./compose.js";
-import { knownTo } from "./compose-member.js";
-import { withAdvice } from "./data-dir/damage-advice.js";
 import type { Restart } from "./decide-start.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
@@ -73,12 +70,5 @@ function watched(server: RunningServer, config: ServerConfig, { clock }: Host): 
   const ports = { ...peerCalls(config, server.dialers), clock };
   const stopWatching = watchForRemoval(server.member, options, ports);
   server.ready.then(stopWatching, stopWatching);
-  const outgrown = server.ready.then(() => watchSoleVoter(server.member, options, ports));
-  const failed = new Promise<Error>((resolve) => {
-    void server.failed.then(resolve);
-    outgrown.catch((error: Error) => {
-      if (!isStoreError(error, "Stopped")) resolve(withAdvice(error, knownTo(server.member)) as Error);
-    });
-  });
-  return { ...server, failed };
+  return server;
 }

@@ -17,6 +17,7 @@ import {
   RequestTimes,
   requestName,
 } from "../core/apply/request-times.js";
+import { blockerAdvice } from "../core/lifecycle/blockers.js";
 import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { MemberParts } from "../member/member.js";
@@ -158,6 +159,10 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   registry.follow("etcd_server_learner_promote_successes", () => decisions.promotions);
   registry.follow("etcd_server_leader_changes_seen_total", () => leaders.changesSeen);
   registry.gauge("etcd_server_snapshot_apply_in_progress_total").follow(() => (keeper.busy ? 1 : 0));
+  for (const cause of Object.keys(blockerAdvice))
+    registry
+      .gauge("quorate_rebuild_blocked", cause)
+      .follow(() => Number(parts.lifecycle.blockers.some((blocker) => blocker.cause === cause)));
 }
 
 /** The label of a refused promotion. etcd has the text of its own packages there, which can differ from that for clients. */

@@ -258,6 +258,7 @@ export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects" 
   "/quorate.peer.v1.Peers/Join": "whoever connects",
   "/quorate.peer.v1.Peers/ConfirmJoin": "whoever connects",
   "/quorate.peer.v1.Peers/SizeFile": "member",
+  "/quorate.peer.v1.Peers/JoinFlags": "member",
   "/quorate.peer.v1.Peers/CallerKey": "whoever connects",
 };
 

@@ -46,6 +46,7 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
   const membership = {
     members: () => members,
     member: (id: bigint) => members[Number(id) - 1],
+    removedIds: () => [],
     isRemoved: () => false,
   };
   const knownPeers = new KnownPeers(

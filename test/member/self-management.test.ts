@@ -36,6 +36,7 @@ function fakeLog(membership: Membership) {
     },
     decisions: {
       inTurn: (_ms: number, act: () => unknown) => act(),
+      checkLearners: () => membership.checkLearners(1),
       checkAutomatic: async () => {},
       decideNext: async ({ change }: ChangeRequest) => {
         if ("id" in change) membership.remove(change.id);
@@ -63,7 +64,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
       isLearner: false,
     });
   const links = new Map([1n, 2n].map((id) => [id, ownFeatureVersion]));
-  const about = (id: bigint) => ({ isActive: links.has(id), featureVersion: links.get(id) });
+  const about = (id: bigint) => ({ isActive: links.has(id), activeMs: 0, featureVersion: links.get(id) });
   const learner = { match: 0, state: "probe" };
   const state = {
     membership,
@@ -79,7 +80,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
     tracker: { progress: new Map([[7n, learner]]) },
   };
   const port = {
-    initialNames: ["m1", "m2", "m3"],
+    initialMembers: membership.members(),
     token: "t",
     confirmJoinAt: vi.fn(async (_url: string, nonce: string) => nonce === "n"),
     readSizeFile: async () => "3",
@@ -115,6 +116,13 @@ function setUp({ term = 5, isAuto = true } = {}) {
 }
 
 const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
+const added = (isLearner: boolean) => ({
+  id: 4n,
+  name: "",
+  peerUrls: ["http://m4:1"],
+  clientUrls: [],
+  isLearner,
+});
 const admitted = { kind: "admitted", memberId: 7n };
 
 test.each<[string, Partial<JoinRequest>]>([
@@ -215,4 +223,38 @@ test("only the newest survivor without a quorum is forced, and only with its own
   await expect(lifecycle.force("d2")).rejects.toThrow("has other data");
   await lifecycle.force("d1");
   expect(port.force).toHaveBeenCalledOnce();
+});
+
+test.each<[string, string, (cluster: ReturnType<typeof setUp>) => unknown]>([
+  ["peer_port", "it serves without TLS", ({ auth }) => Object.assign(auth, { enabled: true })],
+  ["flags", "m2 runs without", ({ ask }) => ask.mockResolvedValue({ isAuto: false })],
+  ["flags", "token differs", ({ ask }) => ask.mockResolvedValue({ isAuto: true, token: "u" })],
+  ["release", "update or start m2", ({ links }) => links.set(2n, 1)],
+  ["members", "too many learner", ({ membership }) => membership.add(added(true))],
+  ["members", "still a learner", ({ membership }) => membership.add(added(true), { replaces: 2n })],
+])("what would stop a rebuild is reported before a disk is lost: %s, %s", async (cause, reason, change) => {
+  const cluster = setUp();
+  await pass();
+  expect(cluster.problems()).toBe("");
+  change(cluster);
+  await pass();
+  expect(cluster.problems()).toContain(reason);
+  expect(cluster.lifecycle.blockers).toMatchObject([{ cause }]);
+});
+
+test("a rebuild that is under way is no blocker", async () => {
+  const { join, lifecycle } = setUp();
+  await join();
+  await pass();
+  expect(lifecycle.blockers).toEqual([]);
+});
+
+test("a new member gets the shared flags, unless the cluster has no leader without it", () => {
+  const { lifecycle, membership } = setUp();
+  const first = membership.member(1n)!;
+  expect(lifecycle.sharedFlags([first, added(true)])).toEqual({
+    initialCluster: "m1=http://m1:1,m2=http://m2:1,m3=http://m3:1",
+    token: "t",
+  });
+  expect(lifecycle.sharedFlags([first, added(false)])).toBeUndefined();
 });

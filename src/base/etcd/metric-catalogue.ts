@@ -240,6 +240,10 @@ export const metricCatalogue = {
   quorate_backup_log_age_seconds: gauge(
     "Age of the newest state in the archived log; only with --backup-dir",
   ),
+  quorate_rebuild_blocked: gauge(
+    "1 while this self-managed member, as the leader, would not rebuild another one for this cause",
+    ["cause"],
+  ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
   quorate_start_waiting: gauge("1 while this process waits to become a member, for this reason", ["reason"]),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),

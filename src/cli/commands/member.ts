@@ -72,8 +72,12 @@ function checkPeerUrls(list: string): void {
   }
 }
 
-function settingsText({ member, members }: MemberAddResponse, name: string, peerUrls: string): string {
-  const settings = startSettings({ member: member?.ID, members }, name, peerUrls);
+function settingsText(
+  { member, members, sharedFlags }: MemberAddResponse,
+  name: string,
+  peerUrls: string,
+): string {
+  const settings = startSettings({ member: member?.ID, members, sharedFlags }, name, peerUrls);
   return `\n${settings.map(([variable, value]) => `${assignment(variable, value)}\n`).join("")}`;
 }
 

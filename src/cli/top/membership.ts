@@ -7,6 +7,7 @@ export function membershipProblems(members: readonly MemberView[]): readonly Pro
   const isLed = members.some(({ status }) => status?.hasLeader);
   return members
     .flatMap(({ status }) => (status?.hasLeader === isLed ? (status.membership?.problems ?? []) : []))
+    .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at)
     .map(({ text, advice }) => ({ text: text.replaceAll('"', "'"), advice, page: "members" }));
 }
 

@@ -2,9 +2,11 @@
 import type { MemberId } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { MemberOrigin } from "../ports/peer-rpcs.js";
-import { type Origin, relationOf } from "../replication/identity.js";
-import { hasJoined } from "./origin.js";
+import type { InitialAddress } from "../ports/lifecycle.js";
+import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import type { Peer } from "../ports/peer-transport.js";
+import { relationOf } from "../replication/identity.js";
+import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 
 export interface Conflict {
   readonly kind: "survivor" | "foreign";
@@ -13,54 +15,109 @@ export interface Conflict {
   readonly advice: string;
 }
 
-/** `members`, `origin`: of the new cluster. */
-export function survivorConflict(
-  { id, name }: MemberRecord,
-  members: readonly MemberRecord[],
-  origin: Origin,
-): Conflict {
+type Side = Pick<ClusterDirectory, "members" | "origin" | "isOutdated">;
+
+export interface Sides {
+  /** What the member with the other data answers. Undefined while it is silent. */
+  readonly single: Side | undefined;
+  /** What its peers answer. */
+  readonly peers: Side;
+  /** --initial-cluster, if the cluster is self-managed. */
+  readonly initialMembers: readonly InitialAddress[] | undefined;
+}
+
+export function survivorConflict({ id, name }: MemberRecord, sides: Sides): Conflict {
+  const { members, origin } = sides.peers;
   const joined = members.filter(hasJoined).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = joined.map((member) => member.name).join(", ");
   const endpoints = joined.flatMap(({ clientUrls }) => clientUrls).join();
-  const dataIds = joined.flatMap((member) => origin.dataIds[member.id.toString(16)] ?? []).join();
+  const dataIds = joined.flatMap((member) => origin?.dataIds[member.id.toString(16)] ?? []).join();
   return {
     kind: "survivor",
     member: id,
     text: `${name} has the data of an earlier cluster, so the new cluster of ${names} has stopped serving`,
     advice:
-      `To continue with the data of ${name}: restart ${name} once with --force-new-cluster ` +
+      `To continue with the data of ${name}: ${forceAdvice(name, sides)} ` +
       "(unless it has a leader; of several survivors, only the most up-to-date one). " +
       `To continue without them: ${shell`quorate member remove ${id.toString(16)} --endpoints=${endpoints}`}. ` +
       `Neither deletes data. After the first, to delete the new cluster and reuse its hosts: ${discardAdvice(names, dataIds)}`,
   };
 }
 
-/** An origin is undefined if its member does not tell it. */
-export function foreignConflict(
-  { id, name, peerUrls }: MemberRecord,
-  origin: MemberOrigin | undefined,
-  ofPeers: Origin | undefined,
-): Conflict {
-  const shown = name || `the member at ${peerUrls.join()}`;
-  const discard = origin === undefined ? "empty its --data-dir" : discardAdvice(shown, origin.dataId);
-  const hasDiverged = origin && ofPeers && relationOf(origin, ofPeers) === "branch";
-  const difference = hasDiverged
-    ? "have diverged from those of its peers, as after a start on old volumes"
-    : "belong to another cluster than those of its peers";
+export function foreignConflict(member: MemberRecord, sides: Sides & { readonly single: Side }): Conflict {
+  const { single, peers } = sides;
+  const { origin } = single;
+  // After a repair, the list of its peers has no name for it.
+  const name = member.name || single.members.find((one) => sharesUrl(one, member))?.name || "";
+  const shown = name || `the member at ${member.peerUrls.join()}`;
+  const flags = joinFlags({ ...member, name }, sides);
+  const discard =
+    origin === undefined
+      ? `empty its --data-dir${flags && `, and start it with${flags}`}`
+      : `${discardAdvice(shown, origin.dataId)}${flags}`;
+  const conflict = (text: string, keep: string): Conflict => ({
+    kind: "foreign",
+    member: member.id,
+    text: `The data of ${shown} ${text}`,
+    advice: `They may be the only copy. ${keep}. To delete them, so that it can be rebuilt: ${discard}`,
+  });
+  if (single.isOutdated)
+    return conflict(
+      "are from before a change of its cluster's members, so it has stopped serving",
+      `"snapshot save" still works there. To continue with them instead, stop the members that serve, for good, and restart ${shown}`,
+    );
+  const force = forceAdvice(shown, sides);
   // Peers with the same data ids believe a forced member that it has removed them.
-  const purpose = hasDiverged
-    ? "To continue with them instead, which stops its peers and gives up the writes that only those have"
-    : "To serve them as a separate cluster";
+  if (origin && peers.origin && relationOf(origin, peers.origin) === "branch")
+    return conflict(
+      "have diverged from those of its peers, as after a start on old volumes, and are kept",
+      `To continue with them instead, which stops its peers and gives up the writes that only those have: ${force}`,
+    );
+  return conflict(
+    "belong to another cluster than those of its peers, and are kept",
+    single.members.length === 1
+      ? "It serves them as a separate cluster"
+      : `To serve them as a separate cluster: ${force}`,
+  );
+}
+
+/** A caller can claim anything, so this advises no command that changes data. */
+export function calledConflict({ name }: MemberRecord, { id, urls }: Peer): Conflict {
+  const caller = urls.join() || `member ${id.toString(16)}`;
   return {
     kind: "foreign",
     member: id,
-    text: `The data of ${shown} ${difference}, and are kept`,
+    text: `The only voter here is ${name}, but ${caller} calls it as a member of another cluster`,
     advice:
-      `They may be the only copy. ${purpose}: restart ${shown} once with --force-new-cluster. ` +
-      `To delete them, so that it can be rebuilt: ${discard}`,
+      `If ${name} has started on an empty or old volume, there are two clusters now: keep clients away from ${name}, ` +
+      `and run "quorate why" at the caller, which prints how ${name} joins again. Otherwise stop the caller`,
   };
 }
 
 export function discardAdvice(who: string, dataIds: string): string {
   return `restart ${who} with ${shell`--discard-data=${dataIds}`}`;
+}
+
+export function forceCommand(dataId: string, clientUrls: readonly string[] = []): string {
+  const endpoints = clientUrls.join();
+  return `${shell`quorate member force ${dataId}`}${endpoints && shell` --endpoints=${endpoints}`}`;
+}
+
+/** Self-managed members share their flags, so a flag would reach all of them. */
+function forceAdvice(who: string, { single, initialMembers }: Sides): string {
+  if (initialMembers === undefined) return `restart ${who} once with --force-new-cluster`;
+  if (single?.origin === undefined) return `run the command that "quorate why" prints at ${who}`;
+  return forceCommand(single.origin.dataId, answeringMember(single)?.clientUrls);
+}
+
+/** An empty member whose flags name none of its peers would bootstrap again, as kubeadm's first one does. "" for any other. */
+function joinFlags(member: MemberRecord, { single, peers, initialMembers }: Sides): string {
+  const others = peers.members.filter((one) => !sharesUrl(one, member));
+  const named = initialMembers ?? single?.members ?? [];
+  if (others.some((one) => named.some((known) => sharesUrl(one, known)))) return "";
+  const list = [member, ...others].flatMap(({ id, name, peerUrls }) =>
+    peerUrls.map((url) => `${name || id.toString(16)}=${url}`),
+  );
+  const state = initialMembers === undefined ? " --initial-cluster-state=existing" : "";
+  return `${shell` --initial-cluster=${list.sort().join()}`}${state}`;
 }

@@ -11,6 +11,7 @@
  *
  * Members pass on the ids that they know. Together these are the identity of the cluster, also after all its members were replaced.
  */
+import { assert } from "../../base/assert.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
@@ -45,6 +46,8 @@ export interface LineageRecord extends Lineage {
   readonly sinceMs?: EpochMs;
   readonly survivors?: readonly string[];
   readonly terms?: readonly TermSpan[];
+  /** The forced ids that this member has replaced by forcing. */
+  readonly formerForcedIds?: readonly string[];
 }
 
 /** "empty": no backup, and no entry of a leader. Undefined: data that nothing ties to a cluster. */
@@ -99,6 +102,10 @@ export class KnownPeers implements Lineage {
     return this.record.replayedIndex;
   }
 
+  get formerForcedIds(): readonly string[] {
+    return this.record.formerForcedIds ?? [];
+  }
+
   /** False if this member has never heard of a survivor. */
   get knowsSurvivors(): boolean {
     return this.record.survivors !== undefined;
@@ -123,6 +130,7 @@ export class KnownPeers implements Lineage {
 
   /** `peer` has accepted a call of this member. Returns why they must not speak with each other, or else learns what the peer knows. */
   compare(peer: MemberId, other: MemberOrigin, own: MemberOrigin): string | undefined {
+    assert(own.dataId === this.dataId, "a peer is compared with this data directory");
     if (kinshipOf(other, own) === "foreign") {
       if (relationOf(other, own) === "branch") this.noteDiverged(peer, other);
       return foreignText(peer);
@@ -167,8 +175,14 @@ export class KnownPeers implements Lineage {
   }
 
   noteForced(forcedId: string): void {
+    assert(forcedId !== "", "a forced cluster has a forced id");
+    const former = this.record.forcedId;
     this.terms = new TermSpans();
-    this.update({ forcedId, terms: [] });
+    this.update({
+      forcedId,
+      terms: [],
+      ...(former && { formerForcedIds: [...this.formerForcedIds, former] }),
+    });
   }
 
   /** False if that was known. */
@@ -232,10 +246,26 @@ export class KnownPeers implements Lineage {
   private update(change: Partial<LineageRecord>): boolean {
     const record = { ...this.record, ...change };
     if (JSON.stringify(record) === JSON.stringify(this.record)) return false;
+    checkChange(this.record, record);
     this.record = record;
     this.keep(record);
     return true;
   }
+}
+
+function checkChange(old: LineageRecord, next: LineageRecord): void {
+  assert(next.dataId === old.dataId, "a data directory keeps its id");
+  assert(old.backupId === undefined || next.backupId === old.backupId, "a cluster begins with one backup");
+  assert(!old.forcedId || Boolean(next.forcedId), "a forced cluster stays forced");
+  assert((next.sinceMs ?? 0) <= (old.sinceMs ?? 0), "a cluster is as old as its oldest member");
+  assert(
+    Object.keys(old.known).every((id) => id in next.known),
+    "no member's data id is forgotten",
+  );
+  assert(
+    (old.survivors ?? []).every((id) => next.survivors?.includes(id)),
+    "no survivor is forgotten",
+  );
 }
 
 const areKnownToDiffer = <Value>(own: Value | undefined, other: Value | undefined): boolean =>

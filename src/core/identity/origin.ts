@@ -42,6 +42,17 @@ export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; 
   return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
 }
 
-export function sharesUrl(one: MemberRecord, other: Pick<MemberRecord, "peerUrls">): boolean {
+export function sharesUrl(
+  one: Pick<MemberRecord, "peerUrls">,
+  other: Pick<MemberRecord, "peerUrls">,
+): boolean {
   return one.peerUrls.some((url) => other.peerUrls.includes(url));
+}
+
+/** The member that has given this answer, as its own list has it. */
+export function answeringMember({
+  members,
+  origin,
+}: Pick<ClusterDirectory, "members" | "origin">): MemberRecord | undefined {
+  return origin && members.find(({ id }) => origin.dataIds[id.toString(16)] === origin.dataId);
 }

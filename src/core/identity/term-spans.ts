@@ -9,6 +9,7 @@
  * A snapshot of m1 would replace the only copy of m0's entries 21 to 30. An outline has only facts about committed entries, so one with
  * gaps may miss a divergence, but never reports a false one.
  */
+import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { crc32c } from "../../base/crc32c.js";
 import type { RaftLog } from "../raft/raft-log.js";
@@ -60,6 +61,7 @@ export class TermSpans {
     let isNews = false;
     for (let index = Math.max(this.last + 1, log.firstIndex() - 1); index <= committed; index++)
       isNews = this.add(index, log) || isNews;
+    assert(this.last <= committed, "an outline has only committed entries");
     return isNews;
   }
 
@@ -68,7 +70,9 @@ export class TermSpans {
   }
 
   private add(index: Index, log: CommittedLog): boolean {
-    const term = log.term(index)!;
+    const term = log.term(index);
+    assert(term !== undefined, "the log has the term of each committed entry since its snapshot");
+    assert(index > this.last, "spans ascend, and do not overlap");
     const span = this.spans.at(-1);
     if (span?.term !== term) {
       this.spans = [...this.spans, { term, first: index, last: index, checksum: 0 }].slice(-termSpansMax);

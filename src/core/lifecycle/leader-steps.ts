@@ -13,6 +13,7 @@ import type { JoinAnswer, JoinRequest } from "./join.js";
 import {
   countedMembers,
   isAutomatic,
+  isInitial,
   laterAmong,
   laterQuorumRefusal,
   lostQuorumRefusal,
@@ -35,7 +36,7 @@ export type JoinStep =
 
 /** For a process to which the peer URLs of its request lead. `hasEntries`: that member has acknowledged some. */
 export function joinStep(
-  request: JoinRequest,
+  request: Omit<JoinRequest, "clusterId" | "token">,
   cluster: ManagedCluster,
   hasEntries: (id: MemberId) => boolean,
 ): JoinStep {
@@ -54,12 +55,18 @@ export function joinStep(
   return renewal(disk === "damaged" && !isUnused ? Kind.REBUILD : Kind.REPLACE, member, cluster);
 }
 
-function addition({ name, peerUrls }: JoinRequest, cluster: ManagedCluster): Change | Wait {
+function addition(
+  { name, peerUrls }: Pick<JoinRequest, "name" | "peerUrls">,
+  cluster: ManagedCluster,
+): Change | Wait {
   const { size } = cluster.record;
   const counted = countedMembers(cluster);
   if (counted.length >= size) return wait(`the cluster has its size of ${size}; see "quorate member scale"`);
-  const isLater = !cluster.initialNames.includes(name);
-  const refusal = isLater ? laterQuorumRefusal(laterAmong(counted, cluster) + 1, size) : undefined;
+  const isLater = !isInitial({ name, peerUrls }, cluster);
+  // The rule holds at each step, because the other members may never come.
+  const refusal = isLater
+    ? laterQuorumRefusal(laterAmong(counted, cluster) + 1, counted.length + 1)
+    : undefined;
   if (refusal !== undefined) return wait(refusal);
   return waitForLearner(cluster) ?? change(Kind.JOIN, { name, peerUrls: [...peerUrls] }, cluster);
 }

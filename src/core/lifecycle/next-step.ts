@@ -13,7 +13,7 @@ import type { ClusterId, MemberId } from "../../base/brand.js";
 import { clusterVersion } from "../../base/etcd/version.js";
 import { shell } from "../../base/printed-text.js";
 import { discardAdvice } from "../identity/conflicts.js";
-import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.js";
+import { answeringMember, hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
@@ -302,8 +302,7 @@ const named = (all: Policy["initialMembers"]) => ({ members: listOf(all.map(({ n
 export const namesOf = (answers: readonly Heard[]): string => listOf(answers.map(nameOf));
 
 function nameOf(heard: Heard): string {
-  const { members = [], origin = undefined } = heard.kind === "member" ? heard.directory : {};
-  const answering = origin && members.find(({ id }) => origin.dataIds[id.toString(16)] === origin.dataId);
+  const answering = heard.kind === "member" ? answeringMember(heard.directory) : undefined;
   return heard.name || answering?.name || heard.at.address || heard.at.url;
 }
 

@@ -2,14 +2,17 @@
 import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
 import type { LifecycleRecord } from "../../gen/lifecycle.js";
+import { sharesUrl } from "../identity/origin.js";
+import type { MemberChange } from "../membership/change.js";
 import type { LearnerPlan, MemberRecord } from "../membership/member-record.js";
+import type { InitialAddress } from "../ports/lifecycle.js";
 
 export interface ManagedCluster {
   readonly members: readonly MemberRecord[];
   readonly plans: ReadonlyMap<MemberId, LearnerPlan>;
   readonly record: LifecycleRecord;
-  /** The names in --initial-cluster. */
-  readonly initialNames: readonly string[];
+  /** --initial-cluster. */
+  readonly initialMembers: readonly InitialAddress[];
   readonly nowMs: number;
   readonly isReachable: (id: MemberId) => boolean;
 }
@@ -51,20 +54,49 @@ export function sizeRefusal(size: number, cluster: ManagedCluster): string | und
   if (size % 2 === 0)
     return `the size must be odd: ${size} members tolerate no more failures than ${size - 1}`;
   const kept = countedMembers(cluster).slice(0, size);
-  const laterCount = Math.max(laterAmong(kept, cluster), size - cluster.initialNames.length);
+  const laterCount = Math.max(laterAmong(kept, cluster), size - cluster.initialMembers.length);
   return laterQuorumRefusal(laterCount, size) ?? lostQuorumRefusal(kept, cluster);
+}
+
+/** Why an operator cannot make this change; undefined if they can. A cluster that breaks the rule already may approach it. */
+export function changeRefusal(change: MemberChange, cluster: ManagedCluster): string | undefined {
+  const { members, plans } = cluster;
+  // The voters, once the learners with a plan have their votes.
+  const replaced = [...plans.values()].map(({ replaces }) => replaces);
+  const before = members.filter(
+    ({ id, isLearner }) => (!isLearner || plans.has(id)) && !replaced.includes(id),
+  );
+  const without = (gone: MemberId | undefined) => before.filter(({ id }) => id !== gone);
+  let after: readonly MemberRecord[] = before;
+  if (change.kind === "remove") after = without(change.id);
+  else if (change.kind === "promote")
+    after = [...without(change.id), ...members.filter(({ id }) => id === change.id)];
+  else if (change.kind === "add" && (!change.isLearner || change.plan !== undefined))
+    after = [...without(change.plan?.replaces), { ...change, id: 0n, name: "", clientUrls: [] }];
+  const excess = (voters: readonly MemberRecord[]): number => 2 * laterAmong(voters, cluster) - voters.length;
+  return excess(after) > excess(before)
+    ? laterQuorumRefusal(laterAmong(after, cluster), after.length)
+    : undefined;
+}
+
+/** A member that an operator adds has no name until it starts, and one that has moved has another URL. */
+export function isInitial(member: InitialAddress, { initialMembers }: ManagedCluster): boolean {
+  return initialMembers.some((initial) => initial.name === member.name || sharesUrl(initial, member));
 }
 
 /** How many of them are no initial members. */
 export function laterAmong(members: readonly MemberRecord[], cluster: ManagedCluster): number {
-  return members.filter((member) => !cluster.initialNames.includes(nameOf(member, cluster))).length;
+  return members.filter((member) => !isInitial({ ...member, name: nameOf(member, cluster) }, cluster)).length;
 }
+
+export const relistAdvice =
+  "the members one at a time, with an --initial-cluster that lists those that the cluster shall have";
 
 export function laterQuorumRefusal(laterCount: number, size: number): string | undefined {
   if (laterCount < quorumOf(size)) return undefined;
   return (
     `${laterCount} of ${size} members would be a quorum without any member of --initial-cluster, which could then ` +
-    "bootstrap a second cluster; list more members there"
+    `bootstrap a second cluster; first start missing initial members, or restart ${relistAdvice}`
   );
 }
 

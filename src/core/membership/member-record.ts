@@ -117,3 +117,7 @@ export interface LearnerPlan {
   /** A member that is removed in the same step; 0 for none. */
   readonly replaces: MemberId;
 }
+
+export function votersOf(members: readonly MemberRecord[]): readonly MemberRecord[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}

@@ -9,7 +9,7 @@ import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { formQuorum, type LinkedMember, quorumOf } from "../../base/quorum.js";
 import type { MemberChange } from "./change.js";
-import type { MemberRecord } from "./member-record.js";
+import { type MemberRecord, votersOf } from "./member-record.js";
 
 export interface ClusterView {
   readonly members: readonly MemberRecord[];
@@ -30,7 +30,7 @@ export function checkStrictly(change: MemberChange, view: ClusterView): void {
       return;
     case "promote":
       // The learner counts as started, because it is in sync.
-      requireStarted(startedOf(votersOf(view)) + 1, votersOf(view).length + 1);
+      requireStarted(startedOf(votersOf(view.members)) + 1, votersOf(view.members).length + 1);
       return;
     case "update":
       return;
@@ -43,7 +43,7 @@ export function checkStrictly(change: MemberChange, view: ClusterView): void {
 /** Whether the member to be repaired is connected does not matter: its restart may be a moment ago. */
 function checkRepair(id: MemberId, view: ClusterView): void {
   const others = { ...view, members: view.members.filter((member) => member.id !== id) };
-  const voters = votersOf(others);
+  const voters = votersOf(others.members);
   requireStarted(startedOf(voters), voters.length);
   if (connectedOf(voters, view) < quorumOf(voters.length)) throw storeError("Unhealthy");
   checkAdd({ isLearner: true }, others);
@@ -51,7 +51,7 @@ function checkRepair(id: MemberId, view: ClusterView): void {
 
 /** A learner gets the vote of `replaced`. Errors: Unhealthy if the voters would then be too few that are connected. */
 export function checkReplace(replaced: MemberId, view: ClusterView): void {
-  const voters = votersOf(view);
+  const voters = votersOf(view.members);
   const others = voters.filter(({ id }) => id !== replaced);
   if (connectedOf(others, view) + 1 < quorumOf(voters.length)) throw storeError("Unhealthy");
 }
@@ -75,7 +75,7 @@ export function splitsQuorum(
   members: readonly MemberRecord[],
   running: readonly LinkedMember<MemberId>[],
 ): boolean {
-  const voters = new Set(votersOf({ members }).map(({ id }) => id));
+  const voters = new Set(votersOf(members).map(({ id }) => id));
   if (change.kind === "remove" || change.kind === "repair") voters.delete(change.id);
   if (change.kind === "promote" || change.kind === "replace") voters.add(change.id);
   if (change.kind === "replace") voters.delete(change.replaced);
@@ -85,7 +85,7 @@ export function splitsQuorum(
 }
 
 function checkAdd({ isLearner }: { readonly isLearner: boolean }, view: ClusterView): void {
-  const voters = votersOf(view);
+  const voters = votersOf(view.members);
   const started = startedOf(voters);
   const isFirstAndOnly = started === 1 && voters.length === 1;
   if (!isLearner && !isFirstAndOnly) requireStarted(started, voters.length + 1);
@@ -95,7 +95,7 @@ function checkAdd({ isLearner }: { readonly isLearner: boolean }, view: ClusterV
 
 function checkRemove(id: MemberId, view: ClusterView): void {
   if (view.members.some((member) => member.id === id && member.isLearner)) return;
-  const voters = votersOf(view);
+  const voters = votersOf(view.members);
   const left = voters.filter((member) => member.id !== id);
   requireStarted(startedOf(left), left.length);
   if (!view.isReachable(id)) {
@@ -110,10 +110,6 @@ function checkRemove(id: MemberId, view: ClusterView): void {
 
 function requireStarted(started: number, voters: number): void {
   if (started < quorumOf(voters)) throw storeError("MemberNotEnoughStarted");
-}
-
-function votersOf({ members }: Pick<ClusterView, "members">): readonly MemberRecord[] {
-  return members.filter(({ isLearner }) => !isLearner);
 }
 
 /** A member has started once it has published its name. */

@@ -1,11 +1,18 @@
 /** What a member needs around it to manage the membership (--initial-cluster-state=auto). */
+import type { MemberRecord } from "../membership/member-record.js";
+import type { ClusterDirectory } from "./peer-rpcs.js";
+
+export type InitialAddress = Pick<MemberRecord, "name" | "peerUrls">;
+
 export interface LifecyclePort {
-  /** The names in --initial-cluster. */
-  readonly initialNames: readonly string[];
+  /** --initial-cluster. */
+  readonly initialMembers: readonly InitialAddress[];
   /** --initial-cluster-token. */
   readonly token: string;
   /** Sends `confirmJoin` to whichever process listens at a peer URL. Rejects if none answers. */
   confirmJoinAt(url: string, nonce: string): Promise<boolean>;
+  /** The answers of the members that run at the URLs in the flags. Never rejects. */
+  survey(): Promise<readonly ClusterDirectory[]>;
   /** The content of --cluster-size-file; undefined without that flag. Rejects if it cannot be read. */
   readSizeFile(): Promise<string | undefined>;
   /** Why a client could pass for a member at the peer port; undefined if none can. */

@@ -39,6 +39,8 @@ export interface PeerRpcs {
   readonly confirmJoin: Rpc<string, boolean>;
   /** The number in the member's --cluster-size-file; 0 without a valid one. */
   readonly sizeFile: Rpc<undefined, number>;
+  /** Would the member ask to join if it lost its data, and with which --initial-cluster-token? */
+  readonly joinFlags: Rpc<undefined, { readonly isAuto: boolean; readonly token: string }>;
 }
 
 interface Rpc<Request, Answer> {
@@ -136,6 +138,8 @@ export interface ClusterDirectory {
   readonly backups: BackupReport | undefined;
   /** Absent for etcd, and for release 0.3.0. */
   readonly origin?: MemberOrigin | undefined;
+  /** True if the answering member has stopped serving, because its cluster runs on a later member list. */
+  readonly isOutdated?: boolean | undefined;
 }
 
 /** What a member tells of its data, so that others know its cluster from one with the same flags. */

@@ -155,6 +155,11 @@ export class ChangeDecisions {
   async checkAutomatic(change: MemberChange): Promise<void> {
     await this.requireLinks(change);
     checkStrictly(change, this.view());
+    this.checkLearners(change);
+  }
+
+  /** For an automatic change. Errors: TooManyLearners. */
+  checkLearners(change: MemberChange): void {
     if (change.kind === "remove") return;
     const leaver = change.kind === "repair" ? change.id : undefined;
     this.deps.core.state.membership.checkLearners(this.options.learnersMax, leaver);

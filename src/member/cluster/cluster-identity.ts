@@ -5,14 +5,20 @@
  * serving, until m0 is removed or joins them. m0 keeps running, whatever they tell it.
  *
  * A caller can claim anything, so only answers count. A process that starts at a peer URL need not call, so this member asks again each
- * election timeout, but only while an initial member is awaited or a link is refused.
+ * election timeout, but only while an initial member is awaited, a link is refused, or a stranger calls.
  */
 
 import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { type Conflict, foreignConflict, survivorConflict } from "../../core/identity/conflicts.js";
+import {
+  type Conflict,
+  calledConflict,
+  foreignConflict,
+  survivorConflict,
+} from "../../core/identity/conflicts.js";
+import { isLater, type OwnList } from "../../core/identity/later-list.js";
 import type { KnownPeers, OwnData } from "../../core/identity/lineage.js";
 import {
   hasCluster,
@@ -23,20 +29,26 @@ import {
   kinshipOf,
   sharesUrl,
 } from "../../core/identity/origin.js";
-import type { MemberRecord } from "../../core/membership/member-record.js";
+import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
+import type { LifecyclePort } from "../../core/ports/lifecycle.js";
 import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
+import type { Peer } from "../../core/ports/peer-transport.js";
 import type { PartContext } from "../context.js";
 import type { IdentityChecks } from "../contract.js";
 import { formatId } from "../ids.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings, Timers } from "../settings.js";
+import { findLaterCluster } from "./later-cluster.js";
 
 const caller = "member/identity";
+/** A refused caller comes back within `limits.peerRetryMsMax`. It is forgotten after this many election timeouts. */
+const strangerLooks = 10;
 
 interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "logger" | "fail"> {
   readonly knownPeers: KnownPeers;
   readonly requests: Pick<MemberRequests, "linearize" | "withdraw">;
   readonly removed: () => void;
+  readonly lifecycle?: Pick<LifecyclePort, "initialMembers" | "survey"> | undefined;
 }
 
 export class ClusterIdentity implements IdentityChecks {
@@ -46,6 +58,11 @@ export class ClusterIdentity implements IdentityChecks {
   private readonly asked = new Set<MemberId>();
   private readonly logged = new LoggedReasons();
   private readonly listeners = new Set<(error: Error | undefined) => void>();
+  /** The last caller that the log did not know. */
+  private called: { readonly by: Peer; looksLeft: number } | undefined;
+  /** An answer of the cluster that has continued on a later member list. Its silence ends no stop. */
+  private later: ClusterDirectory | undefined;
+  private isSearching = false;
   private wasStopped = false;
   private isClosed = false;
 
@@ -69,8 +86,14 @@ export class ClusterIdentity implements IdentityChecks {
     return this.origin.isRestored ? undefined : "empty";
   }
 
+  get isOutdated(): boolean {
+    return this.later !== undefined;
+  }
+
   get stopReason(): string | undefined {
     // Each request of a client comes here.
+    if (this.later !== undefined)
+      return 'its cluster has continued on a later member list; see "quorate why"';
     if (!this.deps.knownPeers.knowsSurvivors) return undefined;
     const [survivor] = this.survivors;
     return survivor && `${survivor.name} has the data of an earlier cluster; see "quorate why"`;
@@ -86,19 +109,32 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   conflicts(): readonly Conflict[] {
-    if (this.foreign.size === 0 && this.stopReason === undefined) return [];
-    const members = this.membership.members();
+    if (this.foreign.size === 0 && this.stopReason === undefined && this.called === undefined) return [];
     const own = this.membership.member(this.options.memberId);
     if (own === undefined) return [];
-    const stopped = [...this.foreign.values()].flatMap((answer) => stopsFor(own, answer));
+    const { list, survivors, later, called, isOutdated } = this;
+    const initialMembers = this.deps.lifecycle?.initialMembers;
+    const beside = (peers: ClusterDirectory) => ({ single: { ...list, isOutdated }, peers, initialMembers });
+    if (later !== undefined) return [foreignConflict(own, beside(later))];
+    for (const answer of this.foreign.values()) {
+      // The cluster that has stopped because of this member may know it under another id.
+      const listed = answer.members.find((member) => sharesUrl(member, own));
+      if (listed && answer.origin?.survivors.includes(listed.id))
+        return [survivorConflict(listed, beside(answer))];
+    }
     // A member without a cluster has nothing to choose: it needs a repair, which its links say.
-    if (stopped.length > 0 || !members.some(hasJoined)) return stopped.slice(0, 1);
-    const { survivors, origin } = this;
-    if (survivors.length > 0) return survivors.map((member) => survivorConflict(member, members, origin));
-    const foreign = members.filter(({ id }) => this.foreign.has(id));
-    const originOf = ({ id }: MemberRecord) => this.foreign.get(id)!.origin;
-    if (this.isOutvotedBy(foreign)) return [foreignConflict(own, origin, originOf(foreign[0]!))];
-    return foreign.map((member) => foreignConflict(member, originOf(member), origin));
+    if (!list.members.some(hasJoined)) return [];
+    const sides = { peers: list, initialMembers };
+    if (survivors.length > 0)
+      return survivors.map((member) =>
+        survivorConflict(member, { ...sides, single: this.foreign.get(member.id) }),
+      );
+    const foreign = list.members.filter(({ id }) => this.foreign.has(id));
+    if (foreign.length === 0) return called && this.isOnlyVoter ? [calledConflict(own, called.by)] : [];
+    const answerOf = ({ id }: MemberRecord) => this.foreign.get(id)!;
+    if (this.isOutvotedBy(foreign.filter((member) => !answerOf(member).isOutdated)))
+      return [foreignConflict(own, beside(answerOf(foreign[0]!)))];
+    return foreign.map((member) => foreignConflict(member, { ...sides, single: answerOf(member) }));
   }
 
   /** The process at `url` says that this member was removed. It says so again at each call, so silence can be ignored. */
@@ -122,12 +158,32 @@ export class ClusterIdentity implements IdentityChecks {
     if (kinship === "own" || kinship === "forced" || this.yieldsTo(answer)) this.deps.removed();
   }
 
+  noteCaller(by: Peer): void {
+    if (this.isStranger(by.id)) this.called = { by, looksLeft: strangerLooks };
+  }
+
   close(): void {
     this.isClosed = true;
   }
 
   private get membership() {
     return this.deps.core.state.membership;
+  }
+
+  private get list(): OwnList {
+    const { membership, origin } = this;
+    const { formerForcedIds } = this.deps.knownPeers;
+    const [members, removed] = [membership.members(), membership.removedIds()];
+    return { clusterId: this.options.clusterId, members, removed, origin, formerForcedIds };
+  }
+
+  private get isOnlyVoter(): boolean {
+    const voters = votersOf(this.membership.members());
+    return voters.length === 1 && voters[0]!.id === this.options.memberId;
+  }
+
+  private isStranger(id: MemberId): boolean {
+    return this.membership.member(id) === undefined && !this.membership.isRemoved(id);
   }
 
   /** True until a leader has sent an entry: the log has one for each initial member. */
@@ -162,6 +218,9 @@ export class ClusterIdentity implements IdentityChecks {
 
   private look(): void {
     const { peers, logger, fail } = this.deps;
+    if (this.called && (this.called.looksLeft-- === 0 || !this.isStranger(this.called.by.id)))
+      this.called = undefined;
+    this.searchLaterCluster().catch(fail);
     // Without a quorum, nobody can log in with a password to ask a survivor.
     for (const { text, advice } of this.conflicts())
       if (this.logged.isNew(text)) logger.warn(caller, text, { advice });
@@ -175,6 +234,24 @@ export class ClusterIdentity implements IdentityChecks {
       this.asked.add(id);
       this.examine(member).then(() => this.asked.delete(id), fail);
     }
+  }
+
+  private async searchLaterCluster(): Promise<void> {
+    if (this.isSearching || this.isOutdated) return;
+    const { lifecycle } = this.deps;
+    // The peers in an old list may all be gone, and the only voter has none.
+    const asksFlags = lifecycle && (this.called || (this.isOnlyVoter && lifecycle.initialMembers.length > 1));
+    if (!asksFlags && this.foreign.size === 0) return;
+    this.isSearching = true;
+    const heard = [...this.foreign.values(), ...(asksFlags ? await lifecycle.survey() : [])];
+    for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
+    this.later = await findLaterCluster(heard, {
+      own: () => this.list,
+      describe: (urls) => this.describe(urls),
+      catchUp: () => this.catchUp(),
+    });
+    this.isSearching = false;
+    if (this.isOutdated && !this.isClosed) this.stop({});
   }
 
   private async examine(member: MemberRecord): Promise<void> {
@@ -204,13 +281,18 @@ export class ClusterIdentity implements IdentityChecks {
     if (origin?.isRestored) return true;
     const isUnheardOf = ({ id }: MemberRecord): boolean =>
       !hasJoined(this.membership.member(id)) && !this.membership.isRemoved(id);
+    return (await this.catchUp()) && members.filter(hasJoined).some(isUnheardOf);
+  }
+
+  /** False if this member reaches no quorum. */
+  private async catchUp(): Promise<boolean> {
     try {
       await this.deps.requests.linearize(ownServer);
+      return true;
     } catch (error) {
       if (error instanceof StoreError) return false;
       throw error;
     }
-    return members.filter(hasJoined).some(isUnheardOf);
   }
 
   private kinshipOf(peer: MemberId, { clusterId, origin }: ClusterDirectory): Kinship {
@@ -220,11 +302,14 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   private stopFor(id: MemberId): void {
-    const { knownPeers, requests, logger } = this.deps;
     const member = this.membership.member(id);
     if (this.isClosed || id === this.options.memberId || member === undefined || !isAwaited(member)) return;
-    if (!knownPeers.noteSurvivor(id)) return;
-    logger.warn(caller, "stopped serving", { "remote-peer-id": formatId(id), reason: this.stopReason });
+    if (this.deps.knownPeers.noteSurvivor(id)) this.stop({ "remote-peer-id": formatId(id) });
+  }
+
+  private stop(fields: Readonly<Record<string, string>>): void {
+    const { requests, logger } = this.deps;
+    logger.warn(caller, "stopped serving", { ...fields, reason: this.stopReason });
     requests.withdraw(({ way }) => way === "grpc" || way === "json", this.stopError());
     this.announce();
   }
@@ -258,12 +343,6 @@ export class ClusterIdentity implements IdentityChecks {
   }
 }
 
-/** The conflict as the answering cluster sees it, if that has stopped because of `own`. It may know `own` under another id. */
-function stopsFor(own: MemberRecord, { members, origin }: ClusterDirectory): readonly Conflict[] {
-  const listed = members.find((member) => sharesUrl(member, own));
-  return listed && origin?.survivors.includes(listed.id) ? [survivorConflict(listed, members, origin)] : [];
-}
-
 function votersIn(members: readonly MemberRecord[]): number {
-  return members.filter(({ isLearner }) => !isLearner).length;
+  return votersOf(members).length;
 }

@@ -2,6 +2,7 @@
 import { limits } from "../../base/limits.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { sharesUrl } from "../../core/identity/origin.js";
+import { type Blocker, flagsBlocker } from "../../core/lifecycle/blockers.js";
 import type { JoinAnswer, JoinRequest } from "../../core/lifecycle/join.js";
 import { joinStep } from "../../core/lifecycle/leader-steps.js";
 import { readPeerUrls } from "../../core/membership/change.js";
@@ -47,6 +48,21 @@ export class Joins {
     return [...this.waits].map(([name, { reason }]) => `${name} waits to join: ${reason}`).sort();
   }
 
+  flagsBlocker(joiner: Pick<JoinRequest, "token" | "peerUrls">): Blocker | undefined {
+    const { core, port } = this.deps;
+    const peerUrls = core.state.membership.member(this.options.memberId)?.peerUrls ?? [];
+    return flagsBlocker(joiner, { token: port.token, peerUrls });
+  }
+
+  /** A joiner gets all data, so it is root. */
+  async certificateBlocker(): Promise<Blocker | undefined> {
+    const { core, port } = this.deps;
+    const risk = core.state.auth.enabled ? await port.peerPortRisk() : undefined;
+    if (risk === undefined) return undefined;
+    const reason = `with authentication on, automatic joins need a peer certificate that no client can have; the leader's peer port admits clients: ${risk}; "member repair" and "member add" work without one`;
+    return { cause: "peer_port", reason };
+  }
+
   private async decide(request: JoinRequest): Promise<JoinAnswer> {
     const { log, cluster } = this.deps;
     const reason = (await this.refusalOf(request)) ?? (await this.callBack(request));
@@ -59,26 +75,12 @@ export class Joins {
     }
   }
 
-  private async refusalOf({ token, peerUrls }: JoinRequest): Promise<string | undefined> {
-    const { core, port } = this.deps;
-    if (token !== port.token) return "its --initial-cluster-token differs from the leader's";
-    // Nobody outside may choose a socket of this host, or get the data without TLS.
-    const schemes = core.state.membership.member(this.options.memberId)?.peerUrls.map(schemeOf) ?? [];
-    if (!peerUrls.every((url) => schemes.includes(schemeOf(url))))
-      return `its peer URLs must have the leader's scheme, ${schemes.join(" or ")}`;
+  private async refusalOf(request: JoinRequest): Promise<string | undefined> {
     // An operator may have added it. Otherwise no client may choose where the leader connects.
-    const isListed = core.state.membership
+    const isListed = this.deps.cluster
       .members()
-      .some((member) => member.peerUrls.join() === peerUrls.join());
-    return isListed ? undefined : this.certificateRefusal();
-  }
-
-  /** A joiner gets all data, so it is root. */
-  private async certificateRefusal(): Promise<string | undefined> {
-    const { core, port } = this.deps;
-    const risk = core.state.auth.enabled ? await port.peerPortRisk() : undefined;
-    if (risk === undefined) return undefined;
-    return `with authentication on, automatic joins need a peer certificate that no client can have; the leader's peer port admits clients: ${risk}; "member repair" and "member add" work without one`;
+      .some(({ peerUrls }) => peerUrls.join() === request.peerUrls.join());
+    return (this.flagsBlocker(request) ?? (isListed ? undefined : await this.certificateBlocker()))?.reason;
   }
 
   /** Returns why the peer URLs are not shown to lead to the process that asks. */
@@ -95,7 +97,7 @@ export class Joins {
 
   private async admit(request: JoinRequest, caller: Caller): Promise<JoinAnswer> {
     const { core, log } = this.deps;
-    const reason = await this.certificateRefusal();
+    const reason = (await this.certificateBlocker())?.reason;
     while (core.raft.state.role === "leader") {
       const { progress } = core.raft.state.tracker;
       const step = joinStep(request, log.view(), (id) => (progress.get(id)?.match ?? 0) > 0);
@@ -132,8 +134,4 @@ function validated(request: JoinRequest): JoinRequest | undefined {
   if (texts.some((text) => text === "" || text.length > limits.peerUrlsCharactersMax)) return undefined;
   const peerUrls = readPeerUrls(request.peerUrls);
   return peerUrls && { ...request, peerUrls };
-}
-
-function schemeOf(url: string): string {
-  return url.slice(0, url.indexOf(":"));
 }

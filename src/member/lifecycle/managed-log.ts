@@ -4,12 +4,13 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
-import { ownFeatureVersion } from "../../core/apply/own-requests.js";
+import { ownFeatureVersion, ownRequest } from "../../core/apply/own-requests.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { memberChangeOf } from "../../core/lifecycle/leader-steps.js";
 import type { ManagedCluster } from "../../core/lifecycle/size.js";
 import { changeText, firstRecord } from "../../core/membership/lifecycle-record.js";
+import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import type { LifecyclePort } from "../../core/ports/lifecycle.js";
 import { type AutomaticChange, LifecycleEntry } from "../../gen/lifecycle.js";
 import type { ChangeDecisions } from "../cluster/change-decisions.js";
@@ -40,13 +41,13 @@ export class ManagedLog {
   view(): ManagedCluster {
     const { core, port, peers, clock } = this.deps;
     const { membership, confState } = core.state;
-    const { initialNames } = port;
-    const size = Math.max(initialNames.length, confState.voters.length);
+    const { initialMembers } = port;
+    const size = Math.max(initialMembers.length, confState.voters.length);
     return {
       members: membership.members(),
       plans: membership.plans,
-      record: membership.lifecycle ?? firstRecord(size, initialNames.length),
-      initialNames,
+      record: membership.lifecycle ?? firstRecord(size, initialMembers.length),
+      initialMembers,
       nowMs: clock.nowMs(),
       isReachable: (id) => peers.about(id).isActive,
     };
@@ -63,6 +64,15 @@ export class ManagedLog {
   /** The process at this member's URL has asked to join, which no older release does. */
   noteJoiner(id: MemberId): void {
     this.featureVersions.set(id, ownFeatureVersion);
+  }
+
+  /** Errors: as `write` would give them for the members whose release is known. */
+  checkReleases(): void {
+    const versionOf = (id: MemberId): number => this.featureVersions.get(id) ?? ownFeatureVersion;
+    const { featureVersion, subject } = ownRequest(RequestField.Lifecycle)!;
+    const { membership } = this.deps.core.state;
+    requireOwnProgram(membership, subject);
+    requireFeatureVersion(featureVersion, membership, versionOf, subject);
   }
 
   /** Errors: those of `propose`. */
@@ -102,5 +112,7 @@ export function failureReason(error: unknown): string {
   if (!(error instanceof StoreError)) throw error;
   const text = error.message.replace(/^etcdserver: /, "");
   if (isStoreError(error, "Unhealthy")) return "too few voters have been connected to each other for 5 s";
-  return isStoreError(error, "TooManyLearners") ? `${text}; see --max-learners` : text;
+  return isStoreError(error, "TooManyLearners")
+    ? "there would be too many learners; see --max-learners"
+    : text;
 }

@@ -1,11 +1,10 @@
 /** Chooses between self-managed membership and that of a member without --initial-cluster-state=auto. */
 import { sharesUrl } from "../../core/identity/origin.js";
+import { withoutAuto } from "../../core/lifecycle/blockers.js";
 import type { JoinAnswer, JoinRequest } from "../../core/lifecycle/join.js";
 import { redirection } from "./joins.js";
 import type { LifecycleDeps, LifecycleOptions } from "./managed-log.js";
 import { type MemberLifecycle, refusal, SelfManagement } from "./self-management.js";
-
-const withoutAuto = "runs without --initial-cluster-state=auto";
 
 export function openLifecycle(
   options: LifecycleOptions,
@@ -16,7 +15,11 @@ export function openLifecycle(
     answers: {
       join: (request) => redirection(request, options, deps) ?? addedByOperator(request, deps),
       sizeFile: () => 0,
+      joinFlags: () => ({ isAuto: false, token: "" }),
     },
+    blockers: [],
+    checkChange: async () => {},
+    sharedFlags: () => undefined,
     start: () => () => {},
     report: () => undefined,
     scale: () => Promise.reject(refusal(`this member ${withoutAuto}; use "member add" and "member remove"`)),

@@ -1,13 +1,22 @@
 /** Self-managed membership at a running member (--initial-cluster-state=auto): its commands, its report and its timers. */
 import { StoreError } from "../../base/etcd/errors.js";
-import { shell } from "../../base/printed-text.js";
 import { quorumOf } from "../../base/quorum.js";
 import type { Caller } from "../../core/auth/caller.js";
+import { forceCommand } from "../../core/identity/conflicts.js";
 import { hasJoined } from "../../core/identity/origin.js";
-import { countedMembers, sizeRefusal } from "../../core/lifecycle/size.js";
+import { type Blocker, blockerAdvice } from "../../core/lifecycle/blockers.js";
+import {
+  changeRefusal,
+  countedMembers,
+  laterAmong,
+  relistAdvice,
+  sizeRefusal,
+} from "../../core/lifecycle/size.js";
+import type { MemberChange } from "../../core/membership/change.js";
 import { changeText } from "../../core/membership/lifecycle-record.js";
+import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { PeerAnswers } from "../../core/ports/peer-rpcs.js";
-import type { MembershipProblem, MembershipReport } from "../../gen/trouble.js";
+import type { MembershipProblem, MembershipReport, SharedFlags } from "../../gen/trouble.js";
 import { askOthers } from "../ask-others.js";
 import { planIntervalMs } from "../cluster/learner-plans.js";
 import type { Lifecycle } from "../contract.js";
@@ -15,10 +24,15 @@ import { repeat } from "../repeat.js";
 import { Joins } from "./joins.js";
 import { LeaderUpkeep } from "./leader-upkeep.js";
 import { type LifecycleDeps, type LifecycleOptions, logCaller, ManagedLog } from "./managed-log.js";
+import { RebuildForecast } from "./rebuild-forecast.js";
 import { SizeFile } from "./size-file.js";
 
 export interface MemberLifecycle extends Lifecycle {
-  readonly answers: Pick<PeerAnswers, "join" | "sizeFile">;
+  readonly answers: Pick<PeerAnswers, "join" | "sizeFile" | "joinFlags">;
+  /** What would stop this member from rebuilding another one. */
+  readonly blockers: readonly Blocker[];
+  /** For an operator's change. Errors: FailedPrecondition if it breaks a rule of self-managed membership; those of `linearize`. */
+  checkChange(change: MemberChange, caller: Caller): Promise<void>;
   /** Starts the timers. Call the result to stop them. */
   start(): () => void;
 }
@@ -27,11 +41,13 @@ export class SelfManagement implements MemberLifecycle {
   readonly answers: MemberLifecycle["answers"] = {
     join: (request) => this.joins.answer(request),
     sizeFile: () => this.file.size,
+    joinFlags: () => ({ isAuto: true, token: this.deps.port.token }),
   };
   private readonly log: ManagedLog;
   private readonly file: SizeFile;
   private readonly joins: Joins;
   private readonly upkeep: LeaderUpkeep;
+  private readonly forecast: RebuildForecast;
   private logged: readonly string[] = [];
 
   constructor(
@@ -42,11 +58,21 @@ export class SelfManagement implements MemberLifecycle {
     this.file = new SizeFile(options, deps);
     this.joins = new Joins(options, { ...deps, log: this.log });
     this.upkeep = new LeaderUpkeep(options, { ...deps, log: this.log, file: this.file });
+    this.forecast = new RebuildForecast(options, { ...deps, log: this.log, joins: this.joins });
+  }
+
+  get blockers(): readonly Blocker[] {
+    return this.forecast.blockers;
   }
 
   start(): () => void {
-    // Apart, because a disk or a quorum can hold up each of the first two. No event tells of a change in a mounted file.
-    const looks = [() => this.file.read(), () => this.upkeep.look(), () => this.observe()];
+    // Apart, because a disk or a peer can hold up all but the last. No event tells of a change in a mounted file.
+    const looks = [
+      () => this.file.read(),
+      () => this.upkeep.look(),
+      () => this.forecast.look(),
+      () => this.observe(),
+    ];
     const tasks = looks.map((look) => repeat(planIntervalMs, look, this.deps));
     return () => {
       for (const task of tasks) task.stop();
@@ -59,6 +85,24 @@ export class SelfManagement implements MemberLifecycle {
     if (reason !== undefined) throw refusal(reason);
     await this.log.write({ $case: "scale", value: size }, caller);
     this.deps.logger.info(logCaller, "set the cluster size", { size });
+  }
+
+  async checkChange(change: MemberChange, caller: Caller): Promise<void> {
+    await this.deps.requests.linearize(caller);
+    const reason = changeRefusal(change, this.log.view());
+    if (reason !== undefined) throw refusal(reason);
+  }
+
+  sharedFlags(members: readonly MemberRecord[]): SharedFlags | undefined {
+    const { core, port } = this.deps;
+    const voters = votersOf(members);
+    // Only a leader of ours admits a process, and a second voter must start before there is one again.
+    if (core.state.membership.hasEtcd || voters.filter(hasJoined).length < quorumOf(voters.length))
+      return undefined;
+    const entries = port.initialMembers.flatMap(({ name, peerUrls }) =>
+      peerUrls.map((url) => `${name}=${url}`),
+    );
+    return { initialCluster: entries.join(), token: port.token };
   }
 
   async force(dataId: string): Promise<void> {
@@ -107,6 +151,11 @@ export class SelfManagement implements MemberLifecycle {
       ...this.quorumProblems(),
       ...waits.map((text) => ({ text, advice: "The cluster continues by itself when that has changed" })),
       ...this.sizeProblems(),
+      ...this.listProblems(),
+      ...this.blockers.map(({ cause, reason }) => ({
+        text: `A member that loses its data might not be rebuilt: ${reason}`,
+        advice: blockerAdvice[cause],
+      })),
     ];
   }
 
@@ -114,8 +163,7 @@ export class SelfManagement implements MemberLifecycle {
     if (!this.lacksQuorum || !this.hasData) return [];
     const { core, identity } = this.deps;
     const { name, memberId } = this.options;
-    const endpoints = core.state.membership.member(memberId)?.clientUrls.join() ?? "";
-    const command = `quorate member force ${identity.origin.dataId}${endpoints && shell` --endpoints=${endpoints}`}`;
+    const command = forceCommand(identity.origin.dataId, core.state.membership.member(memberId)?.clientUrls);
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;
     const who = core.state.auth.enabled ? " (as root: --user works without a quorum)" : "";
     const advice = `Start the other members. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
@@ -130,6 +178,16 @@ export class SelfManagement implements MemberLifecycle {
     const remedy = count < size ? "Start the missing members, which join by themselves" : "Remove members";
     const text = `The cluster's size is ${size}, but its member count is ${count}`;
     return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
+  }
+
+  /** An earlier release, a member with other flags or two commands at once can pass by `checkChange`. */
+  private listProblems(): readonly MembershipProblem[] {
+    const view = this.log.view();
+    const counted = countedMembers(view);
+    if (counted.length < view.record.size || laterAmong(counted, view) < quorumOf(counted.length)) return [];
+    const text =
+      "A quorum of the members is not in --initial-cluster, so empty initial members could bootstrap a second cluster";
+    return [{ text, advice: `Restart ${relistAdvice}` }];
   }
 
   private observe(): void {

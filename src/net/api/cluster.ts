@@ -131,7 +131,11 @@ async function add(member: Member, wanted: Addition, caller: Caller): Promise<Me
   const { id, members } = await member.changes.change(wanted, caller);
   const isLearner = wanted.kind === "repair" || wanted.isLearner;
   const added = { ID: id, name: "", peerURLs: [...wanted.peerUrls], clientURLs: [], isLearner };
-  return { ...membersAnswer(member, members), member: added };
+  return {
+    ...membersAnswer(member, members),
+    member: added,
+    sharedFlags: member.lifecycle.sharedFlags(members),
+  };
 }
 
 async function change(member: Member, wanted: MemberChange, caller: Caller): Promise<Answer> {

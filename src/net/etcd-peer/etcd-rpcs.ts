@@ -98,6 +98,7 @@ const rpcs: {
   join: notCapable,
   confirmJoin: notCapable,
   sizeFile: notCapable,
+  joinFlags: notCapable,
   space: notCapable,
   nextStore: notCapable,
   vitals: notCapable,

@@ -1,7 +1,7 @@
 /** Which callers may speak with this member. The protocol of the caller decides in which form it hears a refusal. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
 import type { Lineage } from "../../core/identity/lineage.js";
-import type { PeerProgram } from "../../core/ports/peer-transport.js";
+import type { Peer, PeerProgram } from "../../core/ports/peer-transport.js";
 import { noMember } from "../../core/raft/message.js";
 
 /**
@@ -28,6 +28,8 @@ export interface MemberDirectory {
   isRemoved(id: MemberId): boolean;
   /** Asks the other members whether they know `id`: this member may not have received the entry that added it yet. */
   isKnownElsewhere(id: MemberId): Promise<boolean>;
+  /** `caller` takes this process for a member of its cluster, rightly or not. */
+  noteCaller(caller: Peer): void;
 }
 
 export interface AdmissionDeps {
@@ -56,6 +58,9 @@ export type Asker = "member" | "visitor" | "anyone";
 /** Throws Refusal if the caller is not such an asker, or takes this member for another one. */
 export async function admit(caller: PeerCaller, asker: Asker, deps: AdmissionDeps): Promise<void> {
   if (asker === "anyone") return;
+  const isMeant = caller.clusterId === deps.clusterId || caller.to === deps.memberId;
+  if (asker === "member" && isMeant && caller.from)
+    deps.directory.noteCaller({ id: caller.from, urls: caller.urls });
   const from = checkData(caller, asker, deps);
   if (asker === "visitor") return;
 

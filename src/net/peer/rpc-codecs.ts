@@ -248,6 +248,13 @@ const forms: {
     toAnswer: (size) => ({ size }),
     fromAnswer: ({ size }) => size,
   },
+  joinFlags: {
+    asker: "member",
+    toRequest: () => ({}),
+    fromRequest: () => undefined,
+    toAnswer: (flags) => flags,
+    fromAnswer: (flags) => flags,
+  },
 };
 
 export interface RpcCodec<Request, Answer> {

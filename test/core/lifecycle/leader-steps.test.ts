@@ -9,7 +9,8 @@ import {
   type UpkeepStep,
   upkeepSteps,
 } from "../../../src/core/lifecycle/leader-steps.js";
-import { type ManagedCluster, sizeRefusal } from "../../../src/core/lifecycle/size.js";
+import { changeRefusal, type ManagedCluster, sizeRefusal } from "../../../src/core/lifecycle/size.js";
+import type { MemberChange } from "../../../src/core/membership/change.js";
 import { changeText, firstRecord, recordAfter } from "../../../src/core/membership/lifecycle-record.js";
 import type { LearnerPlan, MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { LifecycleEntry } from "../../../src/gen/lifecycle.js";
@@ -20,7 +21,7 @@ const urlsOf = (name: string): string[] => [`http://${name}:2380`];
 class Cluster implements ManagedCluster {
   members: MemberRecord[] = [];
   readonly plans = new Map<bigint, LearnerPlan>();
-  readonly initialNames = ["m0", "m1", "m2"];
+  readonly initialMembers = ["m0", "m1", "m2"].map((name) => ({ name, peerUrls: urlsOf(name) }));
   readonly withEntries = new Set<bigint>();
   record;
   nowMs = 0;
@@ -144,8 +145,8 @@ describe("a process that asks to join", () => {
   });
 
   test("makes no quorum of later members, as after one of them was forced", () => {
-    const cluster = new Cluster("m4").scale(3);
-    expect(cluster.ask("m3")).toMatch(/^2 of 3 members would be a quorum/);
+    const cluster = new Cluster("m4").scale(5);
+    expect(cluster.ask("m3")).toMatch(/^2 of 2 members would be a quorum/);
     expect(cluster.ask("m0")).toMatch(/^adding m0/);
   });
 
@@ -221,5 +222,36 @@ describe("the size", () => {
     [1, new Cluster().stop("m0"), "start m0 first"],
   ])("%i is refused", (size, cluster, reason) => {
     expect(sizeRefusal(size, cluster)).toContain(reason);
+  });
+});
+
+describe("an operator's change", () => {
+  const add = (name: string, isLearner: boolean, replaces?: bigint): MemberChange => ({
+    kind: "add",
+    peerUrls: urlsOf(name),
+    isLearner,
+    plan: replaces === undefined ? undefined : { replaces },
+  });
+  const planned = new Cluster().add("a");
+  planned.plans.set(4n, { replaces: 3n });
+
+  test.each<[string, Cluster, MemberChange]>([
+    ["a voter", new Cluster("m0 a"), add("b", false)],
+    ["a learner with a plan", new Cluster("m0 a"), add("b", true, 0n)],
+    ["a promotion", new Cluster("m0 a").add("b"), { kind: "promote", id: 3n }],
+    ["a replacement", new Cluster("m0 m1 a"), add("b", true, 1n)],
+    ["a replacement beside one that is under way", planned, add("b", true, 1n)],
+    ["a removal", new Cluster("m0 m1 a b"), { kind: "remove", id: 1n }],
+  ])("makes no quorum of later members by %s", (_what, cluster, change) => {
+    expect(changeRefusal(change, cluster)).toMatch(/^2 of 3 members would be a quorum/);
+  });
+
+  test.each<[string, Cluster, MemberChange]>([
+    ["add a learner", new Cluster("m0 a"), add("b", true)],
+    ["replace one initial member", new Cluster(), add("a", true, 1n)],
+    ["replace a later member where the rule is broken", new Cluster("m0 a b"), add("c", true, 2n)],
+    ["add an initial member there", new Cluster("a b c"), add("m0", false)],
+  ])("may %s", (_what, cluster, change) => {
+    expect(changeRefusal(change, cluster)).toBeUndefined();
   });
 });

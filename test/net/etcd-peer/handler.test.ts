@@ -60,6 +60,7 @@ beforeEach(async () => {
       isEmpty: false,
       isMember: (id: bigint) => id === known,
       isRemoved: (id: bigint) => id === removed,
+      noteCaller() {},
       isKnownElsewhere: () => isKnownElsewhere(),
     },
     events: { message: (message: Message) => taken.push(message) },

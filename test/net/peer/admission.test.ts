@@ -11,6 +11,7 @@ test("a removed member hears that before anything about its data", async () => {
       isEmpty: false,
       isMember: (id) => id === 3n,
       isRemoved: (id) => id === 2n,
+      noteCaller() {},
       isKnownElsewhere: async () => false,
     },
   };

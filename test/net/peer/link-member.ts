@@ -154,6 +154,7 @@ export class Member {
         },
         isMember: (id: MemberId) => members.has(id),
         isRemoved,
+        noteCaller() {},
         isKnownElsewhere: async (id: MemberId) => this.known.has(id),
       },
       events: {
@@ -336,6 +337,7 @@ export class Member {
       join: () => ({ kind: "notLeader", leaderUrls: [] }),
       confirmJoin: () => false,
       sizeFile: () => 0,
+      joinFlags: () => ({ isAuto: false, token: "" }),
       space: () => undefined,
       nextStore: async () => false,
       vitals: () => ({

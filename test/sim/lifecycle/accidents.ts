@@ -1,5 +1,6 @@
 /** What happens to a cluster in its life. After each accident, the operator recovers it. */
 import { Violation } from "../violation.js";
+import { printedFlags } from "./advice.js";
 import { listed } from "./copies.js";
 import type { Host } from "./host.js";
 import type { Operator } from "./operator.js";
@@ -121,6 +122,34 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     }
     await this.checkOneCluster(added);
     for (const host of added) host.mount();
+  }
+
+  /** A single member grows to three as with kubeadm, so its flags list only itself. It loses its volume. At last it is alone again. */
+  async wipeFirst(): Promise<void> {
+    const { world, site, operator } = this;
+    const first = site.hosts[0]!;
+    const { flags } = first;
+    const added = [site.newHost(2), site.newHost(3)];
+    for (const host of added) {
+      const { lines } = await operator.changeMembers(["add", host.name, `--peer-urls=${host.peerUrl}`]);
+      host.flags = [...printedFlags(lines), ...site.manifest.flags];
+      site.hosts = [...site.hosts, host];
+      host.start();
+      await operator.recoverByAdvice();
+    }
+    first.mount();
+    if (world.dice.chance(0.5)) await operator.changeMembers(["repair", first.name, "--wait=false"]);
+    first.start();
+    await world.pause(noticeSeconds);
+    if (!(await operator.problemsAt(first)).some(({ text }) => text.includes("another cluster")))
+      throw new Violation("advice", `${first.label} is a second cluster, and does not say so`);
+    await operator.recoverByAdvice();
+    for (const host of added) {
+      site.hosts = site.hosts.filter((other) => other !== host);
+      await operator.changeMembers(["remove", host.name]);
+      host.stop();
+    }
+    first.flags = flags;
   }
 
   /** `hosts` start on empty volumes. Meanwhile the others run, are down, or are slow to reach. */

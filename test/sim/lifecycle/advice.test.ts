@@ -11,8 +11,9 @@ test("the operator finds each way out of a conflict, and may repair the member t
     clientUrls: id === 1n ? [] : [`http://10.0.0.${id}:2379`],
     isLearner: false,
   }));
-  const origin = { dataIds: { 2: "d2", 3: "d3" }, forcedId: "" };
-  expect(stepsFor(survivorConflict(members[0]!, members, origin))).toEqual([
+  const origin = { dataIds: { 2: "d2", 3: "d3" }, forcedId: "" } as never;
+  const sides = { single: undefined, peers: { members, origin }, initialMembers: undefined };
+  expect(stepsFor(survivorConflict(members[0]!, sides))).toEqual([
     {
       kind: "command",
       words: ["quorate", "member", "remove", "1", "--endpoints=http://10.0.0.2:2379,http://10.0.0.3:2379"],

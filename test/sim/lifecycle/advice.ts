@@ -7,7 +7,8 @@ export type Step =
 
 /** A command ends at a quote, a bracket, or the end of its clause. */
 const commandPattern = /\b(?:quorate|etcdctl|etcdutl) [a-z].*?(?=['"`()]|[.,;:](?: |$)|$)/g;
-const restartPattern = /restart ((?:m\d+,? (?:and )?)+)(?:once )?with (--[\w=,-]*\w)/gi;
+const restartPattern =
+  /restart ((?:m\d+,? (?:and )?)+)(?:once )?with (--[\w=,:/.-]*\w(?: --[\w=,:/.-]*\w)*)/gi;
 
 /** What `why` advises. A member that it blames may also be repaired, whatever the advice is. */
 export function stepsFor({ text, advice }: Problem): Step[] {
@@ -32,4 +33,11 @@ export function stepsIn(text: string): Step[] {
 /** The backups among which a restore asks the operator to choose. */
 export function choicesIn(lines: readonly string[]): string[] {
   return lines.flatMap((line) => line.match(/\/backups#[\w-]+/g) ?? []);
+}
+
+/** The settings that `member add` and `member replace` print, as flags. */
+export function printedFlags(lines: readonly string[]): string[] {
+  return [...lines.join("\n").matchAll(/^ETCD_(\w+)="(.*)"$/gm)].map(
+    ([, name, value]) => `--${name!.toLowerCase().replaceAll("_", "-")}=${value}`,
+  );
 }

@@ -14,7 +14,7 @@
 import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../../support/script-help.js";
 import { namesIn } from "../names-in.js";
-import { accidents, autoAccidents, describeLifecycleOptions, setups } from "./options.js";
+import { accidents, autoAccidents, describeLifecycleOptions, interventions, setups } from "./options.js";
 import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
 import { runLifecycleSeeds } from "./run-seeds.js";
 
@@ -41,7 +41,10 @@ const overrides = {
   auto: values.auto,
   members: members === undefined ? undefined : Number(namesIn(members, ["1", "3"])[0]),
   setup: setup === undefined ? undefined : namesIn(setup, setups)[0],
-  faults: faults === undefined ? undefined : namesIn(faults, [...new Set([...accidents, ...autoAccidents])]),
+  faults:
+    faults === undefined
+      ? undefined
+      : namesIn(faults, [...new Set([...accidents, ...autoAccidents, ...interventions])]),
   bug:
     bug === undefined
       ? undefined

@@ -1,7 +1,7 @@
 /** An operator who types what the product advises, without a thought. Only where that does not help, they open the manual. */
 import type { Problem } from "../../../src/cli/top/cluster-view.js";
 import { Violation } from "../violation.js";
-import { choicesIn, stepsFor, stepsIn } from "./advice.js";
+import { choicesIn, type Step, stepsFor, stepsIn } from "./advice.js";
 import { listed } from "./copies.js";
 import type { Host, Output } from "./host.js";
 import { initialCluster, type Site } from "./site.js";
@@ -10,6 +10,8 @@ import type { World } from "./world.js";
 const roundsMax = 10;
 /** In these first rounds, the manual stays closed as long as there is advice. */
 const adviceRounds = 4;
+/** More than the 5 s for which members must be connected before a change. */
+const patienceSeconds = 7;
 
 export class Operator {
   /** The keys that the cluster had when it was last whole. */
@@ -38,17 +40,47 @@ export class Operator {
     const { dice } = this.world;
     const host = dice.pick(site.hosts);
     const endpoints = dice.pick([host.clientUrl, site.endpoints]);
-    const { status, lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
-    const problems: readonly Problem[] = status === 0 ? JSON.parse(lines.join("")).problems : [];
+    const problems = await this.problemsAt(host, endpoints);
     const steps = [
       ...problems.flatMap(stepsFor),
       ...site.hosts.flatMap(({ lastError }) => stepsIn(lastError)),
     ];
     if (steps.length === 0) return false;
-    const step = dice.pick(steps);
-    if (step.kind === "command") await this.type(host, step.words, endpoints);
-    else for (const named of site.hosts) if (step.names.includes(named.name)) this.restart(named, step.flag);
+    await this.take(dice.pick(steps), site, host, endpoints);
     return true;
+  }
+
+  /** As `recover`, but without the manual. This operator waits before each step, and forces no member while a cluster serves. */
+  async recoverByAdvice(): Promise<void> {
+    const { world, site } = this;
+    for (let round = 0; !(await world.soon(patienceSeconds, () => site.isWhole())); round++) {
+      if (round === adviceRounds)
+        throw new Violation("advice", "following it has not made the cluster whole");
+      const texts = site.hosts.map(({ lastError }) => lastError);
+      let serving: Host | undefined;
+      for (const host of site.hosts) {
+        for (const { text, advice } of await this.problemsAt(host))
+          texts.push(`${text}. ${advice.replace("restart this member", `restart ${text.split(" ")[0]}`)}`);
+        if ((await site.write(host)) !== undefined) serving = host;
+      }
+      const steps = texts.flatMap(stepsIn).filter((step) => {
+        const typed = step.kind === "command" ? step.words.join(" ") : step.flag;
+        return (serving === undefined ? /force|repair/ : /discard|repair/).test(typed);
+      });
+      const host = serving ?? site.hosts[0]!;
+      if (steps.length > 0) await this.take(world.dice.pick(steps), site, host, host.clientUrl);
+    }
+  }
+
+  async problemsAt(host: Host, endpoints = host.clientUrl): Promise<readonly Problem[]> {
+    const { status, lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
+    return status === 0 ? JSON.parse(lines.join("")).problems : [];
+  }
+
+  /** Types a subcommand of `member`, once the links count as steady. */
+  async changeMembers(words: readonly string[]): Promise<Output> {
+    await this.world.pause(patienceSeconds);
+    return this.type(this.site.hosts[0]!, ["quorate", "member", ...words], this.site.endpoints);
   }
 
   /** Restores all members of `site` from the backup directory, as backup.md says. Throws Violation if it silently gets other data. */
@@ -140,11 +172,18 @@ export class Operator {
     await join();
   }
 
+  private async take(step: Step, site: Site, host: Host, endpoints: string): Promise<void> {
+    if (step.kind === "command") await this.type(host, step.words, endpoints);
+    else for (const named of site.hosts) if (step.names.includes(named.name)) this.restart(named, step.flag);
+  }
+
   private restart(host: Host, flag: string): void {
     host.stop();
     // The one way to name a loss.
     if (flag.startsWith("--discard-data=")) this.world.copies.giveUp(host.data);
-    host.start([flag]);
+    const [once, ...lasting] = flag.split(" ");
+    host.flags = [...host.flags, ...lasting];
+    host.start([once!]);
   }
 
   private type(host: Host, words: readonly string[], endpoints: string): Promise<Output> {

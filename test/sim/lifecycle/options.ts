@@ -14,6 +14,7 @@ export const accidents = [
   "restoredTwin",
   "restore",
   "longerList",
+  "wipeFirst",
 ] as const;
 export type Accident = (typeof accidents)[number];
 
@@ -38,6 +39,21 @@ export const autoAccidents = [
 ] as const;
 export type AutoAccident = (typeof autoAccidents)[number];
 
+/** Manual commands and flags in a self-managed cluster: auto/interventions.ts. */
+export const interventions = [
+  "removeOne",
+  "repairOne",
+  "addOne",
+  "replaceTwo",
+  "otherFlag",
+  "forceFlagOnOne",
+  "forceFlagOnAll",
+  "restoreOne",
+  "restoreTwo",
+  "oldMinority",
+] as const;
+export type Intervention = (typeof interventions)[number];
+
 /** What has the data besides the members: nothing, backups, backups and a standby of them, or a standby over the network. */
 export const setups = ["plain", "backups", "directoryStandby", "standby"] as const;
 const autoSetups = setups.slice(0, 2);
@@ -49,7 +65,7 @@ export interface LifecycleOptions {
   readonly members: number;
   readonly setup: (typeof setups)[number];
   /** In this order. */
-  readonly faults: readonly (Accident | AutoAccident)[];
+  readonly faults: readonly (Accident | AutoAccident | Intervention)[];
   readonly verbose: boolean;
 }
 
@@ -64,12 +80,14 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
   const isPossible = (accident: Accident): boolean => {
     if (["wipeOne", "wipeTwo", "rollBackOne", "rollBackTwo"].includes(accident)) return members === 3;
-    if (accident === "longerList") return members === 1;
+    if (accident === "longerList" || accident === "wipeFirst") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };
   if (auto && (members !== 3 || !autoSetups.includes(setup)))
     throw new Error("--auto runs three initial members without a standby");
-  const possible: LifecycleOptions["faults"] = auto ? autoAccidents : accidents.filter(isPossible);
+  const possible: LifecycleOptions["faults"] = auto
+    ? [...autoAccidents, ...interventions]
+    : accidents.filter(isPossible);
   const faults = overrides.faults ?? [1, 2, 3].map((at) => dice(`accident ${at}`).pick(possible));
   const impossible = faults.find((fault) => !possible.includes(fault));
   if (impossible !== undefined)

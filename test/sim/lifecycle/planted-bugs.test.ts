@@ -26,6 +26,12 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "ignored-backups": { auto: true, setup: "backups", faults: ["wipeAll"], foundBy: "no new cluster" },
   "deletes-damaged": { auto: true, setup: "plain", faults: ["corruptAll"], foundBy: "last copy" },
   "trusted-sole-voter": { auto: true, setup: "plain", faults: ["oldSoleVoter"], foundBy: "one cluster" },
+  "trusted-old-minority": { auto: true, setup: "plain", faults: ["oldMinority"], foundBy: "one cluster" },
+  "forces-all": { auto: true, setup: "plain", faults: ["forceFlagOnAll"], foundBy: "one cluster" },
+  "unchecked-replace": { auto: true, setup: "plain", faults: ["replaceTwo"], foundBy: "one cluster" },
+  "printed-existing": { auto: true, setup: "plain", faults: ["replaceTwo"], foundBy: "advice" },
+  "ignored-caller": { members: 1, setup: "plain", faults: ["wipeFirst"], foundBy: "advice" },
+  "advises-same-flags": { members: 1, setup: "plain", faults: ["wipeFirst"], foundBy: "advice" },
   "kept-learner": { auto: true, setup: "plain", faults: ["wipeOne"], foundBy: "full size" },
 };
 

@@ -8,6 +8,7 @@ function beginning(file: string, name: string, statement: string): Edit {
 }
 
 const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
+const ignoredLaterList = beginning("core/identity/later-list.ts", "isLater", "return false");
 
 export const plantedLifecycleBugs = {
   /** Two empty members keep serving beside the one that has the data. */
@@ -56,7 +57,21 @@ export const plantedLifecycleBugs = {
     ),
   ],
   /** The old volume of a sole voter serves beside the cluster that has grown from it. */
-  "trusted-sole-voter": [beginning("member/start/sole-voter.ts", "checkVoters", "return")],
+  "trusted-sole-voter": [ignoredLaterList],
+  /** So do two old volumes of five. */
+  "trusted-old-minority": [ignoredLaterList],
+  /** --force-new-cluster in the shared flags forces every member. */
+  "forces-all": [
+    beginning("core/lifecycle/next-step.ts", "forceIfAlone", 'return { kind: "start", isForced: true }'),
+  ],
+  /** `member replace` makes a quorum without an initial member. */
+  "unchecked-replace": [beginning("core/lifecycle/size.ts", "changeRefusal", "return undefined")],
+  /** `member replace` prints the state `existing` in a self-managed cluster. */
+  "printed-existing": [beginning("cli/commands/member.ts", "settingsText", "sharedFlags = undefined")],
+  /** A wiped first member says that nothing is wrong. */
+  "ignored-caller": [beginning("member/cluster/cluster-identity.ts", "isStranger", "return false")],
+  /** The advice for that member bootstraps it again. */
+  "advises-same-flags": [beginning("core/identity/conflicts.ts", "joinFlags", 'return ""')],
   /** The leader waits for a learner that has lost its admission in a crash. */
   "kept-learner": [
     beginning("core/lifecycle/leader-steps.ts", "renewal", 'if (member.isLearner) return wait("")'),

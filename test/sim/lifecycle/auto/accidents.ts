@@ -37,6 +37,12 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
       this.snapshots.push({ pod, volume: pod.volume.copy(), cluster, size: this.set.hosts.length });
   }
 
+  afterIntervention(mayBeNewCluster: boolean): void {
+    if (mayBeNewCluster) this.cluster++;
+    this.mayHaveRebuilt = true;
+    this.snapshotVolumes();
+  }
+
   /** Starts empty pods, of which one may lose its volume again on the way. */
   async bootstrap(): Promise<void> {
     this.trouble.wipesOnce = this.world.dice.chance(0.5);

@@ -1,9 +1,10 @@
 /** One run of a self-managed cluster: it is bootstrapped or switched to `auto`, and has its accidents. */
-import type { AutoAccident } from "../options.js";
+import { type AutoAccident, interventions } from "../options.js";
 import type { Manifest } from "../site.js";
 import type { World } from "../world.js";
 import { AutoAccidents } from "./accidents.js";
 import { Checks } from "./checks.js";
+import { Interventions } from "./interventions.js";
 import { autoFlags, StatefulSet } from "./stateful-set.js";
 import { Trouble } from "./trouble.js";
 
@@ -30,7 +31,16 @@ export async function liveSelfManaged(world: World, manifest: Manifest): Promise
     await switchToAuto(set, checks);
     accidents.snapshotVolumes();
   }
-  for (const accident of options.faults) await survive(accident as AutoAccident);
+  for (const fault of options.faults) {
+    const intervention = interventions.find((name) => name === fault);
+    if (intervention === undefined) await survive(fault as AutoAccident);
+    else {
+      trace.event(`INTERVENTION ${intervention}`);
+      await new Interventions(world, set, checks).run(intervention);
+      await checks.recovery();
+      accidents.afterIntervention(intervention === "restoreTwo");
+    }
+  }
 }
 
 async function switchToAuto(set: StatefulSet, checks: Checks): Promise<void> {

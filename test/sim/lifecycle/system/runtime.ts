@@ -91,6 +91,7 @@ const statelessModules = {
   module: { createRequire: nothing },
   tty: { isatty: () => false },
   os: {
+    hostname: () => "host",
     totalmem: () => 8 * gib,
     availableParallelism: () => 2,
     networkInterfaces: () => ({}),

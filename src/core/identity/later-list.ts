@@ -1,0 +1,50 @@
+/**
+ * Orders two member lists of one cluster. An id is a learner, then a voter, then removed, and never goes back. So the lists of one log
+ * have an order that needs no index.
+ *
+ * Example: m0 and m1 start on volumes from before m3 and m4 were added. They are a quorum of their list of three, while m2, m3 and m4 are
+ * one of the later list of five.
+ */
+import { assert } from "../../base/assert.js";
+import type { MemberId } from "../../base/brand.js";
+import { quorumOf } from "../../base/quorum.js";
+import { votersOf } from "../membership/member-record.js";
+import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import { relationOf } from "../replication/identity.js";
+import { answeringMember, kinshipOf } from "./origin.js";
+
+export type MemberList = Pick<ClusterDirectory, "clusterId" | "members" | "removed" | "origin">;
+
+export interface OwnList extends MemberList {
+  /** The forced ids that this member has replaced by forcing. */
+  readonly formerForcedIds: readonly string[];
+}
+
+/** True if `other` has all changes of the voters that `own` has, and more. Never for a cluster that `own` was restored or forced from. */
+export function isLater(other: MemberList, own: OwnList): boolean {
+  assert(own.origin !== undefined, "a member knows the origin of its own data");
+  if (other.origin === undefined || other.clusterId !== own.clusterId) return false;
+  if (relationOf(other.origin, own.origin) === "unrelated") return false;
+  const { forcedId } = other.origin;
+  if (forcedId !== own.origin.forcedId && ["", ...own.formerForcedIds].includes(forcedId)) return false;
+  const voters = votersOf([...own.members, ...other.members]).map(({ id }) => id);
+  const leads = [...voters, ...(own.removed ?? [])].map((id) => stageIn(other, id) - stageIn(own, id));
+  return leads.every((lead) => lead >= 0) && leads.some((lead) => lead > 0);
+}
+
+function stageIn({ members, removed }: MemberList, id: MemberId): number {
+  return removed?.includes(id) ? 2 : Number(votersOf(members).some((voter) => voter.id === id));
+}
+
+/**
+ * True if the voters of `later` that answer on a later list are its quorum, or as many as `own` has voters. Fewer may be left over from
+ * a cluster that was rolled back on purpose.
+ */
+export function outweighs(later: MemberList, answers: readonly MemberList[], own: OwnList): boolean {
+  const answering = answers
+    .filter((answer) => isLater(answer, own) && kinshipOf(answer.origin, later.origin) === "own")
+    .map((answer) => answeringMember(answer)?.id);
+  const voters = votersOf(later.members);
+  const count = voters.filter(({ id }) => answering.includes(id)).length;
+  return count > 0 && count >= Math.min(quorumOf(voters.length), votersOf(own.members).length);
+}

@@ -1,0 +1,218 @@
+/** An operator uses the manual commands and flags on a self-managed cluster. What does not heal by itself must heal by the advice of `why`. */
+import { Violation } from "../../violation.js";
+import { noticeSeconds } from "../accidents.js";
+import { printedFlags } from "../advice.js";
+import type { Output } from "../host.js";
+import { Operator } from "../operator.js";
+import type { Intervention } from "../options.js";
+import { initialCluster } from "../site.js";
+import type { World } from "../world.js";
+import type { Checks } from "./checks.js";
+import type { Pod } from "./pod.js";
+import { autoFlags, type StatefulSet } from "./stateful-set.js";
+
+/** Each begins and ends with the three initial pods and their usual flags. */
+export class Interventions implements Record<Intervention, () => Promise<void>> {
+  private readonly operator: Operator;
+
+  constructor(
+    private readonly world: World,
+    private readonly set: StatefulSet,
+    private readonly checks: Checks,
+  ) {
+    this.operator = new Operator(world, set);
+  }
+
+  async run(intervention: Intervention): Promise<void> {
+    await this.resize(3);
+    for (const pod of this.spares) pod.mount();
+    await this[intervention]();
+    await this.operator.recoverByAdvice();
+  }
+
+  async removeOne(): Promise<void> {
+    await this.member("remove", this.anyPod.name);
+  }
+
+  async repairOne(): Promise<void> {
+    await this.member("repair", this.anyPod.name);
+  }
+
+  /** A fourth member comes and goes. */
+  async addOne(): Promise<void> {
+    const { world, set, checks } = this;
+    const pod = this.spares[0]!;
+    const role = world.dice.pick([[], ["--learner"], ["--learner", "--auto-promote"]]);
+    this.startAsPrinted(pod, await this.member("add", pod.name, `--peer-urls=${pod.peerUrl}`, ...role));
+    if (role.length === 1) {
+      await this.checkWarned();
+      await this.member("promote", pod.name);
+    }
+    set.hosts = [...set.initial, pod];
+    await checks.recovery();
+    await this.member("remove", pod.name);
+    set.hosts = set.initial;
+    pod.delete();
+  }
+
+  /** Without a Service, two members move to other hosts, if they may. Then all initial hosts that are a minority come back empty. */
+  async replaceTwo(): Promise<void> {
+    const { world, set, checks } = this;
+    await this.rollOut(autoFlags.filter((flag) => !flag.startsWith("--peer-service-url")));
+    const moved: [Pod, Pod][] = [];
+    for (const [at, spare] of this.spares.entries())
+      if (await this.replace(set.initial[at + 1]!, spare)) moved.push([spare, set.initial[at + 1]!]);
+    if (await this.isWarned()) throw new Violation("advice", "the printed settings end self-management");
+    for (const pod of [set.initial[0]!, ...moved.map(([, old]) => old)]) {
+      pod.mount();
+      pod.start();
+    }
+    await world.pause(noticeSeconds);
+    await checks.oneCluster();
+    await checks.recovery();
+    for (const [spare, old] of moved) await this.replace(spare, old);
+    await this.rollOut(autoFlags);
+  }
+
+  /** One member runs with a flag that stops rebuilds. */
+  async otherFlag(): Promise<void> {
+    const pod = this.anyPod;
+    const { world, set } = this;
+    const otherToken = [...autoFlags, "--initial-cluster-token=other"];
+    set.setFlags(world.dice.pick([[], ["--initial-cluster-state=existing"], otherToken]));
+    pod.crash();
+    set.setFlags(autoFlags);
+    await this.checkWarned();
+    pod.crash();
+  }
+
+  forceFlagOnOne(): Promise<void> {
+    return this.startForced([this.anyPod]);
+  }
+
+  forceFlagOnAll(): Promise<void> {
+    return this.startForced(this.set.hosts);
+  }
+
+  restoreOne(): Promise<void> {
+    return this.restore([this.anyPod]);
+  }
+
+  restoreTwo(): Promise<void> {
+    return this.restore(this.anyTwo);
+  }
+
+  /** Two of five start on volumes from when they were two of three, and do not reach the others at first. */
+  async oldMinority(): Promise<void> {
+    const { world, set, checks } = this;
+    const volumes = new Map(this.anyTwo.map((pod) => [pod, pod.volume.copy()]));
+    await this.resize(5);
+    checks.mayLoseLatest();
+    set.namespace.cutOff([...volumes.keys()].map(({ address }) => address));
+    for (const [pod, volume] of volumes) pod.mount(volume);
+    set.start();
+    await world.pause(world.dice.between(4, 10));
+    set.namespace.heal();
+    await world.pause(noticeSeconds);
+    await checks.oneCluster();
+    await this.operator.recoverByAdvice();
+    await this.resize(3);
+  }
+
+  private get anyPod(): Pod {
+    return this.world.dice.pick(this.set.hosts);
+  }
+
+  private get anyTwo(): readonly Pod[] {
+    const third = this.anyPod;
+    return this.set.initial.filter((pod) => pod !== third);
+  }
+
+  private get spares(): readonly Pod[] {
+    return this.set.pods.slice(this.set.initial.length);
+  }
+
+  private async resize(size: number): Promise<void> {
+    await this.set.resize(size);
+    await this.checks.recovery();
+    this.set.deleteSurplus();
+  }
+
+  private async rollOut(flags: readonly string[]): Promise<void> {
+    this.set.setFlags(flags);
+    for (const pod of this.set.hosts) pod.crash();
+    await this.checks.recovery();
+  }
+
+  private async startForced(pods: readonly Pod[]): Promise<void> {
+    const { world, set, checks } = this;
+    checks.mayLoseLatest();
+    set.stop();
+    for (const pod of set.hosts) pod.start(pods.includes(pod) ? ["--force-new-cluster"] : []);
+    await world.pause(noticeSeconds + 1);
+    await checks.oneCluster();
+    for (const pod of pods) pod.crash();
+  }
+
+  private async restore(pods: readonly Pod[]): Promise<void> {
+    const { world, set, checks } = this;
+    const source = this.anyPod;
+    await source.type(["etcdctl", "snapshot", "save", "/saved", `--endpoints=${source.clientUrl}`]);
+    checks.mayLoseLatest();
+    for (const pod of pods) {
+      pod.mount();
+      pod.root.set("saved", source.root.get("saved")!);
+      await pod.type([
+        "etcdutl",
+        "snapshot",
+        "restore",
+        "/saved",
+        ...pod.identityFlags,
+        initialCluster(set.initial),
+      ]);
+    }
+    for (const pod of set.hosts) pod.root.delete("saved");
+    set.start();
+    await world.pause(noticeSeconds + 1);
+    await checks.oneCluster();
+  }
+
+  /** False if it is refused. */
+  private async replace(old: Pod, next: Pod): Promise<boolean> {
+    const { set, checks } = this;
+    next.mount();
+    const output = await this.member(
+      "replace",
+      old.name,
+      `--name=${next.name}`,
+      `--peer-urls=${next.peerUrl}`,
+    );
+    if (output.status !== 0) return false;
+    this.startAsPrinted(next, output);
+    set.hosts = set.hosts.map((pod) => (pod === old ? next : pod));
+    await checks.recovery();
+    old.delete();
+    return true;
+  }
+
+  private startAsPrinted(pod: Pod, { lines }: Output): void {
+    const printed = printedFlags(lines);
+    const usual = pod.flags;
+    if (!printed.includes(autoFlags[0]!)) pod.flags = this.set.manifest.flags;
+    pod.start(printed);
+    pod.flags = usual;
+  }
+
+  private member(...words: string[]): Promise<Output> {
+    return this.operator.changeMembers(words);
+  }
+
+  private async isWarned(): Promise<boolean> {
+    await this.world.pause(noticeSeconds);
+    return (await this.operator.problemsAt(this.anyPod)).some(({ text }) => text.includes("not be rebuilt"));
+  }
+
+  private async checkWarned(): Promise<void> {
+    if (!(await this.isWarned())) throw new Violation("advice", "why does not say that healing has ended");
+  }
+}
