@@ -88,7 +88,7 @@ test("where all answer and none leads, nobody is asked to start a member", () =>
 test("a member that never had an address here is known as a stranger from the others, and not taken for a dead one", () => {
   const refused = { ...leader, isRefusal: true, brokenLinks: { 3: "cluster ID mismatch" } };
   expect(problems(refused, {}, { isSilent: true })).toEqual([
-    "m3 runs, but does not belong to this cluster. Look at its --data-dir. From m1 to m3: cluster ID mismatch",
+    "m3 runs, but does not belong to this cluster. Look at its --data-dir. If it was restored alone, rebuild it: quorate member repair m3. From m1 to m3: cluster ID mismatch",
     none,
   ]);
   expect(problems(leader, {}, { isSilent: true })[0]).toContain("m3 does not answer");

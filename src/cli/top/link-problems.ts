@@ -1,4 +1,5 @@
 /** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
+import { shell } from "../../base/printed-text.js";
 import { faultTolerance, quorumOf } from "../../base/quorum.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
@@ -120,10 +121,14 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
 export function silentProblem(member: MemberView, members: readonly MemberView[]): Problem {
   const page = "members";
   const refusing = members.find(({ brokenLinks }) => brokenLinks?.get(member.id)?.isRefusal);
+  const repair =
+    isLed(members) && member.name !== ""
+      ? shell`. If it was restored alone, rebuild it: quorate member repair ${member.name}`
+      : "";
   if (member.isStranger || refusing !== undefined)
     return {
       text: `${shownName(member)} runs, but does not belong to this cluster`,
-      advice: `Look at its --data-dir${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
+      advice: `Look at its --data-dir${repair}${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
       page,
     };
   // It publishes its name and its client URLs once it has the data, so nobody can ask it yet.

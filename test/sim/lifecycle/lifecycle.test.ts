@@ -16,3 +16,8 @@ test("a restore beside a twin asks which backups to take, and its seed gives the
   });
   expect(trace).toContain("snapshot restore /backups#");
 });
+
+test("a self-managed cluster has advice for a member that was restored alone, and for one with other flags", async () => {
+  const trace = await passing(2, { auto: true, setup: "plain", faults: ["restoreOne", "otherFlag"] });
+  expect(trace).toMatch(/\$ \w+ member repair/);
+});
