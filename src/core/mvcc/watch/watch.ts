@@ -55,7 +55,7 @@ export class Watch {
   slot = 0;
   /** True if no event was sent since the last periodic progress notification was due. */
   idle = true;
-  /** The revision of its last events, or the one before its first. */
+  /** Its client would resume after this revision: that of its last events, if it has got any. */
   told: Revision;
 
   constructor(
@@ -69,7 +69,8 @@ export class Watch {
     /** The oldest revision that the watch may still need. For a live watch this is only a lower bound. */
     public next: Revision,
   ) {
-    this.told = next - 1;
+    // Without a start revision, clientv3 resumes at the revision of the watch's creation, not after it.
+    this.told = startRevision > 0 ? next - 1 : next - 2;
   }
 
   has(option: (typeof WatchOption)[keyof typeof WatchOption]): boolean {

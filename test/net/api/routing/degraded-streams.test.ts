@@ -85,6 +85,15 @@ describe("a member that lags", () => {
     expect((await watch(go)).at).toBe(idOf(sick));
   });
 
+  test("sends progress at the revision of a watch's creation, whose event clientv3 would otherwise get", async () => {
+    const { raw, watch, lag, stall } = await start();
+    const revision = await raw.put("k", "");
+    const { session } = await watch(go);
+    lag();
+    await stall();
+    await expectResume(session, revision);
+  });
+
   test("sends no progress at the revision of a watch's last event, which older clientv3 would get again", async () => {
     const { raw, watch, lag, stall } = await start();
     const { session } = await watch(go);
