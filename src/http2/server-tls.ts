@@ -9,10 +9,11 @@ import { type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
 import { alternativeNames } from "./certificate-name.js";
 import { recordVerifiedCertificate } from "./connection-identity.js";
 import { fairTimeout } from "./fair-timer.js";
+import { handshakeTurn } from "./handshake-queue.js";
 import { http2Limits } from "./limits.js";
 import { verifyAgain } from "./refused-chain.js";
 import { formatRemoteAddress } from "./remote-address.js";
-import type { TlsListenOptions } from "./server-contract.js";
+import type { GrpcServerOptions, TlsListenOptions } from "./server-contract.js";
 import { trustingContext } from "./tls-context.js";
 
 interface Credentials {
@@ -32,12 +33,14 @@ export class ServerTls {
   }
 
   /** Resolves to the secure connection, or to undefined if it was refused or closed. */
-  async accept(socket: Socket): Promise<TLSSocket | undefined> {
+  async accept(socket: Socket, endpoint: GrpcServerOptions["endpoint"]): Promise<TLSSocket | undefined> {
     const { requestCert, refreshed, admit } = this.options;
     // A client may reset the connection meanwhile. That is no error of the server.
     socket.on("error", () => {});
     const fresh = await refreshed();
     if (fresh !== undefined) this.credentials = credentialsOf(fresh);
+    // Members do not wait behind clients: their connections carry the heartbeats.
+    if (endpoint === "client") await handshakeTurn(socket);
     if (socket.destroyed) return undefined;
     const { secureContext, trusted } = this.credentials;
     // A closed socket has no address.

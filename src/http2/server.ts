@@ -238,7 +238,7 @@ export class GrpcServer {
       return;
     }
     this.tls
-      .accept(socket)
+      .accept(socket, this.options.endpoint)
       .then((secure) => secure && this.acceptSecure(secure))
       .catch((error: unknown) => this.closeAfter(error, socket));
   }

@@ -4,7 +4,7 @@
  * `allowPartialTrustChain`, and in some releases it discards the client's intermediate certificates. So our server makes each
  * `TLSSocket` with the public constructor.
  *
- * Undocumented: the three things below, which `tls.Server` would otherwise do. They concern one socket, and replace nothing.
+ * Undocumented: the four things below, most of which `tls.Server` would otherwise do. They concern one socket, and replace nothing.
  */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
@@ -12,6 +12,7 @@ import type { TLSSocket } from "node:tls";
 interface Internals {
   readonly _parent?: Socket;
   readonly _handle?: { verifyError?(): { readonly code?: string } | null | undefined };
+  readonly _readableState?: { readonly ended?: boolean };
   _releaseControl?(): void;
 }
 
@@ -26,6 +27,11 @@ export function opensslRefusal(secure: TLSSocket): string | undefined {
 /** Makes the socket emit "error" for TLS errors after the handshake too. */
 export function emitTlsErrors(secure: TLSSocket): void {
   (secure as unknown as Internals)._releaseControl?.();
+}
+
+/** True if the other side has closed the connection. The event "end" would come only after its bytes are read. */
+export function hasPeerClosed(socket: Socket): boolean {
+  return (socket as unknown as Internals)._readableState?.ended === true;
 }
 
 /** The connection below an accepted TLS connection. */
