@@ -102,7 +102,7 @@ interface JudgeOptions {
 
 /**
  * The one difference that does not count. A leader of etcd that has lost its quorum acknowledges keep-alives until it steps down, also
- * for a lease that its successor has revoked. Ours never does, so a client that waits there gives up its lease one interval earlier.
+ * for a lease that its successor has revoked. Ours stops earlier, so a client that waits there gives up its lease one interval earlier.
  */
 function isIntended({ client, isExpiry, control }: Difference, { fault, lastsMs }: Disturbance): boolean {
   const needsLateRenewal = fault.isolatesLeader === true && lastsMs > (1_000 * ttlSeconds) / 2;

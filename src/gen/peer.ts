@@ -92,7 +92,11 @@ export interface Accepted {
     | Origin
     | undefined;
   /** Part of the lineage. Decimal, as in the metadata of a call. */
-  replayedIndex?: string | undefined;
+  replayedIndex?:
+    | string
+    | undefined;
+  /** The time that it adds to each lease as a new leader, and that no renewal takes away (src/core/member/renewal-window.ts). */
+  leaseExtensionMs?: number | undefined;
 }
 
 /** See MemberOrigin in src/core/ports/peer-rpcs.ts. */
@@ -234,6 +238,13 @@ export interface RenewLeasesRequest {
 export interface RenewLeasesResponse {
   /** In the order of the request. A TTL of -1 says that the member that was asked is not the leader. */
   renewed: LeaseKeepAliveResponse[];
+}
+
+/** See src/member/leases/lease-timing.ts. */
+export interface DelayExpiryRequest {
+}
+
+export interface DelayExpiryResponse {
 }
 
 export interface ChangeMembersRequest {
@@ -862,7 +873,14 @@ export const Reply: MessageFns<Reply> = {
 };
 
 function createBaseAccepted(): Accepted {
-  return { lineage: "", level: 0, relays: false, origin: undefined, replayedIndex: undefined };
+  return {
+    lineage: "",
+    level: 0,
+    relays: false,
+    origin: undefined,
+    replayedIndex: undefined,
+    leaseExtensionMs: undefined,
+  };
 }
 
 export const Accepted: MessageFns<Accepted> = {
@@ -881,6 +899,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.replayedIndex !== undefined) {
       writer.uint32(42).string(message.replayedIndex);
+    }
+    if (message.leaseExtensionMs !== undefined) {
+      writer.uint32(48).uint32(message.leaseExtensionMs);
     }
     return writer;
   },
@@ -936,6 +957,14 @@ export const Accepted: MessageFns<Accepted> = {
             }
 
             message.replayedIndex = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.leaseExtensionMs = reader.uint32();
             continue;
           }
         }
@@ -2467,6 +2496,76 @@ export const RenewLeasesResponse: MessageFns<RenewLeasesResponse> = {
   },
 };
 
+function createBaseDelayExpiryRequest(): DelayExpiryRequest {
+  return {};
+}
+
+export const DelayExpiryRequest: MessageFns<DelayExpiryRequest> = {
+  encode(_: DelayExpiryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DelayExpiryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDelayExpiryRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDelayExpiryResponse(): DelayExpiryResponse {
+  return {};
+}
+
+export const DelayExpiryResponse: MessageFns<DelayExpiryResponse> = {
+  encode(_: DelayExpiryResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DelayExpiryResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDelayExpiryResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseChangeMembersRequest(): ChangeMembersRequest {
   return {
     kind: 0,
@@ -3247,6 +3346,14 @@ export const PeersDefinition = {
       requestType: LeaseInternalRequest as typeof LeaseInternalRequest,
       requestStream: false,
       responseType: LeaseInternalResponse as typeof LeaseInternalResponse,
+      responseStream: false,
+      options: {},
+    },
+    delayExpiry: {
+      name: "DelayExpiry",
+      requestType: DelayExpiryRequest as typeof DelayExpiryRequest,
+      requestStream: false,
+      responseType: DelayExpiryResponse as typeof DelayExpiryResponse,
       responseStream: false,
       options: {},
     },

@@ -34,6 +34,7 @@ import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
 import { StalledWrites } from "./health/stalled-writes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
+import { LeaseTiming } from "./leases/lease-timing.js";
 import { openLifecycle } from "./lifecycle/open-lifecycle.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
@@ -106,6 +107,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(context);
   const requests = new MemberRequests(own, { ...context, leaders, space });
   const leases = new LeaseRouter(own, { ...context, leaders, requests });
+  const leaseTiming = new LeaseTiming(own, context);
   const hub = openWatchHub({ ...context, keeper });
   const keys = new LocalKeys(own, { ...context, keeper, hub });
   const access = new LocalAccess(core, sessions);
@@ -146,7 +148,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate },
-    answers: peerAnswers(own, { ...context, ...asked }),
+    answers: peerAnswers(own, { ...context, ...asked, leaseTiming }),
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));

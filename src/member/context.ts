@@ -37,6 +37,8 @@ export interface Surroundings {
   readonly clock: Clock;
   /** CPU time that this process has used, ms. */
   readonly cpuTimeMs: () => number;
+  /** How long the oldest new connection of a client has waited for its TLS handshake; 0 if none waits. */
+  readonly handshakeWaitMs: () => number;
   /** Must give other numbers at each start. */
   readonly random: Random;
   readonly logger: Logger;

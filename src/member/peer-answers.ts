@@ -10,6 +10,7 @@ import type { PartContext } from "./context.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
+import type { LeaseTiming } from "./leases/lease-timing.js";
 import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { Settings } from "./settings.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
@@ -21,6 +22,7 @@ export function peerAnswers(
     core,
     cluster,
     leases,
+    leaseTiming,
     decisions,
     hashes,
     backups,
@@ -33,6 +35,7 @@ export function peerAnswers(
   }: PartContext<"core" | "clock"> & {
     readonly cluster: ClusterControl;
     readonly leases: LeaseRouter;
+    readonly leaseTiming: LeaseTiming;
     readonly decisions: ChangeDecisions;
     readonly hashes: Hashes;
     readonly backups: MemberBackups;
@@ -46,6 +49,7 @@ export function peerAnswers(
   return {
     renewLeases: (asked) => Promise.all(asked.map((lease) => leases.renewHere(lease))),
     leaseTimes: ({ lease, keys }) => leases.timesHere(lease, { keys }),
+    delayExpiry: () => void leaseTiming.hearBacklog(),
     changeMembers: (request, timeoutMs) => decisions.decide(request, timeoutMs),
     hash: (request) => hashes.answer(request),
     describe: () => {

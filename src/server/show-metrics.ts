@@ -150,6 +150,9 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   registry.gauge("etcd_debugging_mvcc_total_put_size_in_bytes").follow(() => mvcc().counts.putBytes);
   registry.gauge("etcd_debugging_mvcc_keys_total").follow(() => mvcc().keyCount);
   registry.gauge("etcd_debugging_mvcc_compact_revision").follow(() => Math.max(0, mvcc().compactedRevision));
+  registry
+    .gauge("quorate_lease_expiry_delay_seconds")
+    .follow(() => core.state.leases.countdowns.delayMs / 1_000);
   registry.gauge("etcd_debugging_auth_revision").follow(() => core.state.auth.revision);
   registry.gauge("etcd_server_proposals_pending").follow(() => requests.proposalsPending);
   registry.follow("etcd_server_proposals_failed_total", () => requests.failures.proposals);

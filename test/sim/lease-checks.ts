@@ -5,7 +5,8 @@
  * T / fastest true seconds after a grant or keep-alive, but not earlier. The time starts when the client *sent* the
  * request, because the answer can take any time to arrive.
  *
- * - No leader ends a lease before that time. No keep-alive is confirmed for a lease that has ended.
+ * - No leader ends a lease before that time. No keep-alive is confirmed for a lease that has ended, except within the renewal window
+ *   after its client has revoked it.
  * - A leader appends its decisions about leases itself, in its own term. It never forwards them to another leader.
  * - A leader gives a lease at most the remaining time in the log plus one election timeout. It writes checkpoints of the
  *   remaining time often enough.
@@ -43,6 +44,8 @@ interface LeaseRecord {
   /** The time when its end was applied. Undefined while the lease exists. */
   endedUs: number | undefined;
   endedByLeader: boolean;
+  /** For so long after its end, a deposed leader may still renew it. */
+  windowUs: number;
 }
 
 export interface LeaseChecksDeps {
@@ -53,6 +56,8 @@ export interface LeaseChecksDeps {
   readonly rates: { readonly slowest: number; readonly fastest: number };
   /** Time that a new leader adds to each lease, in ms. */
   readonly extendMs: number;
+  /** True while a leader may use its renewal window. */
+  readonly isDistant: () => boolean;
 }
 
 export class LeaseChecks {
@@ -116,7 +121,7 @@ export class LeaseChecks {
     const untilUs = sentUs + (ttlSeconds * 1e6) / this.deps.rates.fastest;
     record.promisedUntilUs = Math.max(record.promisedUntilUs, untilUs);
     if (record.endedUs === undefined) return;
-    if (record.endedUs < sentUs) {
+    if (record.endedUs + record.windowUs < sentUs) {
       const text = `lease ${id} was kept alive, but had ended ${since(record.endedUs, sentUs)} before the request`;
       throw new Violation("lease kept alive", text);
     }
@@ -237,7 +242,10 @@ export class LeaseChecks {
         );
       if (countdown === undefined || countdown.freshMs > 0 || countdown.checkpointsOut > 0 || leftMs < 0)
         continue;
-      const mostMs = Math.max(1_000, ttlSeconds * (countdown.wasRenewed ? 400 : 200)) + checkpointSlackMs;
+      const firstMs = countdown.wasRenewed
+        ? (ttlSeconds * 1_000) / 3 + 1_500
+        : Math.max(1_000, ttlSeconds * 200);
+      const mostMs = firstMs + countdowns.delayMs + checkpointSlackMs;
       if (toCheckpoint.length === 0 && knownMs - leftMs > mostMs)
         throw new Violation(
           "checkpoints",
@@ -254,6 +262,7 @@ export class LeaseChecks {
       promisedUntilUs: 0,
       endedUs: undefined,
       endedByLeader: false,
+      windowUs: 0,
     };
     this.records.set(id, record);
     this.living.set(id, record);
@@ -279,6 +288,7 @@ export class LeaseChecks {
     if (byLeader && record.remainingSeconds > 0) coverage.hit("lease/expired with a checkpoint");
     record.endedUs = nowUs();
     record.endedByLeader = byLeader;
+    if (!byLeader && this.deps.isDistant()) record.windowUs = 1_000 * this.deps.extendMs;
     this.living.delete(id);
     this.checkKeysGone(index, id);
   }

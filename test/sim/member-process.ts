@@ -238,6 +238,7 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
+      handshakeWaitMs: () => 0,
       cpuTimeMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
       hashPassword: String,
       observer: this.observer(store, opened.recovered),

@@ -60,7 +60,11 @@ export class PeerLinks implements Links {
 
   about(id: MemberId): PeerState {
     if (id === this.process.machine.id) return thisMember;
-    const known = { ...thisMember, roundTripMs: (2 * this.network.conditions.distanceUs) / 1_000 };
+    const known = {
+      ...thisMember,
+      leaseExtensionMs: electionTimeoutMs,
+      roundTripMs: (2 * this.network.conditions.distanceUs) / 1_000,
+    };
     const route = this.route(id).current;
     return this.network.reaches(this.process.machine.id, id, route)
       ? { ...known, relay: route === direct ? undefined : route }

@@ -208,6 +208,8 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "list-ignores-announced": { seeds: 5, foundBy: ["lease listed"], overrides: firewall },
   "waiting-keep-alive-holds-nothing": { seeds: 5, foundBy: ["lease held"], overrides: catchUp },
   "election-within-lease-window": { seeds: 5, foundBy: ["lease kept alive"], overrides: firewall },
+  "renewal-window-too-long": { seeds: 30, foundBy: ["lease ended early"], overrides: firewall },
+  "renewal-drops-extension": { seeds: 30, foundBy: ["lease ended early"], overrides: firewall },
   "full-time-granted-again": { seeds: 10, foundBy: ["remaining time"] },
   "lease-ended-by-old-leader": { seeds: 5, foundBy: ["deposed leader"], overrides: manyLeases },
   "keep-alive-by-old-leader": {

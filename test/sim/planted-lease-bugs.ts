@@ -20,6 +20,8 @@ export const plantedLeaseBugs = [
   "lease-kept-by-followers",
   "waiting-keep-alive-holds-nothing",
   "election-within-lease-window",
+  "renewal-window-too-long",
+  "renewal-drops-extension",
 ] as const;
 
 /** The members of LeaderLeases that planted bugs replace. Types catch a renamed public method, which would hide a bug. */
@@ -159,6 +161,28 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
         set: () => {},
       });
     },
+  },
+
+  /** A distant leader renews on a confirmation that is older than the time which the next leader adds. */
+  "renewal-window-too-long": {
+    core: ({ leases: { window } }) => {
+      const resize = window.resize.bind(window);
+      window.resize = (extensionMs) => resize(3 * extensionMs);
+    },
+  },
+
+  /** A renewal takes away the time that a new leader has added, as in etcd. */
+  "renewal-drops-extension": {
+    core: (core) =>
+      eachLeaseTable(core, ({ countdowns }) => {
+        const renewAtOnce = countdowns.renewAtOnce.bind(countdowns);
+        countdowns.renewAtOnce = (lease) => {
+          const kept = renewAtOnce(lease);
+          if (typeof kept === "number")
+            Object.assign(lease!.countdown!, { freshMs: kept * 1_000, deadlineMs: 0 });
+          return kept;
+        };
+      }),
   },
 
   /** Followers never remove a lease that ended. */

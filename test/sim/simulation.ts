@@ -94,6 +94,7 @@ class Simulation {
       nowUs: () => scheduler.nowUs,
       rates: options.faults.has("clock") ? clockRates : { slowest: 1, fastest: 1 },
       extendMs: electionTimeoutMs,
+      isDistant: () => this.network.conditions.distanceUs > 0,
     });
     this.leaseChecks = leaseChecks;
     this.userChecks = new UserChecks({ coverage });

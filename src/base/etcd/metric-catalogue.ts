@@ -244,6 +244,9 @@ export const metricCatalogue = {
     "1 while this self-managed member, as the leader, would not rebuild another one for this cause",
     ["cause"],
   ),
+  quorate_lease_expiry_delay_seconds: gauge(
+    "How late this leader expires leases, because a member has had a backlog",
+  ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
   quorate_start_waiting: gauge("1 while this process waits to become a member, for this reason", ["reason"]),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),

@@ -14,7 +14,14 @@ export interface LeaseCheckpoint {
  */
 export function firstCheckpointMs({ lease, wasRenewed }: Countdown): number {
   if (!wasRenewed) return checkpointEveryMs(lease);
-  return Math.min(limits.leaseCheckpointMsMax, lease.ttlSeconds * keptAliveCheckpointMsPerSecond);
+  const renewedMs = Math.ceil((lease.ttlSeconds * 1_000) / 3) + renewalLateMsMax;
+  const partMs = lease.ttlSeconds * keptAliveCheckpointMsPerSecond;
+  return Math.min(limits.leaseCheckpointMsMax, Math.max(renewedMs, partMs));
+}
+
+/** True if a client keeps the lease alive, and its next keep-alive is not overdue. That one would have to take a checkpoint back. */
+export function isRenewedInTime(countdown: Countdown, nowMs: number): boolean {
+  return countdown.wasRenewed && !countdown.hasCheckpoint && nowMs < countdown.checkpointMs;
 }
 
 export function checkpointEveryMs(lease: Lease): number {
@@ -39,3 +46,5 @@ export function leftSeconds({ deadlineMs }: Countdown, nowMs: number): number {
 const checkpointMsPerSecond = 200;
 /** Two fifths: above the third at which clients renew. */
 const keptAliveCheckpointMsPerSecond = 400;
+/** clientv3 looks for due keep-alives every 500 ms. It counts from the last response, which adds a round trip of up to a second. */
+const renewalLateMsMax = 1_500;

@@ -11,12 +11,16 @@
  * (etcd writes them every 5 minutes). A lease that is kept alive, usually at every third of its time, gets none. Before a
  * keep-alive of a lease with a checkpoint is confirmed, the log must take the checkpoint back, or a leader elected in
  * between would end the lease too early. The lease's full time counts from then.
+ *
+ * While a member cannot listen to its clients, nothing becomes due. Afterwards that delay shrinks as fast as it grew. Example: a lease has
+ * 6 s left when a backlog of 10 s begins. It can be renewed until 3 s after the backlog, and 7 s later, leases end on time again.
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
 import {
   checkpointEveryMs,
   firstCheckpointMs,
+  isRenewedInTime,
   isWorthCheckpoint,
   type LeaseCheckpoint,
   leftSeconds,
@@ -27,11 +31,16 @@ import type { KeptSeconds } from "./renewal.js";
 import { type RenewalAnswer, WaitingKeepAlives } from "./waiting-keep-alives.js";
 import { WakeQueue } from "./wake-queue.js";
 
+/** No lease ends later than this for a backlog. gRPC's clients wait 20 s for a handshake, and must be able to try again. */
+export const expiryDelayMsMax = 30_000;
+
 export class LeaseCountdowns {
   private isLeading = false;
   /** Counts how often this member became leader. Countdowns of an earlier era are void. */
   private era = 0;
   private nowMs = 0;
+  /** Deadlines and checkpoints up to this time are due. It lags behind `nowMs` after a backlog, and never decreases. */
+  private dueMs = 0;
   private readonly queue = new WakeQueue<Countdown>();
   /** Countdowns that start at the next tick; where they are many, at several ticks. */
   private fresh: Countdown[] = [];
@@ -48,6 +57,10 @@ export class LeaseCountdowns {
 
   get leading(): boolean {
     return this.isLeading;
+  }
+
+  get delayMs(): number {
+    return this.nowMs - this.dueMs;
   }
 
   /** Takes over `leases`. Each gets `extendMs` more, because clients could not renew during the election. */
@@ -118,7 +131,7 @@ export class LeaseCountdowns {
     assert(this.isLeading, "only a leader renews");
     if (lease === undefined) return "gone";
     const countdown = this.current(lease) ?? this.takeOver(lease);
-    if (countdown.hasRunOut(this.nowMs)) return "undecided";
+    if (countdown.hasRunOut(this.dueMs)) return "undecided";
     if (countdown.hasCheckpoint) return "undecided";
     this.countAnew(countdown);
     this.metrics.renewed.add();
@@ -128,7 +141,7 @@ export class LeaseCountdowns {
   /** A keep-alive waits for its answer. Unless it came too late, the full time of `lease` starts again. */
   hold(lease: Lease | undefined): void {
     const countdown = lease && this.current(lease);
-    if (countdown === undefined || countdown.hasRunOut(this.nowMs)) return;
+    if (countdown === undefined || countdown.hasRunOut(this.dueMs)) return;
     this.countAnew(countdown);
     if (!countdown.hasCheckpoint || countdown.clearing !== undefined) return;
     this.toClear.push(countdown);
@@ -146,15 +159,18 @@ export class LeaseCountdowns {
     return countdown.freshMs > 0 ? countdown.freshMs : countdown.deadlineMs - nowMs;
   }
 
-  /** `nowMs` is the time now, on a monotonic clock. */
-  tick(nowMs: number): void {
-    this.nowMs = Math.max(this.nowMs, Math.floor(nowMs));
+  /** `nowMs` is the time now, on a monotonic clock. `hadBacklog`: a member could not listen since the last tick. */
+  tick(nowMs: number, hadBacklog = false): void {
+    const passedMs = Math.max(0, Math.floor(nowMs) - this.nowMs);
+    const delayMs = this.isLeading ? this.delayMs + (hadBacklog ? passedMs : -passedMs) : 0;
+    this.nowMs += passedMs;
+    this.dueMs = this.nowMs - Math.max(0, Math.min(delayMs, expiryDelayMsMax));
     if (!this.isLeading) return;
     this.takeOverSlice();
     this.startFresh();
     for (let woken = 0; woken < limits.leaseWakesPerTickMax; woken++) {
       const countdown = this.queue.first;
-      if (countdown === undefined || countdown.wakeMs > this.nowMs) return;
+      if (countdown === undefined || countdown.wakeMs > this.dueMs) return;
       this.queue.remove(countdown);
       this.wake(countdown);
     }
@@ -178,7 +194,7 @@ export class LeaseCountdowns {
       const countdown = this.expired[at]!;
       if (!countdown.isCurrent) continue;
       if (countdown.deadlineMs > confirmedMs) break;
-      assert(countdown.hasRunOut(this.nowMs) && !countdown.isEnding, "a lease ends once, and never early");
+      assert(countdown.hasRunOut(this.dueMs) && !countdown.isEnding, "a lease ends once, and never early");
       countdown.isEnding = true;
       taken.push(countdown.lease);
     }
@@ -196,7 +212,7 @@ export class LeaseCountdowns {
     if (countdown === undefined || !countdown.isEnding) return;
     countdown.isEnding = false;
     this.endingCount--;
-    countdown.wakeMs = this.nowMs + limits.leaseRevokeRetryMs;
+    countdown.wakeMs = this.dueMs + limits.leaseRevokeRetryMs;
     this.queue.add(countdown);
   }
 
@@ -222,14 +238,14 @@ export class LeaseCountdowns {
     }
   }
 
-  /** Before a leadership transfer: plans a checkpoint for each lease whose time left the next leader would not know. */
+  /** Before a leadership transfer: plans a checkpoint for each unrenewed lease whose time left the next leader would not know. */
   checkpointAll(leases: Iterable<Lease>): void {
     this.toCheckpoint = [];
     for (const lease of leases) {
       if (this.toCheckpoint.length >= limits.leaseHandOverCheckpointsMax) return;
       const countdown = this.current(lease);
-      if (countdown !== undefined && isWorthCheckpoint(countdown, this.nowMs))
-        this.toCheckpoint.push(countdown);
+      if (countdown === undefined || isRenewedInTime(countdown, this.dueMs)) continue;
+      if (isWorthCheckpoint(countdown, this.nowMs)) this.toCheckpoint.push(countdown);
     }
   }
 
@@ -254,7 +270,7 @@ export class LeaseCountdowns {
   private renewLater(lease: Lease, ticket: RenewalTicket): void {
     const countdown = this.current(lease);
     assert(countdown !== undefined, "a lease has a countdown before a keep-alive waits for it");
-    if (countdown.hasRunOut(this.nowMs)) {
+    if (countdown.hasRunOut(this.dueMs)) {
       this.keepAlives.waitForEnd(countdown, ticket);
       return;
     }
@@ -290,7 +306,7 @@ export class LeaseCountdowns {
 
   private count(countdown: Countdown, durationMs: number): void {
     if (countdown.freshMs === 0) this.fresh.push(countdown);
-    countdown.freshMs = durationMs;
+    countdown.freshMs = Math.max(countdown.freshMs, durationMs);
   }
 
   private startFresh(): void {
@@ -300,7 +316,8 @@ export class LeaseCountdowns {
       const countdown = fresh[at]!;
       if (!countdown.isCurrent) continue;
       // One more, because the tick's time was rounded down to whole milliseconds.
-      countdown.deadlineMs = this.nowMs + 1 + countdown.freshMs;
+      // A renewal keeps the time that `promote` has added: the last leader may have promised it (member/renewal-window.ts).
+      countdown.deadlineMs = Math.max(countdown.deadlineMs, this.nowMs + 1 + countdown.freshMs);
       countdown.freshMs = 0;
       countdown.checkpointMs = this.nowMs + firstCheckpointMs(countdown);
       if (countdown.queuePosition < 0) this.sleep(countdown);
@@ -316,11 +333,11 @@ export class LeaseCountdowns {
 
   private wake(countdown: Countdown): void {
     if (countdown.freshMs > 0) return;
-    if (countdown.deadlineMs <= this.nowMs) {
+    if (countdown.deadlineMs <= this.dueMs) {
       this.expired.push(countdown);
       return;
     }
-    if (countdown.checkpointMs <= this.nowMs) this.planCheckpoint(countdown);
+    if (countdown.checkpointMs <= this.dueMs) this.planCheckpoint(countdown);
     this.sleep(countdown);
   }
 
@@ -347,7 +364,7 @@ export class LeaseCountdowns {
    */
   private cleared(countdown: Countdown, waiting: readonly RenewalTicket[]): void {
     const { lease } = countdown;
-    if (countdown.hasRunOut(this.nowMs)) {
+    if (countdown.hasRunOut(this.dueMs)) {
       this.keepAlives.missClearing(countdown);
       return;
     }

@@ -6,6 +6,8 @@ import type { RenewalTicket } from "./lease.js";
 export interface Renewal {
   readonly ticket: RenewalTicket;
   readonly lease: LeaseId;
+  /** When it reached this member, on the monotonic clock. */
+  readonly arrivedMs: number;
   /** Its caller waits until then, on the monotonic clock. */
   readonly untilMs: number;
 }

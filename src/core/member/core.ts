@@ -67,7 +67,7 @@ export class MemberCore {
   private readonly proposals = new ProposalQueue();
   readonly forwarded: ForwardedProposals;
   private readonly reads: ReadTable;
-  private readonly leases: LeaderLeases;
+  readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
   private readonly backlog: ApplyBacklog;
   private effects: Effects = { ...noEffects(), compactionDue: true };
@@ -197,7 +197,8 @@ export class MemberCore {
    * "undecided": nothing happened; send the event "renewLease". Afterwards there may be a turn to take (`hasWork`).
    */
   renewAtOnce(lease: LeaseId, nowMs: number, originMs: number): KeptSeconds | "gone" | "undecided" {
-    const mayAnswer = this.applied === this.raft.state.commitBound && this.leases.isSure(nowMs, originMs);
+    const isSure = this.applied === this.raft.state.commitBound && this.leases.isSure(nowMs, originMs);
+    const mayAnswer = isSure || this.leases.isInWindow(lease, nowMs, originMs);
     return mayAnswer ? this.leases.renewAtOnce(lease) : "undecided";
   }
 
@@ -379,6 +380,7 @@ export class MemberCore {
       this.askForReads();
     }
     for (const read of ready.readStates) this.reads.confirm(read.context, read.index, this.raft.state.term);
+    for (const read of ready.readStates) this.leases.window.confirm(read.context);
     dispatchMessages(ready, this.effects, this.committed);
     this.askForReads();
   }

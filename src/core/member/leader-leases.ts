@@ -11,8 +11,7 @@
  *  - A keep-alive waits for a confirmation after its arrival, so that no deposed leader confirms one. But most find a
  *    confirmation that is a moment old (`sureMs`), and are answered at once. Voters that hear their leader elect no other
  *    for an election timeout, or for `forgetLeaderMs` if it seems dead, so nobody else leads yet.
- *    Even if somebody did, each lease would live as long as promised,
- *    because a new leader adds an election timeout to it.
+ *    Where a round trip takes longer than that moment, an older confirmation serves (renewal-window.ts).
  *
  * A keep-alive that has arrived in time holds its lease while it waits: the countdown restarts at each tick. That needs no
  * confirmation, because it promises nothing, and a later end is always safe.
@@ -35,6 +34,7 @@ import type { RenewalAnswer } from "../lease/waiting-keep-alives.js";
 import type { RaftNode } from "../raft/node.js";
 import type { ReadTicket } from "./events.js";
 import type { ReadTable } from "./reads.js";
+import { RenewalWindow } from "./renewal-window.js";
 
 export interface LeaderLeasesOptions {
   /** Time that a new leader adds to every lease, ms: an election timeout. */
@@ -52,6 +52,11 @@ const sureMsMax = 80;
  */
 export const forgetLeaderMs = 110;
 
+/** True if a confirmation over this round trip is too old for `isSure` when it arrives. */
+export function isDistant(roundTripMs: number): boolean {
+  return roundTripMs > sureMsMax;
+}
+
 export interface LeaderLeasesDeps {
   readonly raft: RaftNode;
   readonly reads: ReadTable;
@@ -65,6 +70,8 @@ export interface LeaderLeasesDeps {
 }
 
 export class LeaderLeases {
+  readonly window: RenewalWindow;
+  private backlogUntilMs = Number.NEGATIVE_INFINITY;
   /** Tickets of the leader's own reads count down from −1; those of clients count up from 1. */
   private nextTicket: ReadTicket = -1;
   /** Keep-alives that wait for a confirmation. */
@@ -96,6 +103,7 @@ export class LeaderLeases {
     private table: LeaseTable,
   ) {
     this.sureMs = Math.min(sureMsMax, options.extendMs / 2);
+    this.window = new RenewalWindow(deps);
   }
 
   /** The term that this member leads, once it has applied all entries of earlier terms; else 0. */
@@ -109,13 +117,19 @@ export class LeaderLeases {
     this.table = table;
   }
 
+  /** A member cannot listen to its clients, so no lease runs out at the ticks up to `untilMs`. lease-countdowns.ts bounds the delay. */
+  delayExpiry(untilMs: number): void {
+    this.backlogUntilMs = Math.max(this.backlogUntilMs, untilMs);
+  }
+
   tick(nowMs: number): void {
     this.nowMs = Math.floor(nowMs);
     for (const { ticket, lease, untilMs } of this.holding.values()) {
       if (untilMs <= nowMs) this.holding.delete(ticket);
       else this.table.countdowns.hold(this.table.find(lease));
     }
-    this.table.countdowns.tick(nowMs);
+    this.table.countdowns.tick(nowMs, nowMs <= this.backlogUntilMs);
+    this.window.tick(nowMs);
     this.countAfterHold();
     this.askBeforeEnding();
   }
@@ -130,7 +144,7 @@ export class LeaderLeases {
     this.holding.set(renewal.ticket, renewal);
   }
 
-  /** As `renew`, at a leader of which `isSure` is true, or that decides alone. "undecided": nothing happened; call `renew`. */
+  /** As `renew`, at a leader of which `isSure` or `isInWindow` is true, or that decides alone. "undecided": nothing happened; call `renew`. */
   renewAtOnce(lease: LeaseId): KeptSeconds | "gone" | "undecided" {
     return this.table.countdowns.renewAtOnce(this.table.find(lease));
   }
@@ -144,13 +158,23 @@ export class LeaderLeases {
   isSure(nowMs: number, originMs: number): boolean {
     this.nowMs = Math.floor(nowMs);
     this.originMs = originMs;
-    const { state } = this.deps.raft;
-    if (state.role !== "leader" || state.term !== this.ledTerm || state.leadership.isReplaceable)
-      return false;
+    if (!this.isEstablished) return false;
     const ageMs = nowMs - this.confirmedMs;
     if (ageMs > this.sureMs || originMs !== this.confirmedOriginMs) return false;
     if (ageMs > this.sureMs / 2 && this.confirmation === undefined) this.ask();
     return true;
+  }
+
+  /** True if `lease` may be renewed now, even if somebody else leads. The times are those of `isSure`. */
+  isInWindow(lease: LeaseId, nowMs: number, originMs: number): boolean {
+    this.window.noteClock(nowMs, originMs);
+    return this.isEstablished && this.window.covers(nowMs) && this.table.exists(lease);
+  }
+
+  /** True if this member leads, has applied all entries of earlier terms, and has told nobody to take over. */
+  private get isEstablished(): boolean {
+    const { state } = this.deps.raft;
+    return state.role === "leader" && state.term === this.ledTerm && !state.leadership.isReplaceable;
   }
 
   /** An entry of `term` was applied: a leader of that term has now applied all entries of earlier terms. */
@@ -160,6 +184,7 @@ export class LeaderLeases {
     if (term !== state.term || state.role !== "leader" || this.ledTerm === term) return;
     assert(!this.table.countdowns.leading, "a member steps down before it leads again");
     this.ledTerm = term;
+    this.window.beginTerm();
     this.table.countdowns.promote(this.table.all(), this.options.extendMs);
   }
 
@@ -251,7 +276,7 @@ export class LeaderLeases {
     return this.mayPropose() && this.table.countdowns.hasWork(this.endsUpToMs);
   }
 
-  /** Before a leadership transfer: writes the time left of each lease into the log, for the next leader. */
+  /** Before a leadership transfer: writes the time left of leases into the log, for the next leader. */
   handOver(): void {
     if (!this.mayPropose()) return;
     this.table.countdowns.checkpointAll(this.table.all());
@@ -259,10 +284,21 @@ export class LeaderLeases {
   }
 
   takeAnswers(): readonly RenewalAnswer[] {
+    if (this.renewals.size > 0 && this.isEstablished) this.renewInWindow();
     const decided = this.table.countdowns.takeAnswers();
     const answers = this.answers.length === 0 ? decided : this.answers.splice(0).concat(decided);
     for (const { ticket } of answers) this.holding.delete(ticket);
     return answers;
+  }
+
+  /** Renews for the waiting keep-alives that need their own confirmation no more. */
+  private renewInWindow(): void {
+    for (const [read, { lease, ticket, arrivedMs }] of this.renewals) {
+      if (!this.window.covers(arrivedMs)) return;
+      if (!this.table.exists(lease)) continue;
+      this.renewals.delete(read);
+      this.table.countdowns.renew(this.table.find(lease), ticket);
+    }
   }
 
   private mayPropose(): boolean {

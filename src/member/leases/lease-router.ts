@@ -55,6 +55,7 @@ export class LeaseRouter implements Leases {
     deps.driver.on("answers", (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
     deps.driver.onTick(() => this.batches.tick());
+    deps.driver.onTick((nowMs) => deps.core.leases.window.noteClock(nowMs, this.wallTime.originMs()));
   }
 
   renew(id: LeaseId, caller: Caller): Later<KeptSeconds | "gone"> {
@@ -176,7 +177,8 @@ export class LeaseRouter implements Leases {
     const waiter = new Waiter<RenewalOutcome>(startedMs, untilMs);
     const ticket = this.renewals.nextTicket;
     this.renewals.add(waiter);
-    const ask = (): void => this.deps.driver.push({ type: "renewLease", ticket, lease: id, untilMs });
+    const ask = (): void =>
+      this.deps.driver.push({ type: "renewLease", ticket, lease: id, arrivedMs: startedMs, untilMs });
     if (sleep === undefined) ask();
     else void sleep.then(ask);
     return waiter;

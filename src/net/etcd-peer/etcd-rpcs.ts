@@ -97,6 +97,7 @@ const rpcs: {
   knows: async (id, asking) => (await membersAt(asking)).members.some((member) => member.id === id),
   join: notCapable,
   confirmJoin: notCapable,
+  delayExpiry: notCapable,
   sizeFile: notCapable,
   joinFlags: notCapable,
   space: notCapable,

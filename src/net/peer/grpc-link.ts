@@ -51,6 +51,10 @@ export class GrpcLink implements Link {
     return this.active && this.lanes.short.channel === undefined;
   }
 
+  get leaseExtensionMs(): number | undefined {
+    return this.lanes.short.leaseExtensionMs;
+  }
+
   get program(): "quorate" | undefined {
     return this.active ? "quorate" : undefined;
   }

@@ -72,6 +72,8 @@ export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boole
 export class Lane {
   /** True if the peer takes part in relaying, as of the last call that it has accepted. */
   relays: boolean | undefined;
+  /** As `PeerState.leaseExtensionMs`. It ends with the own call, because the next process may have other flags. */
+  leaseExtensionMs: number | undefined;
   private own: OwnCall | undefined;
   private theirs: PeerCall | undefined;
   /** The peer's call before that. It is still read, because messages that a cut has delayed come after the new call. */
@@ -199,6 +201,7 @@ export class Lane {
 
   private accepted(own: OwnCall, reply: Reply): void {
     this.relays = checkAccepted(reply, this.deps.meet);
+    if (reply.content?.$case === "accepted") this.leaseExtensionMs = reply.content.value.leaseExtensionMs;
     own.isAccepted = true;
     this.redial.succeeded();
     this.deps.events.changed();
@@ -207,6 +210,7 @@ export class Lane {
   private ended(own: OwnCall, status: RpcStatus): void {
     if (this.own !== own) return;
     this.own = undefined;
+    this.leaseExtensionMs = undefined;
     // Other than after a failure, the peer may still answer RPCs, also those of a member that it has removed.
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);

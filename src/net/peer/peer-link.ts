@@ -123,6 +123,7 @@ export class PeerLink<Other extends Link> {
       activeMs,
       problem,
       roundTripMs: this.roundTripMs,
+      leaseExtensionMs: this.grpc.leaseExtensionMs,
       clockAheadMs: active ? this.peerClock.aheadMs : undefined,
       // A member of etcd that joins gets messages before its link is up.
       program: active || program === "etcd" ? program : undefined,

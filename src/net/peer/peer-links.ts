@@ -126,6 +126,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.links.get(peer)?.received(message);
   }
 
+  get leaseExtensionMs(): number {
+    return this.timers.electionTicks * this.timers.heartbeatMs;
+  }
+
   get relays(): boolean {
     return this.options.relays;
   }

@@ -85,6 +85,13 @@ const forms: {
       return { remainingSeconds: Number(TTL), grantedSeconds: Number(grantedTTL), keys };
     },
   },
+  delayExpiry: {
+    asker: "member",
+    toRequest: () => ({}),
+    fromRequest: () => undefined,
+    toAnswer: () => ({}),
+    fromAnswer: () => undefined,
+  },
   changeMembers: {
     asker: "member",
     toRequest: ({ change, isRepeated, steadyMembers = [] }) => {

@@ -48,6 +48,8 @@ const caller = "transport/peer";
 export interface CalledLinks extends RelayLinks {
   /** True if this member takes part in relaying. */
   readonly relays: boolean;
+  /** As `PeerState.leaseExtensionMs`, of this member. */
+  readonly leaseExtensionMs: number;
   readonly origin: MemberOrigin;
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall): boolean;
@@ -111,11 +113,12 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
       const lineage = lineageText(deps.lineage);
       const replayedIndex = deps.lineage.replayedIndex?.toString();
       const origin = toWireOrigin(deps.links.origin);
+      const { relays, leaseExtensionMs } = deps.links;
       sink.write([
         Reply.encode({
           content: {
             $case: "accepted",
-            value: { lineage, replayedIndex, origin, level: ownFeatureVersion, relays: deps.links.relays },
+            value: { lineage, replayedIndex, origin, level: ownFeatureVersion, relays, leaseExtensionMs },
           },
         }).finish(),
       ]);

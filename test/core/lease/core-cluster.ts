@@ -278,7 +278,13 @@ export class CoreCluster {
   /** Sends a keep-alive to member `at`. The returned function gives its outcome; undefined: none yet. */
   startRenewal(at: TestMember, lease: bigint): () => RenewalOutcome | undefined {
     const ticket = this.nextTicket++;
-    at.core.step({ type: "renewLease", ticket, lease, untilMs: this.nowMs + renewalTimeoutMs });
+    at.core.step({
+      type: "renewLease",
+      ticket,
+      lease,
+      arrivedMs: this.nowMs,
+      untilMs: this.nowMs + renewalTimeoutMs,
+    });
     return () => at.renewals.get(ticket);
   }
 

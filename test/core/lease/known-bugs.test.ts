@@ -76,6 +76,19 @@ describe("a lease", () => {
 });
 
 describe("a keep-alive", () => {
+  test.each([2, 3, 10])("of clientv3 over a slow link needs no log entry, with a TTL of %i s", (ttl) => {
+    cluster.grant(7n, ttl);
+    const next = first.core.raft.state.log.lastIndex() + 1;
+    for (let count = 0; count < 3; count++) {
+      expect(cluster.renew(7n)).toBe(ttl);
+      cluster.pass((ttl * 1_000) / 3 + 500 + 600);
+    }
+    expect(fieldsFrom(next)).toEqual([]);
+    first.core.step({ type: "transferLeadership", target: second.id });
+    cluster.settle();
+    expect(cluster.leader.leases.find(7n)!.remainingSeconds).toBe(0);
+  });
+
   // Known bug (leases): A keep-alive right after the grant did not find the lease (3.5.3).
   test("that arrives right after the grant finds the lease", () => {
     const granted = cluster.submit(first, 8, Uint8Array.of(8, 5, 16, 7));

@@ -164,11 +164,11 @@ describe("the countdowns of the leader", () => {
     expect(table.countdowns.takeAnswers()).toEqual([{ ticket: 1, outcome: 10 }]);
     expect(table.countdowns.remainingMs(lease)).toBe(10_000);
     const seen: number[] = [];
-    for (let nowMs = 13_000; nowMs <= 17_000; nowMs += 100) {
+    for (let nowMs = 13_000; nowMs <= 18_000; nowMs += 100) {
       table.countdowns.tick(nowMs);
       seen.push(...checkpoint());
     }
-    expect(seen).toEqual([7]);
+    expect(seen).toEqual([6]);
     expect(table.countdowns.earliestExpired()).toBeUndefined();
     table.countdowns.tick(23_100);
     expect(table.countdowns.earliestExpired()).toBe(23_001);

@@ -771,6 +771,16 @@ describe("members of quorate", () => {
     expect(restored.links.about(1n).isActive).toBe(false);
   });
 
+  test("a peer's extension of leases is known only while its link stands", async () => {
+    const [one, two] = [await member(1n), await member(2n)];
+    one.meets(two);
+    two.meets(one);
+    const extensionMs = () => one.links.about(2n).leaseExtensionMs;
+    await expect.poll(extensionMs, { timeout: patienceMs }).toBe(1_234);
+    await two.close();
+    await expect.poll(extensionMs, { timeout: patienceMs }).toBeUndefined();
+  });
+
   test("a member whose release does not know the whole log is refused, and hears that it needs an update", async () => {
     const one = await member(1n, { logFeatureVersion: ownFeatureVersion + 1 });
     const two = await member(2n);

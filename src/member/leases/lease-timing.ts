@@ -1,0 +1,62 @@
+/** Tells the leader's core what its timing of leases depends on: how far away its quorum is, and whether the members can listen. */
+import { isDistant } from "../../core/member/leader-leases.js";
+import { noMember } from "../../core/raft/message.js";
+import type { PartContext } from "../context.js";
+import type { Settings } from "../settings.js";
+
+export class LeaseTiming {
+  private readonly electionMs: number;
+  private tickedMs = Number.POSITIVE_INFINITY;
+  private reportedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    private readonly options: Settings<"memberId" | "heartbeatMs" | "electionTicks" | "renewalTimeoutMs">,
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "handshakeWaitMs">,
+  ) {
+    this.electionMs = options.electionTicks * options.heartbeatMs;
+    deps.driver.onTick((nowMs) => this.tick(nowMs));
+  }
+
+  /** Another member cannot listen. It repeats that twice in each election timeout. */
+  hearBacklog(): void {
+    const { core, clock } = this.deps;
+    core.leases.delayExpiry(clock.monotonicMs() + this.electionMs);
+  }
+
+  private tick(nowMs: number): void {
+    const { core, handshakeWaitMs } = this.deps;
+    // Keep-alives wait in their sockets during a long turn, and at their clients during a handshake.
+    const waitMs = Math.max(nowMs - this.tickedMs, handshakeWaitMs());
+    this.tickedMs = nowMs;
+    const hasLeases = core.state.leases.count > 0;
+    const usesWindow = hasLeases && core.raft.state.role === "leader" && this.isQuorumDistant();
+    core.leases.window.resize(usesWindow ? this.lowestExtensionMs() : 0);
+    // The shortest lease has an election timeout left when its client renews it.
+    if (hasLeases && waitMs > this.electionMs) this.reportBacklog(nowMs);
+  }
+
+  private reportBacklog(nowMs: number): void {
+    const { core, peers } = this.deps;
+    const { memberId, renewalTimeoutMs } = this.options;
+    const { leader } = core.raft.state;
+    if (leader === memberId) core.leases.delayExpiry(nowMs);
+    else if (leader !== noMember && nowMs - this.reportedMs >= this.electionMs / 2) {
+      this.reportedMs = nowMs;
+      // The next report replaces a lost one. etcd and release 0.4 lack the RPC.
+      peers.ask(leader, "delayExpiry", undefined, renewalTimeoutMs).catch(() => {});
+    }
+  }
+
+  private isQuorumDistant(): boolean {
+    const { core, peers } = this.deps;
+    const { voters } = core.raft.state.tracker.config;
+    return 2 * voters.filter((id) => isDistant(peers.about(id).roundTripMs ?? 0)).length >= voters.length;
+  }
+
+  /** Of learners too, as the next leader may promote one. */
+  private lowestExtensionMs(): number {
+    const { core, peers } = this.deps;
+    const others = [...core.raft.state.tracker.progress.keys()].filter((id) => id !== this.options.memberId);
+    return Math.min(this.electionMs, ...others.map((id) => peers.about(id).leaseExtensionMs ?? 0));
+  }
+}
