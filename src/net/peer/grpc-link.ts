@@ -86,7 +86,8 @@ export class GrpcLink implements Link {
       const lane = this.lanes[laneOf(message)];
       if (lane.isOpen && lane.send(encodeParts(message))) continue;
       this.sendFailures.add();
-      this.deps.events.unreachable();
+      // A full lane still delivers what waits in it. Raft would send all that again, at each response of the peer.
+      if (!lane.isOpen) this.deps.events.unreachable();
     }
   }
 

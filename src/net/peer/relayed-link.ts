@@ -31,8 +31,6 @@ export function throughRelay(channel: PeerChannel, lane: LaneName): PeerChannel 
 export interface RelayedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "metrics" | "meet" | "pool"> {
   readonly channels: Readonly<Record<LaneName, PeerChannel>>;
-  /** A message was dropped. */
-  readonly unreachable: () => void;
   /** A call for messages has ended. Not called after `close`. */
   readonly broke: () => void;
 }
@@ -51,11 +49,10 @@ export class RelayedLink implements Carrier {
   }
 
   send(messages: readonly Message[]): void {
-    const { metrics, peer, unreachable } = this.deps;
+    const { metrics, peer } = this.deps;
     for (const message of messages) {
       if (this.lanes[laneOf(message)].outlet.send(encodeParts(message))) continue;
       metrics.counter("etcd_network_peer_sent_failures_total", peer).add();
-      unreachable();
     }
   }
 

@@ -276,7 +276,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(await sendUntilReceived(from, to, heartbeat(1n, 2n, 7))).toMatchObject({ from: 1n, commit: 7 });
     });
 
-    test("for a peer that does not read are dropped above a bound, and reported", async () => {
+    test("for a peer that does not read are dropped above a bound, and counted", async () => {
       const [from, to] = await pair();
       const stopReading = protocol === "grpc" ? () => to.pause() : await readNothing(from);
       stopReading();
@@ -285,7 +285,11 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       const before = from.unreachable.size;
       for (let sent = 0; sent < count; sent++)
         from.links.send([{ type: "MsgProp", from: 1n, to: 2n, term: 0, entries: [entry] }]);
-      expect(from.unreachable.size - before).toBeGreaterThan(count / 4);
+      expect(from.registry.counter("etcd_network_peer_sent_failures_total", "2").value).toBeGreaterThan(
+        count / 4,
+      );
+      // Raft would encode its whole window again at each response, which keeps an overloaded leader busy for minutes.
+      if (protocol === "grpc") expect(from.unreachable.size).toBe(before);
     });
   });
 
