@@ -14,6 +14,8 @@ export interface ConnectionOptions {
   readonly role: "server" | "client";
   readonly concurrentStreamsMax: number;
   readonly keepalive: KeepaliveOptions;
+  /** True for the connections of clients (read-turns.ts). They bring new work, and all others bring work that is under way. */
+  readonly takesTurns?: boolean;
 }
 
 /** Events of a connection, for its owner: a server session or a client's channel. */

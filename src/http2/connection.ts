@@ -49,6 +49,8 @@ export class Connection implements ReceivingEnd {
   readonly receiving: Receiver;
   readonly reads: ReadTurns;
   private readonly resetByUs = new Set<number>();
+  /** Any stream up to this id may have been reset too. A peer that lags answers thousands that have timed out here. */
+  private forgottenResetId = 0;
   private phase: Phase = "open";
   private readonly windowPing = new WindowPing();
   private readonly openedMs = performance.now();
@@ -80,7 +82,7 @@ export class Connection implements ReceivingEnd {
     });
     this.inbound = new Inbound(this);
     socket.setNoDelay(true);
-    this.reads = new ReadTurns(socket, (bytes) => this.received(bytes));
+    this.reads = new ReadTurns(socket, (bytes) => this.received(bytes), options.takesTurns === true);
     socket.on("data", (chunk: Buffer) => this.reads.take(chunk));
     socket.on("drain", () => this.flush());
     socket.on("end", () => this.destroy("the peer closed the connection"));
@@ -127,6 +129,7 @@ export class Connection implements ReceivingEnd {
     if (this.resetByUs.size > http2Limits.resetStreamsRemembered) {
       for (const oldest of this.resetByUs) {
         this.resetByUs.delete(oldest);
+        this.forgottenResetId = Math.max(this.forgottenResetId, oldest);
         break;
       }
     }
@@ -134,7 +137,7 @@ export class Connection implements ReceivingEnd {
   }
 
   wasResetByUs(streamId: number): boolean {
-    return this.resetByUs.has(streamId);
+    return streamId <= this.forgottenResetId || this.resetByUs.has(streamId);
   }
 
   removeStream(stream: Stream): void {

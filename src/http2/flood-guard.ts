@@ -24,6 +24,18 @@ export class FloodGuard {
     http2Limits.idleFramesBurst,
     http2Limits.idleFramesPerSecond,
   );
+  private deadlines = 0;
+
+  /** A call with a deadline may be reset once: under overload, all calls of an ordinary client can time out. */
+  noteDeadline(): void {
+    this.deadlines++;
+  }
+
+  /** Counts a RST_STREAM of the peer in `bucket`, unless a deadline explains it. */
+  takeReset(bucket: TokenBucket): void {
+    if (this.deadlines > 0) this.deadlines--;
+    else bucket.take();
+  }
 }
 
 class TokenBucket {

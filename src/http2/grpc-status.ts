@@ -9,13 +9,19 @@ export function statusTrailers(status: RpcStatus): Buffer {
   return encodeHeaders(statusPairs(status));
 }
 
+/** An overloaded server ends thousands of calls in a row with one status. */
+let last: { readonly status: RpcStatus; readonly httpStatus: number; readonly block: Buffer } | undefined;
+
 /** Head and trailers in one block ("Trailers-Only"), for a call that ends without a response. */
 export function trailersOnly(status: RpcStatus, httpStatus = 200): Buffer {
-  return encodeHeaders([
+  if (last?.status === status && last.httpStatus === httpStatus) return last.block;
+  const block = encodeHeaders([
     [":status", String(httpStatus)],
     ["content-type", "application/grpc"],
     ...statusPairs(status),
   ]);
+  last = { status, httpStatus, block };
+  return block;
 }
 
 function statusPairs(status: RpcStatus): HeaderPair[] {

@@ -116,7 +116,7 @@ export class InboundHeaders {
     if (!this.streamIds.opensStream(streamId)) {
       this.streamIds.checkNotIdle(streamId, "HEADERS");
       if (this.connection.wasResetByUs(streamId)) {
-        this.connection.floods.idleFrames.take();
+        if (this.connection.options.role === "server") this.connection.floods.idleFrames.take();
         return;
       }
       throw new ConnectionError(ErrorCode.StreamClosed, `HEADERS on stream ${streamId}, which is over`);

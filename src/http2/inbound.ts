@@ -130,7 +130,7 @@ export class Inbound implements FrameSink {
     if (stream === undefined) {
       this.streamIds.checkNotIdle(streamId, "DATA");
       if (connection.wasResetByUs(streamId)) {
-        connection.floods.idleFrames.take();
+        if (connection.options.role === "server") connection.floods.idleFrames.take();
         return;
       }
       throw new StreamError(streamId, ErrorCode.StreamClosed, "DATA on a closed stream");
@@ -177,13 +177,13 @@ export class Inbound implements FrameSink {
     const stream = connection.streams.get(streamId);
     if (stream === undefined) {
       this.streamIds.checkNotIdle(streamId, "RST_STREAM");
-      connection.floods.idleFrames.take();
+      connection.floods.takeReset(connection.floods.idleFrames);
       return;
     }
     const { handler } = stream;
     connection.removeStream(stream);
     handler?.closed(bytes.readUInt32BE(start) as ErrorCode);
-    if (connection.options.role === "server") connection.floods.resets.take();
+    if (connection.options.role === "server") connection.floods.takeReset(connection.floods.resets);
   }
 
   /** Section 6.5. */

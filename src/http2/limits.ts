@@ -99,8 +99,11 @@ export const http2Limits = {
   readMsMax: 2,
   /** Frames between two looks at the clock: below half a millisecond. */
   framesPerLook: 64,
-  /** After a read of this size there may be more to read: it is the longest record of TLS. */
-  longReadBytesMin: 16 * kib,
+  /** A connection that stays behind also gets this part of the time since then. All such connections share at most so many ms. */
+  catchUpReadPart: 1 / 16,
+  catchUpReadMsMax: 20,
+  /** The time counts only after so many bytes, so that single requests cost no look at the clock. */
+  untimedReadBytesMax: 4 * kib,
   /** A message that arrived in a chunk of up to this size is never copied out of the chunk. */
   sharedChunkBytes: 1 * kib,
   /** Longest request that a method with memory of its own accepts before its handler knows the caller. */
@@ -117,7 +120,7 @@ export const http2Limits = {
   streamSendBytesMax: 256 * kib,
   /** So much more may wait if the peer's windows allow it: the largest send buffer that Linux gives a socket by default. */
   burstBytesMax: 4 * mib,
-  /** Bytes in one write to a socket: enough to fill the kernel's buffer, few enough to keep the event loop responsive. */
+  /** Bytes in one write to a socket, unless much more waits: enough to fill the kernel's buffer, few enough to keep the event loop responsive. */
   outputFlushBytes: 256 * kib,
   /** Messages of streams are sent before the end of the turn once this much is waiting: it fits well into a core's cache. */
   outputEarlyFlushBytes: 64 * kib,

@@ -194,9 +194,13 @@ export class Sender {
    * up, or no stream can send. Returns true if streams can continue after a flush.
    */
   pump(): boolean {
-    const { output, windows } = this.deps;
+    if (this.round.size === 0) return false;
+    const { output, windows, account } = this.deps;
+    // A TLS socket takes one write in each turn. With a fixed size, long turns would make more entries and events than they send.
+    const backlogBytes = account.isCongested ? 0 : Math.min(this.waitingBytes / 2, http2Limits.burstBytesMax);
+    const flushBytes = Math.max(http2Limits.outputFlushBytes, backlogBytes);
     for (const stream of this.round) {
-      if (output.congested || output.queuedBytes >= http2Limits.outputFlushBytes) return !output.congested;
+      if (output.congested || output.queuedBytes >= flushBytes) return !output.congested;
       const outbox = stream.openOutbox();
       if (windows.sendBytes <= 0 && needsWindow(outbox)) return false;
       this.round.delete(stream);

@@ -89,6 +89,7 @@ export class ServerSession implements ConnectionOwner {
 
   private call(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
     const { service } = this.deps;
+    if (head.timeoutMs !== undefined) this.connection.floods.noteDeadline();
     const refusal = refuse(head);
     if (refusal !== undefined) return this.refused(stream, refusal);
     const served = service.find(head.path);

@@ -15,6 +15,7 @@ import {
   type GrpcChannel,
   type GrpcChannelSettings,
 } from "../../src/http2/client.js";
+import { http2Limits } from "../../src/http2/limits.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { makeCertificates } from "../support/certificates.js";
 import { bidi, commonMethods, RawPeer, startServer, staticTls, type TestServer } from "./support.js";
@@ -318,3 +319,23 @@ describe("the life of a server's connections", () => {
     for (const channel of channels) channel.close();
   });
 });
+
+test.for(["Echo", "Never"])(
+  "thousands of calls of %s that time out close the connection at neither end",
+  async (name) => {
+    const server = await startServer({ methods: commonMethods, concurrentStreamsMax: 2 ** 16 });
+    const channel = await connectGrpc({ ...channelOptions, port: server.port });
+    try {
+      for (let at = 0; at < 2 * http2Limits.streamResetsBurst; at++) {
+        const call = channel.openStream(`/test.Test/${name}`, { "grpc-timeout": "1H" }, collector().events);
+        call.write(Buffer.of(1));
+        call.end();
+        call.cancel();
+      }
+      expect([...(await channel.unary("/test.Test/Echo", Buffer.of(2), noMetadata))]).toEqual([2]);
+    } finally {
+      channel.close();
+      await server.close();
+    }
+  },
+);

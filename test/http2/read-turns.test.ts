@@ -20,14 +20,29 @@ test("a read with thousands of requests is handled in several turns, and nothing
   });
   const calls: string[] = [];
   const socket = { pause: () => calls.push("pause"), resume: () => calls.push("resume") };
-  const reads = new ReadTurns(socket as unknown as Socket, (bytes) => reader.push(bytes));
+  const reads = new ReadTurns(socket as unknown as Socket, (bytes) => reader.push(bytes), true);
   reads.take(Buffer.concat(Array.from({ length: requests }, () => frame)));
   let turns = 0;
   for (; handled < requests; turns++) {
     expect(calls).not.toContain("resume");
     await nextTurn();
   }
-  expect(turns).toBeGreaterThan(3);
+  expect(turns).toBeGreaterThan(1);
+  await nextTurn();
   expect(calls.at(-1)).toBe("resume");
   expect(handled).toBe(requests);
+});
+
+test.for([
+  ["a client take turns", true, 1],
+  ["another member are handled at once", false, 10],
+] as const)("the short TLS records of %s", ([, takesTurns, expected]) => {
+  let handled = 0;
+  const handle = (): undefined => {
+    handled++;
+    for (const untilMs = performance.now() + http2Limits.readMsMax; performance.now() < untilMs; );
+  };
+  const reads = new ReadTurns({ pause: () => {}, resume: () => {} } as unknown as Socket, handle, takesTurns);
+  for (let at = 0; at < 10; at++) reads.take(Buffer.alloc(4_200));
+  expect(handled).toBe(expected);
 });

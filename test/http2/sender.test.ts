@@ -130,6 +130,19 @@ test.each([4, http2Limits.outputReferenceBytesMin - 1])(
   },
 );
 
+test("a stream that gets a megabyte in each turn, and one write, builds up no backlog", () => {
+  const { sender, output, windows } = new Fixture();
+  const stream = new Stream(1, 2 ** 30, 0);
+  const events = Buffer.alloc(2 ** 20);
+  windows.sendBytes = 2 ** 30;
+  for (let turn = 0; turn < 10; turn++) {
+    sender.data(stream, nothing, events, events.length);
+    sender.pump();
+    output.flush();
+  }
+  expect(sender.waitingBytes).toBeLessThanOrEqual(events.length);
+});
+
 test("a message of 200,000 parts can wait for its window", () => {
   const { sender, sent } = bound(new Fixture());
   const parts = new Array<Uint8Array>(200_000).fill(Buffer.from("p"));
