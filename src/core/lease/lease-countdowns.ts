@@ -17,6 +17,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
+import { MinHeap } from "../../base/min-heap.js";
 import {
   checkpointEveryMs,
   firstCheckpointMs,
@@ -29,7 +30,6 @@ import { Countdown, type Lease, type RenewalTicket } from "./lease.js";
 import type { LeaseMetrics } from "./lease-metrics.js";
 import type { KeptSeconds } from "./renewal.js";
 import { type RenewalAnswer, WaitingKeepAlives } from "./waiting-keep-alives.js";
-import { WakeQueue } from "./wake-queue.js";
 
 /** No lease ends later than this for a backlog. gRPC's clients wait 20 s for a handshake, and must be able to try again. */
 export const expiryDelayMsMax = 30_000;
@@ -41,7 +41,7 @@ export class LeaseCountdowns {
   private nowMs = 0;
   /** Deadlines and checkpoints up to this time are due. It lags behind `nowMs` after a backlog, and never decreases. */
   private dueMs = 0;
-  private readonly queue = new WakeQueue<Countdown>();
+  private readonly queue = new MinHeap<Countdown>();
   /** Countdowns that start at the next tick; where they are many, at several ticks. */
   private fresh: Countdown[] = [];
   private expired: Countdown[] = [];
@@ -170,7 +170,7 @@ export class LeaseCountdowns {
     this.startFresh();
     for (let woken = 0; woken < limits.leaseWakesPerTickMax; woken++) {
       const countdown = this.queue.first;
-      if (countdown === undefined || countdown.wakeMs > this.dueMs) return;
+      if (countdown === undefined || countdown.rank > this.dueMs) return;
       this.queue.remove(countdown);
       this.wake(countdown);
     }
@@ -212,7 +212,7 @@ export class LeaseCountdowns {
     if (countdown === undefined || !countdown.isEnding) return;
     countdown.isEnding = false;
     this.endingCount--;
-    countdown.wakeMs = this.dueMs + limits.leaseRevokeRetryMs;
+    countdown.rank = this.dueMs + limits.leaseRevokeRetryMs;
     this.queue.add(countdown);
   }
 
@@ -327,7 +327,7 @@ export class LeaseCountdowns {
   }
 
   private sleep(countdown: Countdown): void {
-    countdown.wakeMs = Math.min(countdown.deadlineMs, countdown.checkpointMs);
+    countdown.rank = Math.min(countdown.deadlineMs, countdown.checkpointMs);
     this.queue.add(countdown);
   }
 

@@ -2,8 +2,8 @@
 
 import type { LeaseId } from "../../base/brand.js";
 import { field, messageReader } from "../../base/message-reader.js";
+import type { Ranked } from "../../base/min-heap.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
-import type { Sleeper } from "./wake-queue.js";
 
 const idField = 1;
 const ttlField = 2;
@@ -66,7 +66,7 @@ export type RenewalTicket = number;
  * There may be millions of them. Times are whole milliseconds and never infinite, so V8 stores them in the object itself
  * and not in a separate one of 16 bytes each. The fields that a keep-alive reads stand together at the front.
  */
-export class Countdown implements Sleeper {
+export class Countdown implements Ranked {
   /** Time to live that starts to count at the next tick; 0 while it counts already. */
   freshMs = 0;
   /** When the lease runs out. Like `checkpointMs`, it is valid only while `freshMs` is 0. */
@@ -75,7 +75,8 @@ export class Countdown implements Sleeper {
   wasRenewed = false;
   /** Checkpoints that were proposed and are not applied yet. */
   checkpointsOut = 0;
-  wakeMs = 0;
+  /** When it is looked at next: at its deadline, or for a checkpoint. */
+  rank = 0;
   queuePosition = -1;
   /** When the next checkpoint is due. */
   checkpointMs = 0;

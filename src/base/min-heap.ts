@@ -1,26 +1,26 @@
 /**
- * Min-heap by wake time. Each item stores its index, so that removing one costs O(log n) too, and a removed item does not
- * stay in memory until its time.
+ * Min-heap by rank. Each item stores its index, so that removing one costs O(log n) too, and a removed item does not
+ * stay in memory until its turn.
  *
- * Example: woken at 5, 9, 7 → [5, 9, 7]; `add` 6 → [5, 6, 7, 9]; `remove` of 5 → [6, 9, 7].
+ * Example: ranks 5, 9, 7 → [5, 9, 7]; `add` 6 → [5, 6, 7, 9]; `remove` of 5 → [6, 9, 7].
  */
-import { assert } from "../../base/assert.js";
+import { assert } from "./assert.js";
 
-export interface Sleeper {
-  /** Time to wake. It may change only while the item is in no queue. */
-  wakeMs: number;
+export interface Ranked {
+  /** It may change only while the item is in no queue. */
+  rank: number;
   /** Index in the heap; −1 outside. Only the queue writes it. */
   queuePosition: number;
 }
 
-export class WakeQueue<Item extends Sleeper> {
+export class MinHeap<Item extends Ranked> {
   private readonly heap: Item[] = [];
 
   get size(): number {
     return this.heap.length;
   }
 
-  /** The item with the earliest time. */
+  /** The item with the lowest rank. */
   get first(): Item | undefined {
     return this.heap[0];
   }
@@ -54,7 +54,7 @@ export class WakeQueue<Item extends Sleeper> {
     while (at > 0) {
       const parentAt = (at - 1) >> 1;
       const parent = heap[parentAt]!;
-      if (parent.wakeMs <= item.wakeMs) break;
+      if (parent.rank <= item.rank) break;
       this.place(parent, at);
       at = parentAt;
     }
@@ -68,9 +68,9 @@ export class WakeQueue<Item extends Sleeper> {
       let childAt = 2 * at + 1;
       if (childAt >= heap.length) break;
       const right = heap[childAt + 1];
-      if (right !== undefined && right.wakeMs < heap[childAt]!.wakeMs) childAt++;
+      if (right !== undefined && right.rank < heap[childAt]!.rank) childAt++;
       const child = heap[childAt]!;
-      if (item.wakeMs <= child.wakeMs) break;
+      if (item.rank <= child.rank) break;
       this.place(child, at);
       at = childAt;
     }

@@ -1,10 +1,10 @@
 /** If these fail, leases end late or never. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Sleeper, WakeQueue } from "../../../src/core/lease/wake-queue.js";
+import { MinHeap, type Ranked } from "../../src/base/min-heap.js";
 
 const step = fc.oneof(
-  fc.record({ kind: fc.constant("add" as const), wakeMs: fc.integer({ min: 0, max: 50 }) }),
+  fc.record({ kind: fc.constant("add" as const), rank: fc.integer({ min: 0, max: 50 }) }),
   fc.record({ kind: fc.constant("remove" as const), at: fc.nat() }),
   fc.record({ kind: fc.constant("first" as const) }),
 );
@@ -12,9 +12,9 @@ const step = fc.oneof(
 test("the first item has the earliest wake time, after any additions and removals", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const queue = new WakeQueue<Sleeper>();
-      const asleep = new Set<Sleeper>();
-      const remove = (sleeper: Sleeper | undefined): void => {
+      const queue = new MinHeap<Ranked>();
+      const asleep = new Set<Ranked>();
+      const remove = (sleeper: Ranked | undefined): void => {
         if (sleeper === undefined) return;
         queue.remove(sleeper);
         asleep.delete(sleeper);
@@ -22,22 +22,22 @@ test("the first item has the earliest wake time, after any additions and removal
       };
       for (const action of steps) {
         if (action.kind === "add") {
-          const sleeper = { wakeMs: action.wakeMs, queuePosition: -1 };
+          const sleeper = { rank: action.rank, queuePosition: -1 };
           queue.add(sleeper);
           asleep.add(sleeper);
         } else if (action.kind === "remove") remove([...asleep][action.at % Math.max(1, asleep.size)]);
         else remove(queue.first);
         expect(queue.size).toBe(asleep.size);
-        const earliest = Math.min(...[...asleep].map(({ wakeMs }) => wakeMs));
-        expect(queue.first?.wakeMs ?? Number.POSITIVE_INFINITY).toBe(earliest);
+        const earliest = Math.min(...[...asleep].map(({ rank }) => rank));
+        expect(queue.first?.rank ?? Number.POSITIVE_INFINITY).toBe(earliest);
       }
     }),
   );
 });
 
 test("clearing removes all items, and they can be added again", () => {
-  const queue = new WakeQueue<Sleeper>();
-  const sleepers = [3, 1, 2].map((wakeMs) => ({ wakeMs, queuePosition: -1 }));
+  const queue = new MinHeap<Ranked>();
+  const sleepers = [3, 1, 2].map((rank) => ({ rank, queuePosition: -1 }));
   for (const sleeper of sleepers) queue.add(sleeper);
   queue.clear();
   expect(queue.first).toBeUndefined();
