@@ -22,15 +22,17 @@ export interface Cause {
 export const slowRequests = "etcdGRPCRequestsSlow critical";
 export const quotaBytes = 64 * 1024 * 1024;
 
+async function slowLinks({ victims, ground }: Field): Promise<() => unknown> {
+  const all = Array.from({ length: victims.count }, (_, at) => at);
+  const routes = all.flatMap((from) => victims.others(from).map((to): Route => [from, to]));
+  return ground.links.impose({ routes, cut: false, delayMs: 100, jitterMs: 0, lossRate: 0 });
+}
+
 export const causes: readonly Cause[] = [
   {
     name: "slow links",
     alerts: ["etcdMemberCommunicationSlow warning"],
-    begin: async ({ victims, ground }) => {
-      const all = Array.from({ length: victims.count }, (_, at) => at);
-      const routes = all.flatMap((from) => victims.others(from).map((to): Route => [from, to]));
-      return ground.links.impose({ routes, cut: false, delayMs: 100, jitterMs: 0, lossRate: 0 });
-    },
+    begin: slowLinks,
   },
   {
     name: "slow disks",
@@ -72,6 +74,28 @@ export const causes: readonly Cause[] = [
     begin: async ({ victims, ground }) => {
       await ground.faultyDisks?.fail(victims.member(0), "lateSyncs");
       return () => ground.faultyDisks?.fail(victims.member(0), "nothing");
+    },
+  },
+  {
+    name: "more writes than slow links carry in time",
+    alerts: ["Overloaded warning"],
+    begin: async (field) => {
+      const heal = await slowLinks(field);
+      const headers = { "Grpc-Timeout": "300m" };
+      const body = JSON.stringify({ key: Buffer.alloc(200_000).toString("base64") });
+      // A delete of a missing key fills the window, and not the store.
+      const url = `${field.victims.urls[0]}/v3/kv/deleterange`;
+      const burst = (): void => {
+        for (let at = 0; at < 60; at++)
+          fetch(url, { method: "POST", headers, body })
+            .then((answer) => answer.text())
+            .catch(() => {});
+      };
+      const timer = setInterval(burst, 1_500);
+      return () => {
+        clearInterval(timer);
+        return heal();
+      };
     },
   },
   {

@@ -68,6 +68,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} would not rebuild a member that loses its data ({{ $labels.cause }}). See quorate why."
 
+      - alert: Overloaded
+        expr: rate(quorate_admission_refused_total{job="quorate"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses calls because of overload. quorate why names the client."
+
       - alert: StoreAlmostFull
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes{job="quorate"}

@@ -66,6 +66,9 @@ export interface Trouble {
     /** The same, because the clock there differs, or the quota of one site is too small for the store. */
     { $case: "clock"; value: OtherPlace }
     | { $case: "quota"; value: OtherPlace }
+    | //
+    /** Clients ask for more than the cluster can do. */
+    { $case: "overload"; value: Overload }
     | undefined;
 }
 
@@ -80,6 +83,16 @@ export interface Degraded {
   reason: string;
   /** False with --degraded-mitigation=false. */
   isMitigated: boolean;
+}
+
+export interface Overload {
+  /** Of the client with the most calls waiting at this member. */
+  address: string;
+  /** Empty without authentication. */
+  user: string;
+  /** The longest recent wait for admission. */
+  waitMs: number;
+  isRefusing: boolean;
 }
 
 export interface OtherPlace {
@@ -180,6 +193,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "quota":
         OtherPlace.encode(message.kind.value, writer.uint32(194).fork()).join();
+        break;
+      case "overload":
+        Overload.encode(message.kind.value, writer.uint32(242).fork()).join();
         break;
     }
     return writer;
@@ -342,6 +358,14 @@ export const Trouble: MessageFns<Trouble> = {
             message.kind = { $case: "quota", value: OtherPlace.decode(reader, reader.uint32()) };
             continue;
           }
+          case 30: {
+            if (tag !== 242) {
+              break;
+            }
+
+            message.kind = { $case: "overload", value: Overload.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -465,6 +489,85 @@ export const Degraded: MessageFns<Degraded> = {
             }
 
             message.isMitigated = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseOverload(): Overload {
+  return { address: "", user: "", waitMs: 0, isRefusing: false };
+}
+
+export const Overload: MessageFns<Overload> = {
+  encode(message: Overload, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.address !== "") {
+      writer.uint32(10).string(message.address);
+    }
+    if (message.user !== "") {
+      writer.uint32(18).string(message.user);
+    }
+    if (message.waitMs !== 0) {
+      writer.uint32(25).double(message.waitMs);
+    }
+    if (message.isRefusing !== false) {
+      writer.uint32(32).bool(message.isRefusing);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Overload {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOverload();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.waitMs = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isRefusing = reader.bool();
             continue;
           }
         }

@@ -105,11 +105,11 @@ export async function assembleMember<Peers extends MemberPeers>(
   // Requests of clients.
   const electionMs = options.electionTicks * options.heartbeatMs;
   const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(context);
-  const requests = new MemberRequests(own, { ...context, leaders, space });
+  const requests = new MemberRequests(own, { ...context, leaders, space, output });
   const leases = new LeaseRouter(own, { ...context, leaders, requests });
   const leaseTiming = new LeaseTiming(own, context);
   const hub = openWatchHub({ ...context, keeper });
-  const keys = new LocalKeys(own, { ...context, keeper, hub });
+  const keys = new LocalKeys(own, { ...context, keeper, hub, lists: requests.lists });
   const access = new LocalAccess(core, sessions);
   const timelines = new MemberTimelines({ ...context, requests });
 

@@ -163,6 +163,8 @@ export interface Keys {
   rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait;
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
+  /** Calls `read`, at once unless the client has many lists running. A list runs until its promise settles. Errors: RequestTooManyRequests. */
+  admitList<Result>(caller: Caller, read: () => Result): Result | Promise<Awaited<Result>>;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
   sizeOf(key: string): number;
   /** For a look at many keys in steps. */
@@ -226,6 +228,8 @@ export interface Health {
   readonly healthyPeers: readonly MemberId[];
   /** False if degradation is only reported, and no automatic action follows (--degraded-mitigation). */
   readonly mitigates: boolean;
+  /** Defined while clients ask for more than the cluster can do, and shortly after. It is no degradation. */
+  readonly overload: Overload | undefined;
   /** Calls `listener` after a property has changed, outside a turn of the core. Call the result to stop that. */
   onChange(listener: () => void): () => void;
   /**
@@ -233,6 +237,16 @@ export interface Health {
    * `propose` that has not left this member or is known to be lost. Their error is `error`, or else `notBegunError`. Other writes keep waiting.
    */
   withdraw(select: (caller: Caller) => boolean, error?: Error): void;
+}
+
+export interface Overload {
+  /** Of the client with the most calls waiting. */
+  readonly address: string;
+  /** Empty without authentication. */
+  readonly user: string;
+  /** The longest recent wait for admission. */
+  readonly waitMs: number;
+  readonly isRefusing: boolean;
 }
 
 /** Changes of the members. Any member takes them and brings them to the leader. */

@@ -15,13 +15,18 @@ import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../core/mvcc/watch/watch-stream.js";
 import type { PartContext } from "./context.js";
 import type { KeyNames, Keys } from "./contract.js";
+import type { RunningLists } from "./requests/running-lists.js";
 import type { Settings } from "./settings.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 export class LocalKeys implements Keys {
   constructor(
     private readonly options: Settings<"quotaBytes">,
-    private readonly deps: PartContext<"core"> & { readonly keeper: StoreKeeper; readonly hub: WatchHub },
+    private readonly deps: PartContext<"core"> & {
+      readonly keeper: StoreKeeper;
+      readonly hub: WatchHub;
+      readonly lists: RunningLists;
+    },
   ) {}
 
   /** Dead revisions do not count: the store drops them by itself, and no client could make it do so. */
@@ -42,6 +47,10 @@ export class LocalKeys implements Keys {
 
   openRange(request: RangeRequest, caller: Caller): RangeCursor {
     return this.readableBy(caller).openRange(request);
+  }
+
+  admitList<Result>(caller: Caller, read: () => Result): Result | Promise<Awaited<Result>> {
+    return this.deps.lists.admit(caller, read);
   }
 
   sizeOf(key: string): number {

@@ -11,6 +11,7 @@ import type { DurableLog, SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
+import { RecentSamples } from "./health/gauges.js";
 import type { Batch, LogBacklog } from "./log-backlog.js";
 import type { Settings } from "./settings.js";
 
@@ -29,7 +30,8 @@ export class RaftOutput {
   /** Set by `finished`. */
   private isDraining = false;
   private drained = (): void => {};
-  private readonly syncListeners: ((durationMs: number, nowMs: number) => void)[] = [];
+  /** Of the writes that needed a sync. */
+  readonly syncsMs = new RecentSamples();
 
   constructor(
     private readonly options: Settings<"memberId" | "fsync">,
@@ -51,11 +53,6 @@ export class RaftOutput {
 
   get isWriting(): boolean {
     return this.deps.backlog.writing.length > 0;
-  }
-
-  /** Calls `listener` after each write that needed a sync. */
-  onSynced(listener: (durationMs: number, nowMs: number) => void): void {
-    this.syncListeners.push(listener);
   }
 
   /** Resolves when the log has the snapshot record durably. */
@@ -188,7 +185,7 @@ export class RaftOutput {
     assert(backlog.writing[0]?.appends === appends, "responses leave in the order of their writes");
     if (isOneSync && startedMs !== undefined) {
       const nowMs = clock.monotonicMs();
-      for (const listener of this.syncListeners) listener(nowMs - startedMs, nowMs);
+      this.syncsMs.add(nowMs - startedMs, nowMs);
     }
     try {
       // For a snapshot, `saveSnapshot` has sent the responses.

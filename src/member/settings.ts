@@ -48,6 +48,8 @@ export interface AssembleOptions {
   readonly renewalTimeoutMs: number;
   /** False (the feature gate LeaseCheckpoint): after a change of leader, each lease has its full TTL again. */
   readonly leaseCheckpoints: boolean;
+  /** False: only memory bounds what is in flight, and calls wait in the order of their arrival (feature gate AdmissionControl). */
+  readonly admissionControl: boolean;
   /** For live data; negative: no quota. */
   readonly quotaBytes: number;
   /** End the alarm NOSPACE when there is free space again (--quota-auto-disarm). */

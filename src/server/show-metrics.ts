@@ -157,6 +157,9 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   registry.gauge("etcd_server_proposals_pending").follow(() => requests.proposalsPending);
   registry.follow("etcd_server_proposals_failed_total", () => requests.failures.proposals);
   registry.follow("etcd_server_read_indexes_failed_total", () => requests.failures.reads);
+  registry.follow("quorate_admission_refused_total", () => requests.overload.refusals);
+  const waits = registry.histogram("quorate_admission_wait_seconds");
+  requests.overload.onWait((durationMs) => waits.observe(durationMs / 1_000));
   registry.follow("etcd_server_slow_read_indexes_total", () => core.readsRepeated);
   registry.follow("etcd_server_heartbeat_send_failures_total", () => warnings.lateHeartbeats);
   registry.follow("etcd_server_learner_promote_successes", () => decisions.promotions);

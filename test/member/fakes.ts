@@ -2,6 +2,7 @@
 import { type CoreEvent, type Effects, noEffects } from "../../src/core/member/events.js";
 import type { PartContext } from "../../src/member/context.js";
 import { type Driver, type TurnListener, type TurnStep, turnSteps } from "../../src/member/driver.js";
+import { RecentSamples } from "../../src/member/health/gauges.js";
 import type { StalledWrites } from "../../src/member/health/stalled-writes.js";
 import type { LogBacklog } from "../../src/member/log-backlog.js";
 import type { MemberParts } from "../../src/member/member.js";
@@ -38,5 +39,8 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
   };
   return driver as FakeDriver;
 }
+
+/** Of a log that has not been synced. */
+export const idleOutput = { syncsMs: new RecentSamples() } as Parts["output"];
 
 export const defaultTimers = { heartbeatMs: 100, electionTicks: 10 };

@@ -16,7 +16,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
@@ -31,11 +31,18 @@ function requestsOf(
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
+    output: idleOutput,
     random: seededRandom(1),
     memory: testMemory,
     space: ampleRoom,
   } as unknown as Parts;
-  const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
+  const options = {
+    ...defaultTimers,
+    memberId: member.id,
+    admissionControl: true,
+    requestBytesMax: 10_000,
+    requestTimeoutMs: 5_000,
+  };
   const requests = new MemberRequests(options, deps);
   member.observe = (effects) => requests.observe(effects);
   member.givenUp = (ids) => requests.givenUp(ids);

@@ -12,7 +12,7 @@ import { RequestIds } from "../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
 
 describe("ids of requests", () => {
   test("differ between members and between starts of a member, because logs may still hold earlier ones", () => {
@@ -66,13 +66,23 @@ function startMember(wallMs: number, random: Random): Started {
   const events: CoreEvent[] = [];
   const clock = { nowMs: () => wallMs, monotonicMs: () => 0 };
   const driver = fakeDriver((event) => events.push(event));
-  const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
-  const core = { state: { auth: {}, membership: {} } };
+  const options = {
+    ...defaultTimers,
+    memberId: 2n,
+    admissionControl: true,
+    requestBytesMax: 1_000,
+    requestTimeoutMs: 1_000,
+  };
+  const core = {
+    raft: { state: { tracker: { config: { voters: [1n] } } } },
+    state: { auth: {}, membership: {} },
+  };
   // A proposal goes only to the driver, so the other dependencies are never used.
   const deps = {
     core,
     clock,
     driver,
+    output: idleOutput,
     random,
     requestTimes,
     memory: testMemory,

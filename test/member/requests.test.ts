@@ -21,7 +21,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
 
 function setUp() {
   const cluster = new CoreCluster(3);
@@ -41,11 +41,18 @@ function setUp() {
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
+    output: idleOutput,
     random: seededRandom(1),
     memory: testMemory,
     space: ampleRoom,
   } as unknown as Parts;
-  const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
+  const options = {
+    ...defaultTimers,
+    memberId: member.id,
+    admissionControl: true,
+    requestBytesMax: 10_000,
+    requestTimeoutMs: 5_000,
+  };
   return { cluster, member, clock, events, featureVersions, requests: new MemberRequests(options, deps) };
 }
 

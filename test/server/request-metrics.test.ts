@@ -17,7 +17,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { ReadTimes } from "../../src/net/api/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
-import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
+import { defaultTimers, fakeDriver, idleOutput, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
 
@@ -48,15 +48,25 @@ describe("requests that go through the log", () => {
     const ids: bigint[] = [];
     const deps: Partial<Parts> = {
       clock: clock as Parts["clock"],
-      core: { state: { auth: {}, membership: {} } } as Parts["core"],
+      core: {
+        raft: { state: { tracker: { config: { voters: [1n] } } } },
+        state: { auth: {}, membership: {} },
+      } as unknown as Parts["core"],
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
+      output: idleOutput,
       random: seededRandom(1),
       memory: testMemory,
       space: ampleRoom as unknown as Parts["space"],
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     };
-    const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 5_000 };
+    const options = {
+      ...defaultTimers,
+      memberId: 2n,
+      admissionControl: true,
+      requestBytesMax: 1_000,
+      requestTimeoutMs: 5_000,
+    };
     const member = new MemberRequests(options, deps as Parts);
     const propose = (field: (typeof RequestField)["Put"]) => {
       const answer = member.propose(field, new Uint8Array(), patientClient);

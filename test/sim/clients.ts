@@ -11,7 +11,7 @@ import type { Caller } from "../../src/core/auth/caller.js";
 import { decodeKeyValue } from "../../src/core/mvcc/key-value.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
 import { type RangeRequest, wholeRange } from "../../src/core/mvcc/requests.js";
-import type { ProposalWindow } from "../../src/member/requests/proposal-window.js";
+import type { WaitingWrites } from "../../src/member/requests/waiting-writes.js";
 import { type ClientChecks, checkRead, type OpenWrite } from "./client-checks.js";
 import type { Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
@@ -278,17 +278,17 @@ export function withProposal<Value>(
   proposed: (id: bigint) => void,
   call: () => Value,
 ): Value {
-  // A request may wait in the window, so the core need not get it in this call.
-  const { window } = requests as unknown as { readonly window: ProposalWindow };
-  const { add } = window;
-  window.add = (id, ...rest) => {
-    proposed(id);
-    add.call(window, id, ...rest);
+  // A request may wait for admission, so the core need not get it in this call.
+  const { writes } = requests as unknown as { readonly writes: WaitingWrites };
+  const { add } = writes;
+  writes.add = (proposal) => {
+    add.call(writes, proposal);
+    if (proposal.data !== undefined) proposed(proposal.id);
   };
   try {
     return call();
   } finally {
-    window.add = add;
+    writes.add = add;
   }
 }
 

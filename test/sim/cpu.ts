@@ -30,6 +30,7 @@ export class Cpu {
   private isLooping = false;
   /** Those that have data, by name. */
   private readonly sockets = new Map<string, Unread[]>();
+  private readonly behindSinceUs = new Map<string, number>();
 
   /** `run` runs an event of the process now. */
   constructor(
@@ -68,16 +69,26 @@ export class Cpu {
   }
 
   /** Calls `handle` when the process has read what came earlier on this socket, and has spent `costUs`. */
-  receive(socket: string, costUs: number, handle: () => void): void {
+  receive(socket: string, costUs: number, handle: () => void, hasPriority = false): void {
     const unread = this.sockets.get(socket) ?? [];
     if (unread.push({ leftUs: costUs, handle }) > 1) return;
     this.sockets.set(socket, unread);
-    this.enqueue(() => this.read(socket, unread));
+    this.enqueue(() => this.read(socket, unread, hasPriority));
   }
 
   /** As http2/read-turns.ts. */
-  private read(socket: string, unread: Unread[]): void {
-    for (let turnUs = 1_000 * http2Limits.readMsMax; turnUs > 0 && unread.length > 0; ) {
+  private read(socket: string, unread: Unread[], hasPriority = false): void {
+    const { readMsMax, catchUpReadPart, catchUpReadMsMax } = http2Limits;
+    const { nowUs } = this.scheduler;
+    const sinceUs = this.behindSinceUs.get(socket) ?? nowUs;
+    const catchUpUs = Math.min(
+      catchUpReadPart * (nowUs - sinceUs),
+      (1_000 * catchUpReadMsMax) / this.behindSinceUs.size,
+    );
+    for (
+      let turnUs = hasPriority ? Infinity : 1_000 * readMsMax + Math.round(catchUpUs);
+      turnUs > 0 && unread.length > 0;
+    ) {
       const next = unread[0]!;
       const spentUs = Math.min(turnUs, next.leftUs);
       this.spend(spentUs);
@@ -85,8 +96,13 @@ export class Cpu {
       next.leftUs -= spentUs;
       if (next.leftUs === 0) unread.shift()!.handle();
     }
-    if (unread.length === 0) this.sockets.delete(socket);
-    else this.enqueue(() => this.read(socket, unread));
+    if (unread.length === 0) {
+      this.sockets.delete(socket);
+      this.behindSinceUs.delete(socket);
+      return;
+    }
+    this.behindSinceUs.set(socket, sinceUs);
+    this.enqueue(() => this.read(socket, unread));
   }
 
   private loop(): void {

@@ -200,6 +200,7 @@ export class MemberProcess implements Process {
       preVote: options.preVote,
       advanceFirstElection: true,
       leaseCheckpoints: true,
+      admissionControl: options.admissionControl ?? true,
       degradedMitigation: true,
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,

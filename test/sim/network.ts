@@ -297,7 +297,7 @@ export class Network {
 
   private deliverWhenRead(process: Process, cpu: Cpu, from: Process, bytes: Uint8Array): void {
     const socket = `${from.name} ${laneOf(decodeMessage(bytes))}`;
-    cpu.receive(socket, cpu.messageUs(bytes.length), () => this.deliver(process, from, [bytes]));
+    cpu.receive(socket, cpu.messageUs(bytes.length), () => this.deliver(process, from, [bytes]), true);
   }
 
   private deliver(process: Process, from: Process, batch: readonly Uint8Array[]): void {

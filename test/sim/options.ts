@@ -82,6 +82,8 @@ export interface SimOptions {
   readonly preVote: boolean;
   /** Absent: work takes no time. */
   readonly cpu?: CpuCosts;
+  /** Default: true. */
+  readonly admissionControl?: boolean;
   readonly bug: PlantedBug | undefined;
   /** Keep every line of the trace, including each message and request. */
   readonly verbose: boolean;

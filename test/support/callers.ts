@@ -54,3 +54,9 @@ export function servedByVoter(methods: readonly ServiceMethod[]): readonly RpcMe
     registry: new MetricRegistry(),
   });
 }
+
+/** The caller of a put or a range on the connection from `peer`, "host:port". */
+export function clientAt(peer: string): Caller {
+  const call = { ...patientCall, peer };
+  return { ...patientClient, call, oneStepCall: call };
+}

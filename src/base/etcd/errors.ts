@@ -105,6 +105,9 @@ export function storeError(code: PlainErrorCode): StoreError {
   return new StoreError({ code });
 }
 
+/** One for all refusals: a new error would record its stack, which costs more than a put. */
+export const tooManyRequests = storeError("RequestTooManyRequests");
+
 /** NoSpace, with the reason after etcd's text. */
 export function noSpaceError(reason: string): StoreError {
   const [status, text] = failures.NoSpace;

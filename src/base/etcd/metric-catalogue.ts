@@ -249,6 +249,11 @@ export const metricCatalogue = {
   ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
   quorate_start_waiting: gauge("1 while this process waits to become a member, for this reason", ["reason"]),
+  quorate_admission_wait_seconds: histogram(
+    "Time in the admission queue, of the calls that had to wait",
+    fromMilliseconds,
+  ),
+  quorate_admission_refused_total: counter("Calls that this member has refused because of overload"),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
     "reason",

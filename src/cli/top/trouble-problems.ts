@@ -1,6 +1,6 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../../base/printed-text.js";
-import type { Degraded, OtherPlace, Trouble } from "../../gen/trouble.js";
+import type { Degraded, OtherPlace, Overload, Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
 type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
@@ -70,6 +70,8 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
     }
     case "degraded":
       return { about: name, ...degradedProblem(kind.value, name) };
+    case "overload":
+      return { about: name, ...overloadProblem(kind.value, name) };
     case "disk":
     case "memory":
       return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
@@ -152,6 +154,16 @@ function degradedProblem({ reason: said, isMitigated }: Degraded, name: string):
     : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
   const [reason, advice = usual] = said.split("; ");
   return { text: `${name} is degraded: ${reason}`, advice };
+}
+
+function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Problem {
+  const client = user === "" ? address : `the user ${user} at ${address}`;
+  const refusals = isRefusing ? ", and some are refused" : "";
+  return {
+    text: `${name} is overloaded, most of all by ${client}: calls wait ${(waitMs / 1_000).toFixed(1)} s${refusals}`,
+    advice:
+      "Lighter clients and keep-alives go first. Slow that client down, or give the members more CPU time or faster disks",
+  };
 }
 
 function shortageProblem(kind: "disk" | "memory", said: string, name: string): Problem {

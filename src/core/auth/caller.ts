@@ -22,11 +22,20 @@ export interface Caller {
   /** "json": through the JSON gateway. "peer": from another member. "inside": from this process. */
   readonly way: "grpc" | "json" | "peer" | "inside";
   /** Once it is cancelled, a write that has not left this member is dropped. Undefined where no client can cancel. */
-  readonly call?: { readonly cancelled: boolean; readonly isHalfClosed?: boolean } | undefined;
+  readonly call?: ClientCall | undefined;
   /** The client's call, if it makes at most one request that has an effect. It can start again elsewhere while that request waits. */
   readonly oneStepCall?: OneStepCall | undefined;
   /** Undefined for a call that is not traced. */
   readonly trace?: CallTrace | undefined;
+}
+
+export interface ClientCall {
+  readonly cancelled: boolean;
+  readonly isHalfClosed?: boolean;
+  /** Address of the client, "host:port". */
+  readonly peer?: string;
+  /** The same object for all calls of a connection. */
+  readonly account?: { readonly heldBytes: number };
 }
 
 export interface OneStepCall {
@@ -42,6 +51,18 @@ export interface CallTrace {
 
 export function isCancelled({ call }: Caller): boolean {
   return call?.cancelled === true && call.isHalfClosed !== true;
+}
+
+/** The address of a client without its port. */
+export function hostOf(call: Pick<ClientCall, "peer"> | undefined): string {
+  return call?.peer?.slice(0, call.peer.lastIndexOf(":")) ?? "";
+}
+
+/** Who takes turns under overload: a connection. For JSON it is a host, because HTTP/1.1 needs a connection for each waiting call. */
+export function clientOf({ call, way }: Caller): unknown {
+  if (way === "json") return hostOf(call);
+  // A forwarded call has its client's address, but not its account. A unix socket has no address.
+  return call?.peer === ":0" ? call.account : call?.peer;
 }
 
 /** For a write that completes what the call has begun. It is proposed also if the client has gone. */

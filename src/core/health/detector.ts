@@ -57,6 +57,8 @@ export interface Symptoms {
   readonly isNearBound: boolean;
   /** True if its disk has no space for the leader's entries. It learns of no commit then, so its watches would stall unnoticed. */
   readonly isPaused: boolean;
+  /** True while calls wait for admission. Long turns then make all writes to the log seem slow. */
+  readonly isOverloaded?: boolean;
   readonly cpuWaitMs: number;
   /** Steps for which the oldest request has waited, or a committed entry for being applied. */
   readonly waitSteps: number;
@@ -111,7 +113,8 @@ export class HealthDetector {
     const isWorse = (ownMs: number, figure: (vitals: Vitals) => number | undefined): boolean =>
       isMajority(reporting, ({ vitals }) => clearFactor * (figure(vitals) ?? ownMs) <= ownMs);
     const syncMs = Math.max(own.syncMs, own.writeAgeMs);
-    const isSlow = syncMs >= slowSyncMs && isWorse(syncMs, (vitals) => vitals.syncMs);
+    const slowMs = own.isOverloaded && !own.isNearBound ? stalledSyncMs : slowSyncMs;
+    const isSlow = syncMs >= slowMs && isWorse(syncMs, (vitals) => vitals.syncMs);
 
     cutOff.step(this.isCutOff(own, peers, reporting));
     // Calls move before the bound is reached. Writes that are proposed here would then wait for the disk.

@@ -1,6 +1,6 @@
 /**
  * Requests that wait to be proposed. All requests of one turn are proposed together. They wait while there is no leader, or
- * while its log has no room. Their callers have a time limit, and bound their bytes (member/requests/proposal-window.ts).
+ * while its log has no room. Their callers have a time limit, and bound their bytes (member/requests/writes-in-flight.ts).
  */
 import type { RequestId } from "../../base/brand.js";
 

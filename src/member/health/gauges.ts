@@ -52,8 +52,8 @@ export class CpuWaitGauge {
 
   constructor(private readonly deps: PartContext<"clock" | "cpuTimeMs">) {}
 
-  /** Takes one sample, unless one is under way. */
-  sample(): void {
+  /** Takes one sample, unless one is under way. Each ms of CPU time explains `ownFactor` ms of lateness. */
+  sample(ownFactor = 1): void {
     if (this.cancel !== undefined) return;
     const { clock, cpuTimeMs } = this.deps;
     const delayMs = delaysMs[this.count++ % delaysMs.length]!;
@@ -62,7 +62,7 @@ export class CpuWaitGauge {
     this.cancel = clock.after(delayMs, () => {
       this.cancel = undefined;
       const nowMs = clock.monotonicMs();
-      this.waitsMs.add(Math.max(0, nowMs - dueMs - (cpuTimeMs() - usedMs)), nowMs);
+      this.waitsMs.add(Math.max(0, nowMs - dueMs - ownFactor * (cpuTimeMs() - usedMs)), nowMs);
     });
   }
 

@@ -16,7 +16,7 @@ import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
 import type { DiskIntake } from "../space/disk-intake.js";
-import { CpuWaitGauge, RecentSamples } from "./gauges.js";
+import { CpuWaitGauge } from "./gauges.js";
 import type { MemberHealth } from "./member-health.js";
 import { PeerProbes } from "./peer-probes.js";
 
@@ -41,7 +41,6 @@ export interface HealthMonitorDeps
 
 export class HealthMonitor {
   private readonly detector = new HealthDetector();
-  private readonly syncsMs = new RecentSamples();
   private readonly cpu: CpuWaitGauge;
   private readonly probes: PeerProbes;
   private readonly stepMs: number;
@@ -57,13 +56,12 @@ export class HealthMonitor {
     private readonly options: Settings<"memberId" | "degradedMitigation"> & Timers,
     private readonly deps: HealthMonitorDeps,
   ) {
-    const { driver, output } = deps;
+    const { driver } = deps;
     this.stepMs = Math.max(options.heartbeatMs, healthFigures.stepMsMin);
     this.until.starting = this.stepsIn(startMs);
     const timeoutMs = options.heartbeatMs * options.electionTicks;
     this.probes = new PeerProbes({ timeoutMs, stepMs: this.stepMs }, deps);
     this.cpu = new CpuWaitGauge(deps);
-    output.onSynced((durationMs, nowMs) => this.syncsMs.add(durationMs, nowMs));
     driver.onHeartbeat((from) => this.heardAt.set(from, this.now));
     driver.on("behind", ({ applied, reads, renewals }) => {
       if (applied.length + reads.length + renewals.length > 0) this.until.busy = this.now + busySteps;
@@ -78,14 +76,14 @@ export class HealthMonitor {
 
   /** Answers the probe of another member. */
   vitals(): Vitals {
-    const { core, driver, clock } = this.deps;
+    const { core, driver, clock, output } = this.deps;
     // A follower that rests has not counted the ticks since its last heartbeat.
     driver.stayAwake();
     this.until.busy = this.now + busySteps;
     const nowMs = clock.monotonicMs();
     const leader = this.probes.peer(core.raft.state.leader);
     return {
-      syncMs: Math.max(this.syncsMs.median(nowMs) ?? this.syncsMs.last, this.writeAgeMs(nowMs)),
+      syncMs: Math.max(output.syncsMs.median(nowMs) ?? output.syncsMs.last, this.writeAgeMs(nowMs)),
       cpuWaitMs: this.cpu.waitsMs.median(nowMs),
       applied: core.applied,
       hasLeader: this.hasContact && !(leader?.isCallable === true && isSilent(leader)),
@@ -113,7 +111,9 @@ export class HealthMonitor {
     const isProbing = this.now >= until.starting && detector.wantsProbes(own);
     const voters = isProbing ? jointVoterIds(tracker.config) : [];
     detector.step(own, probes.step(voters.filter((id) => id !== this.options.memberId)));
-    if (this.now++ < until.busy) this.cpu.sample();
+    // Overload takes any member to its CPU limit. Another one is then clearly better off only if a whole core would be.
+    const ownFactor = this.deps.requests.overload.hasWaits ? healthFigures.clearFactor : 1;
+    if (this.now++ < until.busy) this.cpu.sample(ownFactor);
     if (isProbing) driver.stayAwake();
     if (detector.degradation === undefined && health.degradation === undefined) return;
     // A tick can come in the middle of a request or a turn (ticks.ts).
@@ -150,7 +150,7 @@ export class HealthMonitor {
   }
 
   private symptoms(nowMs: number): Symptoms {
-    const { core, requests } = this.deps;
+    const { core, requests, output } = this.deps;
     const { role, leader, tracker, log } = core.raft.state;
     const { applied } = core;
     if (this.unapplied === undefined || this.unapplied.index <= applied)
@@ -161,12 +161,13 @@ export class HealthMonitor {
       isVoter: tracker.progress.get(this.options.memberId)?.isLearner === false,
       leader,
       hasContact: this.hasContact,
-      syncMs: this.syncsMs.min(nowMs) ?? 0,
+      syncMs: output.syncsMs.min(nowMs) ?? 0,
       writeAgeMs: this.writeAgeMs(nowMs),
       isNearBound:
         2 * log.memory.unsyncedBytes > this.deps.memory.shares.unsyncedBytesMax ||
         2 * core.state.records.pendingBytes > this.deps.memory.shares.pendingRevisionBytesMax,
       isPaused: this.deps.intake.isPaused,
+      isOverloaded: requests.overload.hasWaits,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

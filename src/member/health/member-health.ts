@@ -3,7 +3,7 @@ import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type Degradation, servesDespite } from "../../core/health/degradation.js";
-import type { Health } from "../contract.js";
+import type { Health, Overload } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 
@@ -16,9 +16,13 @@ export class MemberHealth implements Health {
 
   constructor(
     options: Settings<"degradedMitigation">,
-    private readonly deps: { readonly requests: Pick<MemberRequests, "withdraw"> },
+    private readonly deps: { readonly requests: Pick<MemberRequests, "withdraw" | "overload"> },
   ) {
     this.mitigates = options.degradedMitigation;
+  }
+
+  get overload(): Overload | undefined {
+    return this.deps.requests.overload.current;
   }
 
   onChange(listener: () => void): () => void {

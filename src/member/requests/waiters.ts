@@ -4,7 +4,7 @@
  * in them. So each small collection would copy waiters that nobody needs: four times as much, and a tenth of the time of a put.
  */
 import { assert } from "../../base/assert.js";
-import { storeError } from "../../base/etcd/errors.js";
+import { tooManyRequests } from "../../base/etcd/errors.js";
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 
@@ -49,7 +49,7 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
    */
   add(item: Item): void {
     if (this.waiting >= limits.waitingRequestsMax || this.next - this.first >= limits.waitPlacesMax)
-      throw storeError("RequestTooManyRequests");
+      throw tooManyRequests;
     if (this.next - this.first === this.ring.length) this.resize(this.ring.length * 2);
     const slot = this.next++ % this.ring.length;
     this.waiting++;
@@ -68,12 +68,14 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     return isInRing ? this.ring[ticket % this.ring.length] : undefined;
   }
 
-  /** All waiters, the oldest first. */
-  *entries(): Generator<readonly [WaitTicket, Item]> {
+  /** The waiters that pass `test`, the oldest first. */
+  filter(test: (item: Item) => boolean): Item[] {
+    const items: Item[] = [];
     for (let ticket = this.first; ticket < this.next; ticket++) {
       const item = this.get(ticket);
-      if (item !== undefined) yield [ticket, item];
+      if (item !== undefined && test(item)) items.push(item);
     }
+    return items;
   }
 
   /** Returns the waiter that had `ticket`; undefined where none has it any more. */
@@ -95,7 +97,9 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     if (nowMs < this.earliestMs) return [];
     const expired: WaitTicket[] = [];
     this.earliestMs = Number.POSITIVE_INFINITY;
-    for (const [ticket, item] of [...this.entries()]) {
+    for (let { first: ticket, next } = this; ticket < next; ticket++) {
+      const item = this.get(ticket);
+      if (item === undefined) continue;
       if (item.untilMs <= nowMs) {
         expired.push(ticket);
         this.reject(ticket, errorFor(item));

@@ -1,8 +1,10 @@
 /** What clients see of a failure. */
 
-import { failures, type PlainErrorCode, StoreError } from "../../base/etcd/errors.js";
+import { failures, type PlainErrorCode, StoreError, tooManyRequests } from "../../base/etcd/errors.js";
 import { ProtoError } from "../../base/protowire.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../http2/rpc.js";
+
+const overloadStatus = new RpcStatus(StatusCode[tooManyRequests.shown[0]], tooManyRequests.shown[1]);
 
 /** Returns etcd's text for a failure. */
 export function errorText(code: PlainErrorCode): string {
@@ -32,6 +34,7 @@ export async function asUnknown<Answer>(handle: () => Promise<Answer>): Promise<
  */
 export function toRpcStatus(error: unknown, onUnexpected: (error: unknown) => void): RpcStatus {
   if (error instanceof RpcStatus) return error;
+  if (error === tooManyRequests) return overloadStatus;
   if (error instanceof StoreError) {
     const [status, text] = error.shown;
     const Status = "hadNoEffect" in error.detail ? RefusedStatus : RpcStatus;

@@ -120,8 +120,9 @@ function rangeMethod(
     handle: (received, caller, call, renew) => {
       const { message } = received;
       const renewed = (): Caller => renew(received, caller, call);
-      const answer = (): Encoded | Promise<Answered<Encoded>> =>
+      const read = (): Encoded | Promise<Answered<Encoded>> =>
         answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
+      const answer = isShort(message) ? read : () => member.keys.admitList(caller, read);
       const subject = { caller, key: message.key };
       if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
       if (message.serializable) return times.local("Range", answer, subject);

@@ -104,6 +104,8 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
     const value = { reason: `${status.stall}; ${stallAdvice}`, isMitigated: false };
     troubles.push({ kind: { $case: "degraded", value } });
   }
+  const { overload } = member.health;
+  if (overload !== undefined) troubles.push({ kind: { $case: "overload", value: overload } });
   const memory = member.upkeep.memoryShortage("keys");
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });

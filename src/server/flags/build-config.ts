@@ -271,6 +271,7 @@ function buildMember(
     quotaBytes: values.number("quota-backend-bytes") || quotaBytesDefault,
     autoDisarm: values.bool("quota-auto-disarm"),
     corruptCheckMs: values.number("corrupt-check-time"),
+    admissionControl: values.features().AdmissionControl,
     leaseCheckpoints: values.features().LeaseCheckpoint,
     compactHashCheckMs: values.features().CompactHashCheck ? values.number("compact-hash-check-time") : 0,
     downgradeCheckMs: values.positive("downgrade-check-time"),

@@ -1,4 +1,4 @@
-/** The features of `--feature-gates`, under etcd's names. */
+/** The features of `--feature-gates`, under etcd's names. etcd has no AdmissionControl. */
 
 import { parseBool, splitOnce } from "../../base/go/values.js";
 import { ConfigError } from "./config-error.js";
@@ -17,6 +17,7 @@ export interface FeatureSpec {
  * of all leases. So is the comparison of compactions: their hashes are made while compacting, and cost little.
  */
 export const featureSpecs = {
+  AdmissionControl: { stage: "BETA", enabled: true },
   AllAlpha: { stage: "ALPHA", enabled: false },
   AllBeta: { stage: "BETA", enabled: false },
   CompactHashCheck: { stage: "ALPHA", enabled: true },

@@ -90,6 +90,12 @@ describe.each([
   });
 });
 
+test("an overloaded member blames its disk only for a stall", () => {
+  const overloaded = { ...leader, isOverloaded: true };
+  expect(after(50, { ...overloaded, syncMs: 100 }, healthy).degradation).toBeUndefined();
+  expect(after(50, { ...overloaded, writeAgeMs: 5_000 }, healthy).degradation).toBe("stalledDisk");
+});
+
 test("a disk that stalls for a second every three seconds is reported once, and causes no election", () => {
   const detector = new HealthDetector();
   for (let step = 0; step < 600; step++) {

@@ -1,4 +1,5 @@
 /** If these fail, a member waits for ever for the stalled disk of a distant leader, or that leader risks an election for nothing. */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -6,6 +7,7 @@ import { healthFigures } from "../../../src/core/health/detector.js";
 import { HealthMonitor } from "../../../src/member/health/health-monitor.js";
 import { network } from "../../core/raft/network.js";
 import { testMemory } from "../../support/test-memory.js";
+import { idleOutput } from "../fakes.js";
 
 /** Leads three members that are 600 ms apart. Its write to the log has begun at time 0, and does not end. */
 async function stalledLeader(degradedMitigation = true) {
@@ -30,9 +32,9 @@ async function stalledLeader(degradedMitigation = true) {
       guard: (work: () => void) => work(),
     },
     peers: { about: () => ({ isActive: true, roundTripMs: 600 }), ask: async () => vitals },
-    output: { onSynced: nothing },
+    output: idleOutput,
     backlog: { writing: [{ startedMs: 0 }] },
-    requests: { longestWaitMs: () => 0 },
+    requests: { overload: { hasWaits: false }, longestWaitMs: () => 0 },
     intake: { isPaused: false },
     health: { update: nothing },
     cluster: { handOver: async () => seen.transfers++ },

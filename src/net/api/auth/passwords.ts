@@ -6,6 +6,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
+import { hostOf } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { HashQueue, type HashQueueDeps } from "./hash-queue.js";
@@ -43,7 +44,7 @@ export class Passwords {
   async hash(password: string, call: CallOfClient): Promise<string> {
     if (utf8Bytes(password).length > limits.passwordBytesMax)
       throw new RpcStatus(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
-    const address = addressOf(call);
+    const address = hostOf(call);
     const salt = this.options.cost;
     return this.queue.hash(`${this.count++}`, { password, salt, call, address, waitMs: () => 0 });
   }
@@ -69,7 +70,7 @@ export class Passwords {
     const isUsable = (text: string | undefined): text is string =>
       text !== undefined && bcryptHash.test(text);
     const expected = [hash, decoy].find(isUsable) ?? hashOfNobody(this.options.cost);
-    const address = addressOf(call);
+    const address = hostOf(call);
     const tries = this.tries.of(user, address);
     // Many clients may log in with the same password at once. They share the work. The name of the user is part of the job's
     // name: work that is shared with the decoy's user would show that this one does not exist.
@@ -84,11 +85,6 @@ export class Passwords {
     tries.add(isRight);
     return isRight;
   }
-}
-
-/** Without the port. */
-function addressOf({ peer }: CallOfClient): string {
-  return peer.slice(0, peer.lastIndexOf(":"));
 }
 
 /** With a cost of 4 to 30: one of 31 takes months. A client can set any text as the hash of a user. */

@@ -15,7 +15,7 @@ import { CoreCluster, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { changeLimits, restoreLimits } from "../support/changed-limits.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
 
 beforeAll(() => changeLimits({ proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 }));
 afterAll(restoreLimits);
@@ -36,9 +36,16 @@ function writerAt(member: TestMember, space = ampleRoom) {
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => 0 },
     requestTimes: new RequestTimes(() => new Histogram([])),
+    output: idleOutput,
     random: seededRandom(member.id),
   } as unknown as Parts;
-  const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
+  const options = {
+    ...defaultTimers,
+    memberId: member.id,
+    admissionControl: true,
+    requestBytesMax: 10_000,
+    requestTimeoutMs: 5_000,
+  };
   const requests = new MemberRequests(options, deps);
   const outcomes: unknown[] = [];
   const write = (body = put(), cancelled = false): void =>
@@ -89,8 +96,26 @@ test("writes that were lost on their way to the leader hold up others for an ele
   follower.turn();
   cluster.settle();
   expect(outcomes).toEqual([]);
-  for (let tick = 0; tick < defaultTimers.electionTicks; tick++) driver.passTick();
+  driver.passTick(defaultTimers.electionTicks * defaultTimers.heartbeatMs);
   cluster.settle();
+  expect(outcomes).toEqual(["put"]);
+});
+
+test("a write whose caller has timed out holds its room until it is applied", () => {
+  const cluster = elected();
+  const { requests, write, driver, outcomes } = writerAt(cluster.leader);
+  const { log } = cluster.leader.core.raft.state;
+  cluster.leader.cutOff = true;
+  requests.propose(RequestField.Put, put(2_000), { ...patientClient, untilMs: 50 });
+  write();
+  cluster.settle();
+  const before = log.lastIndex();
+  driver.passTick(100);
+  cluster.settle();
+  expect([requests.proposalsPending, log.lastIndex()]).toEqual([1, before]);
+  cluster.leader.cutOff = false;
+  cluster.leader.core.step({ type: "tick", nowMs: 100 });
+  for (let round = 0; round < 3; round++) cluster.settle();
   expect(outcomes).toEqual(["put"]);
 });
 

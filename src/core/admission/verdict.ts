@@ -1,0 +1,63 @@
+/**
+ * Decides whether a call is refused: only if it would miss its deadline. At first that is judged when its turn has come, and not by a forecast.
+ * So a burst that fits its deadline is served, and so is the backlog after an election.
+ *
+ * A queue that is always full would start each call at its last moment, and any delay on the way back would make all of them late. So a client
+ * that keeps missing deadlines gets a growing margin, and then its calls are judged on arrival too. As many of them are served as without
+ * that, but its queue is short.
+ *
+ * Example: deadlines are 2 s, and a write takes 0.1 s. The first refusal comes after a wait of 1.9 s. If they continue for 1.5 s, a call that
+ * would wait for more than 0.5 s is refused at once.
+ */
+import { assert } from "../../base/assert.js";
+
+export interface Deadline {
+  readonly startedMs: number;
+  /** The caller's deadline or the member's own timeout, whichever is earlier. */
+  readonly untilMs: number;
+}
+
+/** A series of refusals of one client. */
+export interface Misses {
+  readonly sinceMs: number;
+  readonly marginMs: number;
+  /** When it is forgotten, unless it continues. */
+  readonly untilMs: number;
+}
+
+export interface Outlook {
+  readonly nowMs: number;
+  /** The forecast for a call that has just arrived; 0 when its turn has come. */
+  readonly waitMs: number;
+  /** How long such a call takes once it has started. */
+  readonly takesMs: number;
+}
+
+export type Verdict = { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: Misses };
+
+/** The largest margin, as a part of the time for which a call could wait. A forecast gets it twice. */
+const marginPartMax = 3 / 8;
+/** A series ends after so many deadlines in any case. Its client may be a patient one by now, which only the margin refuses. */
+const seriesDeadlinesMax = 16;
+const serve: Verdict = { kind: "serve" };
+
+export function verdictOf(
+  call: Deadline,
+  misses: Misses | undefined,
+  { nowMs, waitMs, takesMs }: Outlook,
+): Verdict {
+  assert(waitMs >= 0 && takesMs >= 0, "a call starts and ends in the future");
+  const { sinceMs, marginMs } =
+    misses !== undefined && nowMs < misses.untilMs ? misses : { sinceMs: nowMs, marginMs: 0 };
+  const patienceMs = call.untilMs - call.startedMs;
+  const marginMsMax = marginPartMax * Math.max(0, patienceMs - takesMs);
+  const isForecast = waitMs > 0;
+  // The misses were few, or those of calls with much shorter deadlines.
+  if (isForecast && 2 * marginMs <= marginMsMax) return serve;
+  const ownMarginMs = (isForecast ? 2 : 1) * Math.min(marginMs, marginMsMax);
+  if (nowMs + waitMs + takesMs + ownMarginMs < call.untilMs) return serve;
+  // Slower than the clock, so that a backlog which shrinks gets away from it.
+  const grownMs = Math.min((nowMs - sinceMs) / 2, marginMsMax);
+  const untilMs = Math.min(nowMs + patienceMs, sinceMs + seriesDeadlinesMax * patienceMs);
+  return { kind: "refuse", misses: { sinceMs, marginMs: Math.max(marginMs, grownMs), untilMs } };
+}

@@ -1,0 +1,58 @@
+/** If these fail, overload refuses calls that would have been served, or fills the log with calls that nobody waits for. */
+import { expect, test } from "vitest";
+import { verdictOf } from "../../../src/core/admission/verdict.js";
+import { nextWindow } from "../../../src/core/admission/window.js";
+
+const first = { sinceMs: 1_700, marginMs: 0, untilMs: 3_700 };
+const lasting = { sinceMs: -5_000, marginMs: 712.5, untilMs: 9_000 };
+
+// Each call has arrived at 0, and takes 100 ms.
+test.for([
+  // name, deadline, misses, now, forecast, the new margin if it is refused
+  ["just fits its deadline", 2_000, undefined, 1_899, 0, undefined],
+  ["would just miss it", 2_000, undefined, 1_900, 0, 0],
+  ["has no deadline", Infinity, lasting, 8_000, 0, undefined],
+  ["is part of a burst, whatever the forecast", 2_000, undefined, 0, 9_000, undefined],
+  ["fits, after others have missed in an election", 2_000, first, 1_899, 0, undefined],
+  ["arrives after those", 2_000, first, 0, 9_000, undefined],
+  ["misses 200 ms after the first one", 2_000, first, 1_900, 0, 100],
+  ["is within the margin of a flood", 2_000, lasting, 1_200, 0, 712.5],
+  ["arrives in a flood, behind a short queue", 2_000, lasting, 0, 400, undefined],
+  ["arrives in a flood, behind a long queue", 2_000, lasting, 0, 500, 712.5],
+  ["is more patient than the flood on its connection", 7_000, lasting, 0, 6_000, undefined],
+  ["comes after the flood", 2_000, { ...lasting, untilMs: 1_000 }, 1_200, 0, undefined],
+] as const)("a call that %s", ([, untilMs, misses, nowMs, waitMs, marginMs]) => {
+  expect(verdictOf({ startedMs: 0, untilMs }, misses, { nowMs, waitMs, takesMs: 100 })).toMatchObject(
+    marginMs === undefined ? { kind: "serve" } : { kind: "refuse", misses: { marginMs } },
+  );
+});
+
+test("refusals cannot keep their own margin for ever", () => {
+  const misses = { ...lasting, sinceMs: -31_500 };
+  const verdict = verdictOf({ startedMs: 0, untilMs: 2_000 }, misses, {
+    nowMs: 0,
+    waitMs: 600,
+    takesMs: 100,
+  });
+  expect(verdict).toMatchObject({ misses: { untilMs: 500 } });
+});
+
+// Costs are in small writes. The window is 300.
+test.for([
+  // name, best, last delay, delay, own writes, those of the cluster, new window, new best
+  ["doubles far below the target", 10, 10, 10, 300, 900, 600, 10],
+  ["grows up to the target", 10, 40, 40, 300, 900, 450, 10],
+  ["grows in a distant cluster", 200, 200, 200, 300, 900, 450, 200],
+  ["stays after one pause", 10, 10, 900, 300, 900, 300, 10],
+  ["is halved by a lasting queue", 10, 100, 100, 300, 900, 150, 10],
+  ["keeps a share beside a member without a window", 10, 600, 600, 20, 6_000, 100, 10],
+  ["never closes", 10, 6_000, 6_000, 20, 600, 16, 10],
+  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 16, 30],
+  ["learns a shorter one at any load", 200, 400, 100, 300, 900, 600, 150],
+  ["is ready for a burst while it is unused", 200, 200, 200, 1, 1, 800, 200],
+] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
+  const meanCost = 4_096;
+  const window = { cost: 300 * meanCost, bestMs, lastMs, delayMs: 0 };
+  const round = { delayMs, peakCost: own * meanCost, meanCost, clusterWrites, voterCount: 3, syncMs: 1 };
+  expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
+});
