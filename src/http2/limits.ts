@@ -44,6 +44,8 @@ export const http2Limits = {
 
   /** Streams of a closed connection that are cancelled in one turn of the event loop: a few milliseconds. */
   streamsCancelledAtOnce: 500,
+  /** The same for the connections of a server that stops. */
+  connectionsDrainedAtOnce: 16,
 
   // for the rough account of a connection (memory/budget.ts)
   /** An idle connection: its socket, its tables of header fields, its parser. */

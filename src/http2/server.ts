@@ -139,7 +139,7 @@ export class GrpcServer {
       });
       this.http1.closeIdleConnections();
       for (const response of this.http1Answers) endWith(response);
-      for (const session of [...this.sessions]) session.drain();
+      this.drainSessions([...this.sessions]);
     }
     await this.emptied(options.graceMs);
   }
@@ -154,6 +154,12 @@ export class GrpcServer {
     // This server was never listening, so its callback gets an error that means nothing.
     this.http1.close(() => {});
     await this.listenerClosed;
+  }
+
+  /** In steps, because open calls and a leadership transfer must not wait for thousands of connections. */
+  private drainSessions(sessions: ServerSession[]): void {
+    for (const session of sessions.splice(0, http2Limits.connectionsDrainedAtOnce)) session.drain();
+    if (sessions.length > 0) setImmediate(() => this.drainSessions(sessions));
   }
 
   private noteAnswer(response: ServerResponse): void {
