@@ -42,6 +42,8 @@ export class Sender {
   private readonly paused = new Map<Stream, () => void>();
   /** The one long answer that continues although the connection is backed up. Watches can keep it so for ever. */
   private exempt: Stream | undefined;
+  /** Waiting data that the peer has taken since the last sweep, and between the last two. */
+  private readonly taken = { bytes: 0, lastBytes: 0 };
 
   constructor(private readonly deps: SenderDeps) {}
 
@@ -112,7 +114,10 @@ export class Sender {
     this.round.add(stream);
     // Back-pressure lasts until the outbox has drained, even if a little more is written in between.
     const excessBytes = outbox.dataBytes - http2Limits.streamSendBytesMax;
-    if ((excessBytes > 0 && excessBytes > this.burstBytes(stream)) || account.isClosed)
+    if (
+      (excessBytes > 0 && excessBytes > this.burstBytes(stream) && this.waitingBytes > this.paceBytes) ||
+      account.isClosed
+    )
       outbox.writerWaits = true;
     return !outbox.writerWaits;
   }
@@ -122,6 +127,14 @@ export class Sender {
     const { account, windows } = this.deps;
     return account.allowsBursts
       ? Math.min(stream.sendBytes, windows.sendBytes, http2Limits.burstBytesMax)
+      : 0;
+  }
+
+  /** So much may wait beyond the windows of a peer that reads fast. With less, its watches pause at each window, and fall behind the writes. */
+  private get paceBytes(): number {
+    const { bytes, lastBytes } = this.taken;
+    return this.deps.account.allowsBursts
+      ? Math.min(Math.max(bytes, lastBytes), http2Limits.burstBytesMax)
       : 0;
   }
 
@@ -158,6 +171,8 @@ export class Sender {
    * more until it has read the last one.
    */
   sweep(): void {
+    this.taken.lastBytes = this.taken.bytes;
+    this.taken.bytes = 0;
     if (this.exempt?.hasWaiting && this.deps.account.pressure !== Pressure.None) return;
     let sendableBytes = 0;
     for (const stream of this.round) if (stream.sendBytes > 0) sendableBytes += stream.waitingBytes;
@@ -222,7 +237,10 @@ export class Sender {
         this.writeEnd(stream, end);
       }
     } else if (stream.sendBytes > 0) this.round.add(stream);
-    if (outbox.writerWaits && outbox.dataBytes * 2 <= http2Limits.streamSendBytesMax) {
+    if (
+      outbox.writerWaits &&
+      (outbox.dataBytes * 2 <= http2Limits.streamSendBytesMax || this.waitingBytes * 2 <= this.paceBytes)
+    ) {
       outbox.writerWaits = false;
       stream.handler?.drain();
     }
@@ -240,6 +258,7 @@ export class Sender {
     this.deps.noteSent();
     this.deps.output.frameHeader(bytes, FrameType.Data, last ? Flag.EndStream : 0, stream.id);
     this.takeParts(outbox, bytes);
+    this.taken.bytes += bytes;
     this.countGone(outbox, bytes);
     stream.sendBytes -= bytes;
     this.deps.windows.sendBytes -= bytes;

@@ -143,6 +143,20 @@ test("a stream that gets a megabyte in each turn, and one write, builds up no ba
   expect(sender.waitingBytes).toBeLessThanOrEqual(events.length);
 });
 
+test("as much may wait beyond the windows as the peer has read lately", () => {
+  const fixture = new Fixture(Object.create(unlimitedAccount, { allowsBursts: { value: true } }));
+  const { sender, windows } = fixture;
+  const events = Buffer.alloc(2 ** 20);
+  windows.sendBytes = 2 * events.length;
+  const stream = fixture.stream(1);
+  sender.data(stream, nothing, [events, events], 2 * events.length);
+  fixture.sent();
+  sender.sweep();
+  expect(sender.data(stream, nothing, events, events.length)).toBe(true);
+  sender.sweep();
+  expect(sender.data(stream, nothing, events, events.length)).toBe(false);
+});
+
 test("a message of 200,000 parts can wait for its window", () => {
   const { sender, sent } = bound(new Fixture());
   const parts = new Array<Uint8Array>(200_000).fill(Buffer.from("p"));
