@@ -26,15 +26,17 @@ export class FloodGuard {
   );
   private deadlines = 0;
 
-  /** A call with a deadline may be reset once: under overload, all calls of an ordinary client can time out. */
-  noteDeadline(): void {
+  /** Under overload, all calls of an ordinary client can time out. Returns the time from which a reset of this call counts as that. */
+  noteDeadline(timeoutMs: number): number {
     this.deadlines++;
+    // It may have spent most of its time in the socket.
+    return performance.now() + timeoutMs / 8;
   }
 
-  /** Counts a RST_STREAM of the peer in `bucket`, unless a deadline explains it. */
-  takeReset(bucket: TokenBucket): void {
+  /** Counts a RST_STREAM for a stream that has ended. Each call with a deadline explains one. */
+  takeLateReset(): void {
     if (this.deadlines > 0) this.deadlines--;
-    else bucket.take();
+    else this.idleFrames.take();
   }
 }
 

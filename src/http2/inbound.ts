@@ -177,13 +177,17 @@ export class Inbound implements FrameSink {
     const stream = connection.streams.get(streamId);
     if (stream === undefined) {
       this.streamIds.checkNotIdle(streamId, "RST_STREAM");
-      connection.floods.takeReset(connection.floods.idleFrames);
+      connection.floods.takeLateReset();
       return;
     }
     const { handler } = stream;
     connection.removeStream(stream);
     handler?.closed(bytes.readUInt32BE(start) as ErrorCode);
-    if (connection.options.role === "server") connection.floods.takeReset(connection.floods.resets);
+    if (
+      connection.options.role === "server" &&
+      performance.now() < (stream.timesOutFromMs ?? Number.POSITIVE_INFINITY)
+    )
+      connection.floods.resets.take();
   }
 
   /** Section 6.5. */

@@ -89,7 +89,8 @@ export class ServerSession implements ConnectionOwner {
 
   private call(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
     const { service } = this.deps;
-    if (head.timeoutMs !== undefined) this.connection.floods.noteDeadline();
+    if (head.timeoutMs !== undefined)
+      stream.timesOutFromMs = this.connection.floods.noteDeadline(head.timeoutMs);
     const refusal = refuse(head);
     if (refusal !== undefined) return this.refused(stream, refusal);
     const served = service.find(head.path);

@@ -49,6 +49,8 @@ export class Stream extends FlowWindows {
   bufferedBytes = 0;
   /** Counted in the account of the connection until the stream ends, beside its received and its waiting data. */
   countedBytes = 0;
+  /** As `FloodGuard.noteDeadline` returns it; undefined without a deadline. */
+  timesOutFromMs: number | undefined;
   /** It has got a wide receive window while those of the connection were narrow (receiver.ts). */
   isWidened = false;
   /** The part of `bufferedBytes` that the peer may already send again. */

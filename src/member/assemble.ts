@@ -81,7 +81,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const core = makeCore(own, ports, loaded, {
     mayApply: applyPause.mayApply,
     awaited: (id): boolean => requests.awaits(id),
-    carriesEntries: (peer): boolean => peers.carriesEntries(peer),
+    carriesEntries: (peer): boolean => peers.carriesEntries(peer) && !requests.holdsOrder,
     admitAppend: (message): typeof message | undefined => intake.admit(message),
     givenUp: (ids): typeof ids => requests.givenUp(ids),
   });

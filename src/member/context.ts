@@ -37,6 +37,8 @@ export interface Surroundings {
   readonly clock: Clock;
   /** CPU time that this process has used, ms. */
   readonly cpuTimeMs: () => number;
+  /** Time in which its event loop has had nothing to do, ms. */
+  readonly idleMs: () => number;
   /** How long the oldest new connection of a client has waited for its TLS handshake; 0 if none waits. */
   readonly handshakeWaitMs: () => number;
   /** Must give other numbers at each start. */

@@ -164,7 +164,11 @@ export interface Keys {
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
   /** Calls `read`, at once unless the client has many lists running. A list runs until its promise settles. Errors: RequestTooManyRequests. */
-  admitList<Result>(caller: Caller, read: () => Result): Result | Promise<Awaited<Result>>;
+  admitList<Result>(
+    caller: Caller,
+    read: () => Result,
+    countKeys: () => number,
+  ): Result | Promise<Awaited<Result>>;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
   sizeOf(key: string): number;
   /** For a look at many keys in steps. */

@@ -49,8 +49,12 @@ export class LocalKeys implements Keys {
     return this.readableBy(caller).openRange(request);
   }
 
-  admitList<Result>(caller: Caller, read: () => Result): Result | Promise<Awaited<Result>> {
-    return this.deps.lists.admit(caller, read);
+  admitList<Result>(
+    caller: Caller,
+    read: () => Result,
+    countKeys: () => number,
+  ): Result | Promise<Awaited<Result>> {
+    return this.deps.lists.admit(caller, read, countKeys);
   }
 
   sizeOf(key: string): number {

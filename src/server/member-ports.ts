@@ -1,4 +1,5 @@
 /** The ports of a member (member/ports.ts) in a server: real disk, clock and sockets, and the metrics as its observer. */
+import { performance } from "node:perf_hooks";
 import type { MetricRegistry } from "../base/etcd/metrics.js";
 import { isTestedEtcd } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
@@ -79,6 +80,7 @@ export function memberPorts(
       const { user, system } = process.cpuUsage();
       return (user + system) / 1_000;
     },
+    idleMs: () => performance.nodeTiming.idleTime,
     handshakeWaitMs,
     random,
     logger,

@@ -320,22 +320,19 @@ describe("the life of a server's connections", () => {
   });
 });
 
-test.for(["Echo", "Never"])(
-  "thousands of calls of %s that time out close the connection at neither end",
-  async (name) => {
-    const server = await startServer({ methods: commonMethods, concurrentStreamsMax: 2 ** 16 });
-    const channel = await connectGrpc({ ...channelOptions, port: server.port });
-    try {
-      for (let at = 0; at < 2 * http2Limits.streamResetsBurst; at++) {
-        const call = channel.openStream(`/test.Test/${name}`, { "grpc-timeout": "1H" }, collector().events);
-        call.write(Buffer.of(1));
-        call.end();
-        call.cancel();
-      }
-      expect([...(await channel.unary("/test.Test/Echo", Buffer.of(2), noMetadata))]).toEqual([2]);
-    } finally {
-      channel.close();
-      await server.close();
+test("thousands of answers to calls that have timed out do not close the connection", async () => {
+  const server = await startServer({ methods: commonMethods, concurrentStreamsMax: 2 ** 16 });
+  const channel = await connectGrpc({ ...channelOptions, port: server.port });
+  try {
+    for (let at = 0; at < 2 * http2Limits.streamResetsBurst; at++) {
+      const call = channel.openStream("/test.Test/Echo", { "grpc-timeout": "1H" }, collector().events);
+      call.write(Buffer.of(1));
+      call.end();
+      call.cancel();
     }
-  },
-);
+    expect([...(await channel.unary("/test.Test/Echo", Buffer.of(2), noMetadata))]).toEqual([2]);
+  } finally {
+    channel.close();
+    await server.close();
+  }
+});

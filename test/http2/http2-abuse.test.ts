@@ -4,6 +4,7 @@
  */
 import "../support/own-modules.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { FloodGuard } from "../../src/http2/flood-guard.js";
 import { ErrorCode } from "../../src/http2/protocol.js";
 import { makeCertificates } from "../support/certificates.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
@@ -72,6 +73,28 @@ describe("floods end in ENHANCE_YOUR_CALM", () => {
     }
     expect(await peer.goAwayCode()).toBe(EnhanceYourCalm);
     await peer.whenClosed();
+  });
+
+  test.for([
+    ["long before their deadline", 0, "closed"],
+    ["at their deadline, as an ordinary client does, is no flood", 60_000, "open"],
+  ] as const)("resetting calls %s", async ([, waitMs, expected]) => {
+    const peer = await RawPeer.open(server.port);
+    const note = FloodGuard.prototype.noteDeadline;
+    const earlier = vi.spyOn(FloodGuard.prototype, "noteDeadline").mockImplementation(function (
+      this: FloodGuard,
+      timeoutMs,
+    ) {
+      return note.call(this, timeoutMs) - waitMs;
+    });
+    const head = grpcHead("/test.Test/Never", [["grpc-timeout", "1M"]]);
+    for (let id = 1; id < 1000; id += 2)
+      peer.send(frame(0x1, 0x4, id, head), frame(0x3, 0, id, uint32(ErrorCode.Cancel)));
+    // A connection that is still open ends at this frame, with another code.
+    peer.send(frame(0x3, 0, 0, uint32(0)));
+    const code = await peer.goAwayCode();
+    earlier.mockRestore();
+    expect(code).toBe(expected === "closed" ? EnhanceYourCalm : ProtocolError);
   });
 
   test("streams that the peer makes us reset (CVE-2025-8671)", async () => {

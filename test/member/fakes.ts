@@ -25,6 +25,7 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
     push,
     take: push,
     schedule: () => {},
+    stayAwake: () => {},
     isPaused: false,
     on: (step, listener) => void listeners.push([step, listener]),
     onTick: (listener) => void tickListeners.push(listener),

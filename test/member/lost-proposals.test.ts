@@ -32,6 +32,7 @@ function requestsOf(
     clock: { monotonicMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     output: idleOutput,
+    idleMs: () => 0,
     random: seededRandom(1),
     memory: testMemory,
     space: ampleRoom,

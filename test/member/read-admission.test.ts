@@ -48,12 +48,20 @@ test("a client runs a few lists at a time, beside those of others", async () => 
   const { time, deps } = member();
   const lists = new RunningLists({ admissionControl: true }, deps);
   const heavy = clientAt("heavy:1");
+  const many = (): number => 1_000;
   const ends: (() => void)[] = [];
   for (let at = 0; at < admissionFigures.listsOfClientMax; at++)
-    void lists.admit(heavy, () => new Promise<void>((end) => ends.push(end)));
-  const late = lists.admit({ ...heavy, untilMs: 100 }, () => "late");
-  const patient = lists.admit(heavy, () => "patient");
-  expect(lists.admit(clientAt("light:1"), () => "light")).toBe("light");
+    void lists.admit(heavy, () => new Promise<void>((end) => ends.push(end)), many);
+  const late = lists.admit({ ...heavy, untilMs: 100 }, () => "late", many);
+  const patient = lists.admit(heavy, () => "patient", many);
+  expect(lists.admit(clientAt("light:1"), () => "light", many)).toBe("light");
+  expect(
+    lists.admit(
+      heavy,
+      () => "short",
+      () => 1,
+    ),
+  ).toBe("short");
   time.nowMs = 100;
   ends[0]!();
   await expect(late).rejects.toBe(tooManyRequests);

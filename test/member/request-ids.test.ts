@@ -83,6 +83,7 @@ function startMember(wallMs: number, random: Random): Started {
     clock,
     driver,
     output: idleOutput,
+    idleMs: () => 0,
     random,
     requestTimes,
     memory: testMemory,

@@ -42,6 +42,7 @@ function setUp() {
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     output: idleOutput,
+    idleMs: () => 0,
     random: seededRandom(1),
     memory: testMemory,
     space: ampleRoom,

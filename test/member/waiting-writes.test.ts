@@ -1,5 +1,5 @@
 /** If this fails, writes without a quorum fill the memory of a member, or a burst of writes is refused in a small container. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { noSpaceError, storeError } from "../../src/base/etcd/errors.js";
 import { Histogram } from "../../src/base/etcd/metrics.js";
@@ -37,6 +37,7 @@ function writerAt(member: TestMember, space = ampleRoom) {
     clock: { monotonicMs: () => 0 },
     requestTimes: new RequestTimes(() => new Histogram([])),
     output: idleOutput,
+    idleMs: () => 0,
     random: seededRandom(member.id),
   } as unknown as Parts;
   const options = {
@@ -117,6 +118,29 @@ test("a write whose caller has timed out holds its room until it is applied", ()
   cluster.leader.core.step({ type: "tick", nowMs: 100 });
   for (let round = 0; round < 3; round++) cluster.settle();
   expect(outcomes).toEqual(["put"]);
+});
+
+test("a tick that a write causes at a resting follower does not run within the queue", () => {
+  const { driver, write } = writerAt(elected().followers[0]!);
+  driver.push = () => expect.unreachable("push can run a tick");
+  const awake = vi.spyOn(driver, "stayAwake");
+  write();
+  expect(awake).toHaveBeenCalledOnce();
+});
+
+test("writes that were lost with a leader are proposed again before later ones", () => {
+  const follower = elected().followers[0]!;
+  const { driver, write, requests } = writerAt(follower);
+  write(put(100));
+  follower.turn();
+  const term = ++follower.core.raft.state.term;
+  write(put(200));
+  expect(requests.holdsOrder).toBe(true);
+  driver.report({ termBegun: term });
+  expect(requests.holdsOrder).toBe(false);
+  const propose = vi.spyOn(follower.core.raft, "propose");
+  follower.turn();
+  expect(propose.mock.calls[0]![0].map(({ length }) => Math.floor(length / 100))).toEqual([1, 2]);
 });
 
 describe("puts that wait for disk space", () => {

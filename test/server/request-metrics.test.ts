@@ -55,6 +55,7 @@ describe("requests that go through the log", () => {
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
       output: idleOutput,
+      idleMs: () => 0,
       random: seededRandom(1),
       memory: testMemory,
       space: ampleRoom as unknown as Parts["space"],

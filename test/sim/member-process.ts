@@ -239,6 +239,7 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
+      idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
       handshakeWaitMs: () => 0,
       cpuTimeMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
       hashPassword: String,

@@ -8,6 +8,8 @@ export const admissionFigures = {
   costMin: 64 * kib,
   /** The delay that queueing in the log may add: half a heartbeat interval. A distant cluster gets half its best delay. */
   queueMs: 50,
+  /** A member with idle time allows so many best delays more. At any load, a write can find a sync under way at each member on its path. */
+  idleDelays: 3,
   /** A window that is not in use is ready for a burst at this rate, 4,000 small writes a second, and for at least 64 of them. */
   burstCostPerMs: 16 * kib,
   burstCostMin: 256 * kib,
@@ -27,4 +29,6 @@ export const admissionFigures = {
   readAnswersBytes: 256 * kib,
   /** Lists of one client that are read at a time. Some can wait for the disk while the others use the CPU. */
   listsOfClientMax: 8,
+  /** A list of at most so many keys passes them, as the reads of a lock do. */
+  shortListKeysMax: 32,
 } as const;

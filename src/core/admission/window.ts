@@ -31,11 +31,13 @@ export interface Round {
   /** The entries of all members that were applied while one of them was in flight, on average. */
   readonly clusterWrites: number;
   readonly voterCount: number;
-  /** The shortest recent sync of the log. */
+  /** The shortest recent sync of the log. Long turns add to it. */
   readonly syncMs: number;
+  /** The part of the round in which this member had nothing to do. */
+  readonly idlePart: number;
 }
 
-const { costMin, queueMs, burstCostPerMs, burstCostMin } = admissionFigures;
+const { costMin, queueMs, burstCostPerMs, burstCostMin, idleDelays, urgentCostMin } = admissionFigures;
 /** The part of a longer delay that the best one takes on in each round. */
 const learningRate = 1 / 4;
 
@@ -52,13 +54,16 @@ export function nextWindow(window: Window, round: Round): Window {
   const usedCost = Math.min(window.cost, round.peakCost);
   const fairWrites = round.clusterWrites / (2 * round.voterCount);
   const fairCost = fairWrites * round.meanCost;
-  const isClusterQuiet = fairCost <= costMin || fairWrites <= 1;
+  // From 0 for a member that is at least half busy, to 1. Every member applies every write, so an idle one waits for disks or the network.
+  const slack = Math.max(0, 2 * round.idlePart - 1);
+  const isClusterQuiet = fairCost <= Math.max(costMin, slack * urgentCostMin) || fairWrites <= 1;
 
   let bestMs = window.bestMs ?? round.delayMs;
   if (round.delayMs < bestMs) bestMs = (bestMs + round.delayMs) / 2;
   else if (isClusterQuiet) bestMs += Math.max(0, delayMs - bestMs) * learningRate;
-  // At any load, a write can find a sync under way, at the leader and at a follower.
-  const targetMs = bestMs + Math.max(queueMs, bestMs / 2, Math.min(2 * round.syncMs, bestMs));
+  bestMs = Math.max(bestMs, slack * round.syncMs);
+  const syncsMs = Math.min(2 * round.syncMs, bestMs);
+  const targetMs = bestMs + Math.max(queueMs, bestMs / 2, syncsMs, slack * idleDelays * bestMs);
 
   let { cost } = window;
   // Half empties the queue, which shows whether the best delay is lower than thought. A member keeps half an equal part of the cluster's

@@ -80,6 +80,11 @@ export class MemberRequests implements Requests {
     return this.writes.get(id) !== undefined;
   }
 
+  /** As `WaitingWrites.holdsOrder`. */
+  get holdsOrder(): boolean {
+    return this.writes.holdsOrder;
+  }
+
   /** As `CoreDeps.givenUp`. */
   givenUp(ids: readonly RequestId[]): readonly RequestId[] {
     const nowMs = this.deps.clock.monotonicMs();
@@ -135,6 +140,7 @@ export class MemberRequests implements Requests {
   }
 
   private proposeAs(field: RequestField, body: Uint8Array, caller: Caller): Later<ApplyResult> {
+    this.deps.driver.stayAwake();
     const id = this.writes.nextId;
     const { auth, membership } = this.deps.core.state;
     const identity = loggedIdentity({ auth, hasEtcd: membership.hasEtcd }, caller.identity);

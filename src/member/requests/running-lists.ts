@@ -1,6 +1,6 @@
 /**
  * Lists that take more than one turn share the time of the member. If a client could start any number, none would end before its deadline.
- * So each client runs a few at a time, and its further lists wait. Its reads of single keys pass them.
+ * So each client runs a few at a time, and its further lists wait. Its reads of a few keys pass them.
  */
 import { storeError } from "../../base/etcd/errors.js";
 import { nextTurn } from "../../base/next-turn.js";
@@ -23,11 +23,16 @@ export class RunningLists {
   ) {}
 
   /** As `Keys.admitList`. */
-  admit<Result>(caller: Caller, read: () => Result): Result | Promise<Awaited<Result>> {
+  admit<Result>(
+    caller: Caller,
+    read: () => Result,
+    countKeys: () => number,
+  ): Result | Promise<Awaited<Result>> {
     if (!this.options.admissionControl) return read();
     const client = clientOf(caller);
     let lists = this.clients.get(client);
-    if (lists?.room() === "none") return lists.wait(caller, read) as Promise<Awaited<Result>>;
+    if (lists?.room() === "none" && countKeys() > admissionFigures.shortListKeysMax)
+      return lists.wait(caller, read) as Promise<Awaited<Result>>;
     const result = read();
     if (!(result instanceof Promise)) return result;
     lists ??= new ClientLists({ ...this.deps, ended: () => this.clients.delete(client) });

@@ -34,7 +34,7 @@ import { WritesInFlight } from "./writes-in-flight.js";
 const unknownTerm = Number.POSITIVE_INFINITY;
 
 export interface WaitingWritesDeps
-  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes">,
+  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "idleMs">,
     Pick<SpaceHoldDeps, "space"> {
   readonly output: Pick<RaftOutput, "syncsMs">;
   readonly leaders: LeaderWatch;
@@ -53,6 +53,7 @@ export class WaitingWrites {
   private readonly abandoned = new Map<RequestId, Proposal>();
   /** Of the writes that had to wait since the last search for cancelled ones. */
   private unsweptBytes = 0;
+  private proposedTerm: Term = 0;
 
   constructor(
     private readonly options: Settings<"memberId" | "admissionControl"> & Timers,
@@ -78,6 +79,12 @@ export class WaitingWrites {
   /** The id that the next write must have. */
   get nextId(): RequestId {
     return this.ids.of(this.table.nextTicket);
+  }
+
+  /** True while writes of an earlier term may have to be proposed again. Later ones must not overtake them. */
+  get holdsOrder(): boolean {
+    const { term } = this.deps.core.raft.state;
+    return this.proposedTerm < term && this.proposedBefore(term).length > 0;
   }
 
   /** Undefined if no caller waits here for the entry with this id. */
@@ -173,6 +180,7 @@ export class WaitingWrites {
   }
 
   private noteProposed({ ids, term }: ProposedRequests): void {
+    this.proposedTerm = term;
     for (const id of ids) {
       const proposal = this.get(id);
       if (proposal !== undefined) proposal.term = term;
@@ -189,14 +197,20 @@ export class WaitingWrites {
    * can not be applied any more. So it is safe to propose it again, here or at another member.
    */
   private proposeAgain(term: Term, isStopping: boolean): void {
-    for (const proposal of this.table.filter((each) => each.term > 0 && each.term < term)) {
-      const { id, data } = proposal;
-      if (data === undefined) continue;
+    const later = this.table.filter((each) => each.term === 0 && each.admittedMs >= 0);
+    if (later.length > 0)
+      this.deps.driver.take({ type: "abandon", ids: later.map(({ id }) => id), reads: [] });
+    for (const proposal of this.proposedBefore(term)) {
       proposal.term = 0;
       proposal.ownsData = false;
       if (isStopping) this.reject(proposal, notBegunError());
-      else this.deps.driver.push({ type: "propose", id, data });
+      else this.flight.propose(proposal);
     }
+    for (const proposal of later) this.flight.propose(proposal);
+  }
+
+  private proposedBefore(term: Term): readonly Proposal[] {
+    return this.table.filter((each) => each.term > 0 && each.term < term && each.data !== undefined);
   }
 
   /** The clock is read once for all answers of a turn. An error that the log gave counts as a success. */

@@ -14,13 +14,13 @@ export class WritesInFlight implements Capacity<Proposal> {
   private count = 0;
   private bytes = 0;
   private window = firstWindow;
-  private round = this.roundFrom(0);
+  private round = this.roundFrom(0, 0);
   /** When a write was last applied. */
   appliedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly options: Settings<"admissionControl">,
-    private readonly deps: PartContext<"core" | "driver" | "memory"> & {
+    private readonly deps: PartContext<"core" | "driver" | "memory" | "idleMs"> & {
       readonly output: Pick<RaftOutput, "syncsMs">;
     },
   ) {}
@@ -44,8 +44,14 @@ export class WritesInFlight implements Capacity<Proposal> {
     this.count++;
     this.bytes += proposal.bytes;
     this.round.peakCost = Math.max(this.round.peakCost, this.cost);
-    this.deps.driver.push({ type: "propose", id: proposal.id, data: proposal.data! });
+    this.propose(proposal);
     return proposal.bytes + admissionFigures.writeCost;
+  }
+
+  /** Not by `Driver.push`, which can run a tick, and with it the queue that is calling. */
+  propose({ id, data }: Proposal): void {
+    this.deps.driver.take({ type: "propose", id, data: data! });
+    this.deps.driver.schedule();
   }
 
   /** The write no longer holds up others. Does nothing the second time. */
@@ -68,18 +74,19 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
   adjust(nowMs: number): void {
-    const { count, cost, totalMs, peakCost, entries } = this.round;
+    const { count, cost, totalMs, peakCost, entries, startedMs, idleMs } = this.round;
     if (count === 0 || 2 * cost < peakCost) return;
     const { core, output } = this.deps;
+    this.round = this.roundFrom(nowMs);
     this.window = nextWindow(this.window, {
       delayMs: totalMs / count,
       peakCost,
       meanCost: cost / count,
       clusterWrites: entries / count,
       syncMs: output.syncsMs.min(nowMs) ?? output.syncsMs.last,
+      idlePart: Math.min(1, (this.round.idleMs - idleMs) / Math.max(1, nowMs - startedMs)),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });
-    this.round = this.roundFrom(nowMs);
   }
 
   /** A new leader is at another distance, and the wait for its election says nothing about the load. */
@@ -92,7 +99,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     return this.bytes + this.count * admissionFigures.writeCost;
   }
 
-  private roundFrom(startedMs: number) {
-    return { startedMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
+  private roundFrom(startedMs: number, idleMs = this.deps.idleMs()) {
+    return { startedMs, idleMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
   }
 }

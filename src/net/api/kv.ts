@@ -122,7 +122,9 @@ function rangeMethod(
       const renewed = (): Caller => renew(received, caller, call);
       const read = (): Encoded | Promise<Answered<Encoded>> =>
         answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
-      const answer = isShort(message) ? read : () => member.keys.admitList(caller, read);
+      const answer = isShort(message)
+        ? read
+        : () => member.keys.admitList(caller, read, () => countKeys(member, message, renewed()));
       const subject = { caller, key: message.key };
       if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
       if (message.serializable) return times.local("Range", answer, subject);
@@ -135,6 +137,11 @@ function rangeMethod(
 /** True for a read of one key, and for a count. */
 function isShort({ rangeEnd, countOnly }: RangeRequest): boolean {
   return rangeEnd.length === 0 || countOnly;
+}
+
+function countKeys({ keys }: Member, request: RangeRequest, caller: Caller): number {
+  const { count } = keys.range({ ...request, countOnly: true }, caller);
+  return request.limit > 0 ? Math.min(request.limit, count) : count;
 }
 
 function answerRange(

@@ -53,6 +53,24 @@ test.for([
 ] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
   const meanCost = 4_096;
   const window = { cost: 300 * meanCost, bestMs, lastMs, delayMs: 0 };
-  const round = { delayMs, peakCost: own * meanCost, meanCost, clusterWrites, voterCount: 3, syncMs: 1 };
+  const round = {
+    delayMs,
+    peakCost: own * meanCost,
+    meanCost,
+    clusterWrites,
+    voterCount: 3,
+    syncMs: 1,
+    idlePart: 0,
+  };
   expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
+});
+
+test.for([
+  ["of an idle member are its disk's, and the window grows", 1, 2],
+  ["of a busy member are its own long turns, and the window shrinks", 0.4, 1 / 2],
+] as const)("syncs that turn slow %s", ([, idlePart, factor]) => {
+  const cost = 2 ** 21;
+  const round = { delayMs: 400, peakCost: cost, meanCost: 4_096, clusterWrites: 512, voterCount: 1 };
+  const window = { cost, bestMs: 1, lastMs: 400, delayMs: 400 };
+  expect(nextWindow(window, { ...round, syncMs: 200, idlePart }).cost).toBe(factor * cost);
 });
