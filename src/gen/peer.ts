@@ -166,7 +166,11 @@ export interface WaitingResponse {
   dataId: string;
   hasData: boolean;
   state?: InitialState | undefined;
-  agreement?: Agreement | undefined;
+  agreement?:
+    | Agreement
+    | undefined;
+  /** It has --force-new-cluster, and has heard of no other data. */
+  isForcing: boolean;
 }
 
 export interface InitialState {
@@ -1596,6 +1600,7 @@ function createBaseWaitingResponse(): WaitingResponse {
     hasData: false,
     state: undefined,
     agreement: undefined,
+    isForcing: false,
   };
 }
 
@@ -1621,6 +1626,9 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
     }
     if (message.agreement !== undefined) {
       Agreement.encode(message.agreement, writer.uint32(58).fork()).join();
+    }
+    if (message.isForcing !== false) {
+      writer.uint32(64).bool(message.isForcing);
     }
     return writer;
   },
@@ -1692,6 +1700,14 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
             }
 
             message.agreement = Agreement.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.isForcing = reader.bool();
             continue;
           }
         }

@@ -137,14 +137,18 @@ async function openAll(
   const addresses = new KnownAddresses(config, { log: logger });
   const dialers = peerDialers(config, host, { logger, addresses });
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger });
-  const network = { addresses, dialers, bootstrap };
+  const newListeners = (graceMs: number): Listeners => {
+    const made = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
+    opened.add({ close: () => made.close({ graceMs }) });
+    return made;
+  };
+  const network = { addresses, dialers, bootstrap, waitingPorts: newListeners(0) };
   const common = { ...context, ...network, host, requestTimes, removed, restartForced, instances };
   // After the extensions, so that a wrong flag ends the process before a cluster has admitted it.
   const start = await decideStart(config, common, restart);
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
-  const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
-  opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
+  const listeners = newListeners(closeGraceMs);
   const { member, storeDeps } = opened.add(await openMember(config, start, common));
   tenant.onShortage(() => member.parts.keeper.store.emptyCache());
   tenant.holds(() => dataSizes(member.parts.core, member.parts.keeper.store));
@@ -158,6 +162,13 @@ async function openAll(
     openRouting(config, member, { ...common, ...dialers, tokens }),
   );
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
+  const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
+  // A failure or a stop ends a wait; the caller handles both.
+  const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
+  // Its first answer must tell the others, which may have the same flag, that they are removed.
+  if (start.isForced && restart === undefined && config.bootstrap.state === "auto")
+    await Promise.race([replayLog(member.parts.core, member.requests, true), failed, stopped]);
+  await network.waitingPorts.close({ graceMs: 0 });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, ...asSuccessor(member) }) });
   const requests = instances.reduce(
@@ -169,9 +180,6 @@ async function openAll(
   const allHooks: ExtensionHooks[] = [];
   for (const instance of instances) allHooks.push(opened.add((await instance.join?.(joined)) ?? {}));
   const methods = instances.flatMap((instance) => instance.methods?.(joined) ?? []);
-  const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
-  // A failure or a stop ends the wait; the caller handles both.
-  const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
   await Promise.race([replayLog(member.parts.core, member.requests), failed, stopped]);
   const opening: (readonly string[])[] = [];
   for (const { urls, options } of clientPorts(config, seen, {
@@ -185,6 +193,7 @@ async function openAll(
     opening.push(await listeners.open(urls, config.clientTls, options));
   const clientUrls = opening[0]!;
 
+  for (const cluster of start.clusters ?? []) member.parts.identity.readRemoval(cluster);
   const published = member.publish(advertisedUrls(config, clientUrls));
   logger.info("server/compose", "started member", {
     "local-member-id": formatId(member.memberId),

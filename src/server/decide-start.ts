@@ -13,13 +13,13 @@ import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import { openWaitingPorts } from "./auto/waiting-ports.js";
 import type { Common } from "./compose-member.js";
 import { loadAgreement, storeAgreement } from "./data-dir/agreement-file.js";
-import { diskOfRemoved, inspectDisk } from "./data-dir/inspect.js";
+import { diskOfRemoved, inspectDisk, loggedMembers } from "./data-dir/inspect.js";
 import { newDataId } from "./data-dir/lineage-file.js";
 import { removeEmptyMember, setDataAside } from "./data-dir/set-aside.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { isLoggedOneOf, urlTexts } from "./flags/urls.js";
-import { Listeners } from "./network/listeners.js";
+import type { Listeners } from "./network/listeners.js";
 
 /** Why a process starts another member: `member force`, `member repair`, or what the last member has found out about its data. */
 export type Restart =
@@ -27,7 +27,10 @@ export type Restart =
   | { readonly kind: "repaired"; readonly start: Start }
   | { readonly kind: "unusable"; readonly cause: DamageError | Disk };
 
-type Deps = Pick<Common, "host" | "logger" | "addresses" | "dialers" | "bootstrap">;
+type Deps = Pick<Common, "host" | "logger" | "dialers" | "bootstrap"> & {
+  /** Gets the ports of a waiting process. The caller closes them. */
+  readonly waitingPorts: Listeners;
+};
 
 /** Resolves when a member can start in the data directory. The error of a reason to exit has its code in `reason`. */
 export async function decideStart(
@@ -78,7 +81,7 @@ export async function afterRemoval(
 async function runLoop(
   config: ServerConfig,
   disk: Disk,
-  { host, logger, addresses, dialers, bootstrap }: Deps,
+  { host, logger, dialers, bootstrap, waitingPorts }: Deps,
   removal?: { readonly urls: readonly string[]; readonly waitMs: number },
 ) {
   const { name, advertisePeerUrls, member } = config;
@@ -90,7 +93,8 @@ async function runLoop(
       "--initial-cluster has an even size, which tolerates no more failures than one less",
     );
   const calls = peerCalls(config, dialers);
-  const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
+  const isForcing = managed !== undefined && member.forceNewCluster && disk.kind === "intact";
+  const logged = isForcing ? await loggedMembers(config, logger) : [];
   let listening: Promise<void> | undefined;
   const loop: StartLoop = new StartLoop(
     {
@@ -116,11 +120,14 @@ async function runLoop(
       clear: () => removeEmptyMember(config),
       hear: async (isEnough) => {
         if (managed === undefined) return bootstrap.hear(disk, removal?.urls, isEnough);
-        listening ??= openWaitingPorts(config, loop, { listeners, logger });
+        listening ??= openWaitingPorts(config, loop, { listeners: waitingPorts, logger });
         await listening;
-        return { answers: await survey(managed, calls) };
+        return { answers: await survey(managed, calls, logged) };
       },
     },
   );
-  return loop.run().finally(() => listening?.finally(() => listeners.close({ graceMs: 0 })));
+  const step = await loop.run().finally(() => listening);
+  // Others with the same flag would force their members if this one were silent while it loads its data.
+  if (!isForcing) await waitingPorts.close({ graceMs: 0 });
+  return step;
 }

@@ -258,3 +258,14 @@ test("a new member gets the shared flags, unless the cluster has no leader witho
   });
   expect(lifecycle.sharedFlags([first, added(false)])).toBeUndefined();
 });
+
+test("a list with the members' names but other URLs is reported, and given to no new member", () => {
+  const { lifecycle, membership, port, problems } = setUp();
+  port.initialMembers = port.initialMembers.map((one) => ({
+    ...one,
+    peerUrls: [`http://old-${one.name}:1`],
+  }));
+  expect(lifecycle.sharedFlags([...membership.members(), added(true)])).toBeUndefined();
+  expect(problems()).toContain("not in --initial-cluster");
+  expect(lifecycle.report()!.problems[0]!.advice).toContain("the present members");
+});

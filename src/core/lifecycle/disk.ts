@@ -15,7 +15,6 @@ export interface Disk {
   readonly dataId?: string | undefined;
   /** Of a removed member, it is absent only if that was restored and has never had a leader. */
   readonly origin?: Origin | undefined;
-  readonly memberCount?: number | undefined;
   readonly hasAuth?: boolean;
   /** What is wrong with the data, and the advice for a member that does not rebuild itself. */
   readonly damage?: string;

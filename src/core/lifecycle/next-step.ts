@@ -1,6 +1,7 @@
 /**
  * What a starting process does next, given its flags, its disk and one round of answers. Nothing else decides what happens to old data.
- * With the states new and existing, it starts or exits, as etcd does. With auto it waits instead, and silence never decides.
+ * With the states new and existing, it starts or exits, as etcd does. With auto it waits instead, and silence decides only for
+ * --force-new-cluster.
  *
  * Its bootstrap has two phases. m0, m1 and m2 are empty, and have drawn the data ids a, b and c. Each hears the other two, and stores the
  * agreement (a, b, c). Each starts when it hears that all have stored it, or that a member runs on it.
@@ -42,6 +43,8 @@ export interface Round {
   readonly isStateFresh: boolean;
   /** True shortly after its removal, while the learner of a repair may still appear. */
   readonly awaitsRepair: boolean;
+  /** How many steps in a row have said "announceForce". */
+  readonly announcements: number;
 }
 
 export type HeardMember = Extract<Heard, { kind: "member" }>;
@@ -55,6 +58,8 @@ export interface Start {
   readonly disposal?: Disposal | undefined;
   readonly isForced?: boolean;
   readonly warning?: Reason;
+  /** Answers that may say that the member was removed. It must read them before it serves. */
+  readonly clusters?: readonly ClusterDirectory[];
 }
 
 export type Step =
@@ -62,7 +67,7 @@ export type Step =
   | { readonly kind: "exit"; readonly reason: Reason }
   | { readonly kind: "wait"; readonly reason: Reason }
   /** "clear" removes the files of an empty disk. */
-  | { readonly kind: "ask" | "clear" | "readState" | "withdraw" | "bootstrap" }
+  | { readonly kind: "ask" | "clear" | "readState" | "withdraw" | "announceForce" | "bootstrap" }
   | { readonly kind: "agree"; readonly agreement: Agreement }
   /** Their leader decides. */
   | {
@@ -106,7 +111,7 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   const isEmpty = disk.kind === "empty";
   if (policy.state === "auto" && isEmpty && disk.hasFiles) return { kind: "clear" };
   if (heard === undefined) return { kind: "ask" };
-  if (disk.kind === "intact") return forceIfAlone(disk, heard);
+  if (disk.kind === "intact") return forceIfAlone(heard);
   if (policy.state !== "auto") {
     if (!isEmpty || disk.own !== undefined) return repairOrExit(policy, disk, heard);
     return policy.state === "new" ? asInitial(policy, heard) : asAdded(policy, heard);
@@ -116,18 +121,25 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   return objection(policy, heard) ?? towardsBootstrap(policy, heard);
 }
 
-/** Self-managed members share their flags. So the flag chooses this member only if all others answer that they have no data. */
-function forceIfAlone({ memberCount = 0 }: Disk, { answers, self }: Round): Start {
-  const doubtful = answers.filter((answer) => {
-    if (answer.kind !== "waiting") return answer.kind === "member" || answer.name !== self.name;
-    const { hasData, dataId } = answer.process;
-    return hasData && dataId !== self.dataId;
-  });
-  const waiting = [self, ...answers.flatMap((answer) => (answer.kind === "waiting" ? answer.process : []))];
-  const areAll = new Set(waiting.map(({ name }) => name)).size >= memberCount;
-  if (areAll && doubtful.length === 0) return { kind: "start", isForced: true };
-  const members = namesOf(doubtful) || "later members";
-  return { kind: "start", warning: reason("force_ambiguous", { members }) };
+/** A process is silent for a moment, while its member takes over the peer port. That can hide it from one round, but not from two. */
+const announcementsMin = 2;
+
+/**
+ * Self-managed members share their flags. So the flag forces this member only if no other one answers with data.
+ *
+ * A process listens before it asks, so of two that start at once, one hears the other. It also announces a force, and then asks again. So
+ * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
+ */
+function forceIfAlone({ answers, self, announcements }: Round): Step {
+  const waiting = answers.filter((answer) => answer.kind === "waiting");
+  const deciding = waiting.filter(({ process: other }) => other.hasData && other.dataId !== self.dataId);
+  const holders = [...deciding, ...membersIn(answers)];
+  if (holders.length === 0)
+    return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
+  const forcing = deciding.filter(({ process: other }) => other.isForcing);
+  if (forcing.length > 0) return wait("forcing", { members: namesOf(forcing) });
+  const warning = reason("force_ambiguous", { members: namesOf(holders) });
+  return { kind: "start", warning, clusters: clustersIn(answers) };
 }
 
 /** Starts as the learner that `member repair` has added. One answer is enough, because the other members may lag. */
@@ -191,8 +203,11 @@ function secondCluster(policy: Policy, { clusterId, members }: ClusterDirectory,
 /** A member that lags does not know the new one yet. So a refusal counts only if no answer admits it; etcd asks only one member. */
 function asAdded({ isOwnUrl }: Policy, { answers }: Round): Step {
   const steps = membersIn(answers).map(({ directory, match = "" }): Step => {
-    // The flags of a repaired member list the members of the day when it first joined.
-    const own = (directory.origin && addedLearner(directory, isOwnUrl)) ?? match;
+    // The flags of a repaired member list the members of the day when it first joined, and self-managed members share an earlier list.
+    const added = directory.members.find(
+      (one) => one.name === "" && !hasJoined(one) && one.peerUrls.some(isOwnUrl),
+    );
+    const own = (directory.origin && (addedLearner(directory, isOwnUrl) ?? added)) ?? match;
     if (typeof own === "string") return exit("different_members", { difference: own });
     if (isVersionAbove(directory.clusterVersion ?? clusterVersion, clusterVersion))
       return exit("newer_cluster", {});

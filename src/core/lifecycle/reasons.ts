@@ -54,6 +54,7 @@ export const reasons = {
       'Start the other members that have data. If those are lost, "quorate why" at a survivor prints the command that continues without them',
     ],
     not_admitted: ["{refusal}", "It keeps asking the leader"],
+    forcing: ["{members} is about to force a new cluster", "If this lasts, read the log there"],
     cluster_silent: ["no member of its cluster answers", keptData],
     other_cluster: ["the cluster of {members} is not shown to be its own", keptData],
     auth_off: [
@@ -64,7 +65,7 @@ export const reasons = {
   /** The member starts, but not as a flag says. */
   warn: {
     force_ambiguous: [
-      "ignoring --force-new-cluster, because {members} may have data and the same flag",
+      "ignoring --force-new-cluster, because {members} answered with data",
       'Remove the flag. If the quorum is lost, "quorate why" prints the command that forces one member',
     ],
   },

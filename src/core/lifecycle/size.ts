@@ -73,15 +73,25 @@ export function changeRefusal(change: MemberChange, cluster: ManagedCluster): st
     after = [...without(change.id), ...members.filter(({ id }) => id === change.id)];
   else if (change.kind === "add" && (!change.isLearner || change.plan !== undefined))
     after = [...without(change.plan?.replaces), { ...change, id: 0n, name: "", clientUrls: [] }];
+  // The only member moves, and its old host is given up. `why` then asks for a new list.
+  if (before.length === 1 && after.length === 1) return undefined;
   const excess = (voters: readonly MemberRecord[]): number => 2 * laterAmong(voters, cluster) - voters.length;
   return excess(after) > excess(before)
     ? laterQuorumRefusal(laterAmong(after, cluster), after.length)
     : undefined;
 }
 
-/** A member that an operator adds has no name until it starts, and one that has moved has another URL. */
-export function isInitial(member: InitialAddress, { initialMembers }: ManagedCluster): boolean {
-  return initialMembers.some((initial) => initial.name === member.name || sharesUrl(initial, member));
+/** True if an empty process finds this member: it asks the URLs in --initial-cluster, whatever their names. */
+export function isAtInitialUrl(
+  member: InitialAddress,
+  { initialMembers }: Pick<ManagedCluster, "initialMembers">,
+): boolean {
+  return initialMembers.some((initial) => sharesUrl(initial, member));
+}
+
+/** For refusals. A member that moves with its name gives up its old host, so that is allowed, and `why` asks for a new list. */
+export function isInitial(member: InitialAddress, cluster: ManagedCluster): boolean {
+  return isAtInitialUrl(member, cluster) || cluster.initialMembers.some(({ name }) => name === member.name);
 }
 
 /** How many of them are no initial members. */
@@ -90,7 +100,7 @@ export function laterAmong(members: readonly MemberRecord[], cluster: ManagedClu
 }
 
 export const relistAdvice =
-  "the members one at a time, with an --initial-cluster that lists those that the cluster shall have";
+  "the members one at a time, with an --initial-cluster that lists both the present members and any future ones";
 
 export function laterQuorumRefusal(laterCount: number, size: number): string | undefined {
   if (laterCount < quorumOf(size)) return undefined;

@@ -30,6 +30,8 @@ export interface WaitingProcess {
   /** Random: of the data directory that it is going to create. */
   readonly dataId: string;
   readonly hasData: boolean;
+  /** It has --force-new-cluster, and has heard of no other data. */
+  readonly isForcing: boolean;
   /** Undefined until it has found all initial members empty. */
   readonly state: InitialState | undefined;
   /** Told only once it is on disk. */
@@ -48,7 +50,7 @@ export interface PeerAddress {
 
 export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: string }) & {
   readonly at: PeerAddress;
-  /** Of the initial member that belongs there. Undefined for an address of the service. */
+  /** Of the member that belongs there. Undefined for an address of the service. */
   readonly name: string | undefined;
   /** With the state existing: this process among the answering cluster's members, or how those differ from --initial-cluster. */
   readonly match?: MemberRecord | string;

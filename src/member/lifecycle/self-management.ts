@@ -8,7 +8,7 @@ import { type Blocker, blockerAdvice } from "../../core/lifecycle/blockers.js";
 import {
   changeRefusal,
   countedMembers,
-  laterAmong,
+  isAtInitialUrl,
   relistAdvice,
   sizeRefusal,
 } from "../../core/lifecycle/size.js";
@@ -99,6 +99,8 @@ export class SelfManagement implements MemberLifecycle {
     // Only a leader of ours admits a process, and a second voter must start before there is one again.
     if (core.state.membership.hasEtcd || voters.filter(hasJoined).length < quorumOf(voters.length))
       return undefined;
+    // With this list, the new member would find no cluster, and could bootstrap another one.
+    if (!voters.some((voter) => hasJoined(voter) && isAtInitialUrl(voter, port))) return undefined;
     const entries = port.initialMembers.flatMap(({ name, peerUrls }) =>
       peerUrls.map((url) => `${name}=${url}`),
     );
@@ -180,11 +182,12 @@ export class SelfManagement implements MemberLifecycle {
     return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
   }
 
-  /** An earlier release, a member with other flags or two commands at once can pass by `checkChange`. */
+  /** A move, an earlier release, a member with other flags or two commands at once can pass by `checkChange`. */
   private listProblems(): readonly MembershipProblem[] {
     const view = this.log.view();
     const counted = countedMembers(view);
-    if (counted.length < view.record.size || laterAmong(counted, view) < quorumOf(counted.length)) return [];
+    const unlisted = counted.filter((member) => !isAtInitialUrl(member, view));
+    if (counted.length < view.record.size || unlisted.length < quorumOf(counted.length)) return [];
     const text =
       "A quorum of the members is not in --initial-cluster, so empty initial members could bootstrap a second cluster";
     return [{ text, advice: `Restart ${relistAdvice}` }];

@@ -13,9 +13,13 @@ import type { Requests } from "../contract.js";
 
 /**
  * Resolves when a single voter has applied its log, and at once for any other member. It gives up after a request timeout without
- * progress: the disk may be stalled, or the end of the log adds a voter that is down.
+ * progress: the disk may be stalled, or the end of the log adds a voter that is down. `isForced`: the end of the log removes all others.
  */
-export async function replayLog(core: MemberCore, requests: Pick<Requests, "linearize">): Promise<void> {
+export async function replayLog(
+  core: MemberCore,
+  requests: Pick<Requests, "linearize">,
+  isForced = false,
+): Promise<void> {
   const { id, log } = core.raft.state;
   const lastIndex = log.lastIndex();
   const isOnlyVoter = (): boolean => {
@@ -23,7 +27,7 @@ export async function replayLog(core: MemberCore, requests: Pick<Requests, "line
     const voters = core.state.membership.members().filter(({ isLearner }) => !isLearner);
     return voters.length === 1 && voters[0]!.id === id;
   };
-  for (let before = -1; core.applied < lastIndex && core.applied > before && isOnlyVoter(); ) {
+  for (let before = -1; core.applied < lastIndex && core.applied > before && (isForced || isOnlyVoter()); ) {
     before = core.applied;
     try {
       await requests.linearize(ownServer);

@@ -77,6 +77,7 @@ export class StartLoop {
   private record: BootstrapRecord;
   private stateReadMs = Number.NEGATIVE_INFINITY;
   private hasRestoreFailed = false;
+  private announcements = 0;
 
   constructor(
     private readonly options: StartOptions,
@@ -93,7 +94,14 @@ export class StartLoop {
     const initialCluster = initialMembers
       .flatMap((one) => one.peerUrls.map((url) => `${one.name}=${url}`))
       .join();
-    return { name, token, initialCluster, hasData: this.disk.kind !== "empty", ...this.record };
+    return {
+      name,
+      token,
+      initialCluster,
+      hasData: this.disk.kind !== "empty",
+      isForcing: this.announcements > 0,
+      ...this.record,
+    };
   }
 
   /** Answers the leader's callback. */
@@ -109,11 +117,14 @@ export class StartLoop {
     while (true) {
       const step = nextStep(options, this.disk, heard);
       if (step.kind === "exit") return step;
+      const isForcing = step.kind === "announceForce" || (step.kind === "start" && step.isForced);
+      this.announcements = isForcing ? this.announcements + 1 : 0;
       const start = await this.take(step, heard !== undefined);
       if (start !== undefined) return start;
       const nowMs = ports.clock.monotonicMs();
       const own = {
         self: this.process,
+        announcements: this.announcements,
         initial: this.hasRestoreFailed ? undefined : this.agreedIdentity,
         isStateFresh: nowMs - this.stateReadMs < stateFreshMs,
       };
@@ -140,6 +151,8 @@ export class StartLoop {
         return undefined;
       case "wait":
         return this.wait(step.reason, step.reason.code === "agreeing" ? heartbeatMs : surveyIntervalMs);
+      case "announceForce":
+        return this.wait(reason("forcing", { members: "it" }), surveyIntervalMs);
       case "clear":
         await this.ports.clear();
         this.disk = emptyDisk;

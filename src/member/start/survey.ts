@@ -1,6 +1,9 @@
 /** Asks everybody whom the flags of a self-managed member name. */
+
+import { isAtInitialUrl } from "../../core/lifecycle/size.js";
 import type { Heard, PeerAddress, PeerAnswer } from "../../core/lifecycle/waiting.js";
 import type { Clock } from "../../core/ports/clock.js";
+import type { InitialAddress } from "../../core/ports/lifecycle.js";
 import type { RunningMember } from "../member.js";
 import { stretched, type Timers } from "../settings.js";
 import type { InitialMember } from "./bootstrap.js";
@@ -20,13 +23,18 @@ export interface SurveyPorts {
 /** Between two rounds. A process that starts at a peer URL need not call, so there is no event to wait for. */
 export const surveyIntervalMs = 1_000;
 
-/** One answer for each initial member, and for each address of the service. Never rejects. */
-export async function survey(options: SurveyOptions, ports: SurveyPorts): Promise<readonly Heard[]> {
+/** One answer for each initial member, for each other one of `logged`, and for each address of the service. Never rejects. */
+export async function survey(
+  options: SurveyOptions,
+  ports: SurveyPorts,
+  logged: readonly InitialAddress[] = [],
+): Promise<readonly Heard[]> {
   const hear = (name: string | undefined, ways: readonly PeerAddress[]): Promise<Heard> =>
     Promise.any(ways.map(async (at) => ({ ...(await ports.ask(at)), at, name }))).catch(
       ({ errors }: AggregateError) => silence(name, ways[0]!, errors[0]),
     );
-  const initial = options.initialMembers.map(({ name, peerUrls }) =>
+  const later = logged.filter((member) => !isAtInitialUrl(member, options));
+  const named = [...options.initialMembers, ...later].map(({ name, peerUrls }) =>
     hear(
       name,
       peerUrls.map((url) => ({ url })),
@@ -38,7 +46,7 @@ export async function survey(options: SurveyOptions, ports: SurveyPorts): Promis
       (error: Error) => silence(undefined, { url }, error),
     ),
   );
-  return (await Promise.all([...initial, ...others])).flat();
+  return (await Promise.all([...named, ...others])).flat();
 }
 
 function silence(name: string | undefined, at: PeerAddress, error: Error): Heard {

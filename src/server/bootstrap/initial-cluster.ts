@@ -60,13 +60,17 @@ export async function verifyCluster(
   cluster: InitialCluster,
   resolveHost: ResolveHost,
 ): Promise<void> {
-  const own = cluster.get(config.name);
-  if (own === undefined) {
-    const name = JSON.stringify(config.name);
-    throw new ConfigError(`couldn't find local name ${name} in the initial cluster configuration`);
+  // With the state existing, the cluster may know this member by its URL.
+  if (config.bootstrap.state !== "existing") {
+    const own = cluster.get(config.name);
+    if (own === undefined) throw new ConfigError(missingNameText(config.name));
+    if (config.bootstrap.state === "new") await verifyAdvertised(config, own, resolveHost);
   }
-  if (config.bootstrap.state === "new") await verifyAdvertised(config, own, resolveHost);
   verifyUnique(cluster, "initial");
+}
+
+export function missingNameText(name: string): string {
+  return `couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`;
 }
 
 /** `what`: how etcd's message calls the list. Errors: ConfigError if two members have the same URL. */

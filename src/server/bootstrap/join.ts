@@ -5,7 +5,7 @@ import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import { loggedUrls } from "../flags/urls.js";
 import type { ResolveHost } from "./host-resolver.js";
-import { differenceOf, type InitialCluster, sortedTexts } from "./initial-cluster.js";
+import { differenceOf, type InitialCluster, missingNameText, sortedTexts } from "./initial-cluster.js";
 
 /** The member that has the URLs of `ownName` in `cluster`, or else how the two lists differ. */
 export async function matchMembers(
@@ -14,6 +14,7 @@ export async function matchMembers(
   directory: ClusterDirectory,
   resolveHost: ResolveHost,
 ): Promise<MemberRecord | string> {
+  if (!cluster.has(ownName)) return `${describe(directory)}: ${missingNameText(ownName)}`;
   if (cluster.size !== directory.members.length) return `${describe(directory)}: member count is unequal`;
   const found = new Map<string, MemberRecord>();
   // Equal URLs first: they need no DNS, which may have forgotten the host of a dead member.

@@ -8,9 +8,13 @@ import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
 import type { Disk } from "../../core/lifecycle/disk.js";
+import { decodeChangeContext, decodeMember } from "../../core/membership/member-record.js";
+import { memberPrefix } from "../../core/membership/membership.js";
+import type { InitialAddress } from "../../core/ports/lifecycle.js";
+import { entryConfChange } from "../../core/raft/codec.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
 import type { RunningMember } from "../../member/member.js";
-import { walExists } from "../../storage/wal/open.js";
+import { readWal, walExists } from "../../storage/wal/open.js";
 import { ConfigError } from "../flags/config-error.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -36,10 +40,8 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
     return { kind, hasFiles: true, own, origin, dataId: lineage?.dataId, damage: damage.message };
   }
   await discardNamedData(config, { logger, checkUnused: () => checkUnused(config, logger) });
-  if (await walExists(walDir).catch((error) => Promise.reject(asRefusal(walDir, error)))) {
-    const memberCount = config.member.forceNewCluster ? (await clusterInLog(walDir)).members : undefined;
-    return { kind: "intact", hasFiles: true, memberCount };
-  }
+  if (await walExists(walDir).catch((error) => Promise.reject(asRefusal(walDir, error))))
+    return { kind: "intact", hasFiles: true };
   const usual = usualWalDir(dataDir);
   // The store of a young member is still empty.
   if ((await isStoreEmpty(config, logger)) && !(await walExists(usual)))
@@ -47,6 +49,28 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
   const text = `${dataDir} has a store, but there is no Raft log in ${walDir}; set --wal-dir to the directory used before`;
   if (config.bootstrap.state !== "auto" || walDir !== usual) throw new ConfigError(text);
   return inspectDisk(config, logger, new DamageError(text));
+}
+
+/** The members in the store, and those that the log adds after it, committed or not. Rejects as `openStorage` does. */
+export async function loggedMembers(
+  config: ServerConfig,
+  logger: Logger,
+): Promise<readonly InitialAddress[]> {
+  const directory = storeDirectory(config);
+  const { members, index } = existsSync(directory)
+    ? await withClosedStore(directory, logger, async (store) => ({
+        members: [...store.listState(memberPrefix)].map(([, bytes]) => decodeMember(bytes)),
+        index: store.durableApplied.index,
+      })).catch((error) => storeFailure(config, error))
+    : { members: [], index: 0 };
+  const { entries } = await readWal(config.walDir).catch((error) =>
+    Promise.reject(asRefusal(config.walDir, error)),
+  );
+  const added = entries.flatMap((entry) => {
+    const change = entry.index > index ? entryConfChange(entry) : undefined;
+    return (change && decodeChangeContext(change.context)) ?? [];
+  });
+  return [...members, ...added].filter(({ peerUrls }) => peerUrls.length > 0);
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

@@ -248,6 +248,7 @@ describe("an operator's change", () => {
 
   test.each<[string, Cluster, MemberChange]>([
     ["add a learner", new Cluster("m0 a"), add("b", true)],
+    ["replace the only member", new Cluster("m0"), add("a", true, 1n)],
     ["replace one initial member", new Cluster(), add("a", true, 1n)],
     ["replace a later member where the rule is broken", new Cluster("m0 a b"), add("c", true, 2n)],
     ["add an initial member there", new Cluster("a b c"), add("m0", false)],

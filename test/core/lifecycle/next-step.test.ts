@@ -10,7 +10,16 @@ const agreement = { dataIds: ["a", "b", "c"], backup: "", revisionBump: 0 };
 
 function processOf(name: string, change: Partial<WaitingProcess> = {}): WaitingProcess {
   const flags = { token: "token", initialCluster: "a,b,c" };
-  return { name, ...flags, dataId: name, hasData: false, state: emptyState, agreement: undefined, ...change };
+  return {
+    name,
+    ...flags,
+    dataId: name,
+    hasData: false,
+    isForcing: false,
+    state: emptyState,
+    agreement: undefined,
+    ...change,
+  };
 }
 
 const at = (name: string) => ({ name, at: { url: `http://${name}` } });
@@ -60,6 +69,7 @@ const empty: Own = {
   self: processOf("a"),
   isStateFresh: true,
   awaitsRepair: false,
+  announcements: 0,
 };
 
 function outcome(own: Own, answers: readonly Heard[] | undefined): string {
@@ -197,7 +207,7 @@ test.each<[string, Own, Heard, string | undefined]>([
 
 const manual = (own: Own): Own => ({ ...own, state: "new", initial: ids });
 const [first, removed] = [manual(empty), manual(on("removed"))];
-const forcing = { ...on("intact", { memberCount: 3 }), forceNewCluster: true };
+const forcing = { ...on("intact"), announcements: 2, forceNewCluster: true };
 const guarded = on("removed", { hasAuth: true });
 const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
@@ -211,10 +221,17 @@ test.each<[string, Own, Heard[] | undefined, string]>([
   ["auto: the files of an interrupted start", on("empty"), undefined, "(clear)"],
   ["auto: the force flag asks first", forcing, undefined, "(ask)"],
   ["auto: forced beside empty members", forcing, [waiting("a", { hasData: true }), b, c], "(start forced)"],
-  ["auto: forced beside a silent member", forcing, [b, c, silent("d")], "(start force_ambiguous)"],
+  ["auto: forced beside a silent member", forcing, [b, c, silent("d")], "(start forced)"],
   ["auto: forced beside a running member", forcing, [b, c, member("d", forced)], "(start force_ambiguous)"],
   ["auto: forced at the same time", forcing, [b, waiting("c", { hasData: true })], "(start force_ambiguous)"],
-  ["auto: forced, and its log has more members", forcing, [b], "(start force_ambiguous)"],
+  ["auto: one round can miss a member", { ...forcing, announcements: 1 }, [silent("b")], "(announceForce)"],
+  ["auto: another one forces", forcing, [waiting("b", { hasData: true, isForcing: true })], "(wait forcing)"],
+  [
+    "existing: a voter with the shared list",
+    added,
+    [differing(beside({ id: 9n, name: "", clientUrls: [] }))],
+    "(start as 9)",
+  ],
   [
     "auto: a force has lost the users",
     guarded,

@@ -87,10 +87,10 @@ describe("a member forms a cluster only if its flags agree", () => {
     expect(await founding(...args)).toBe(message);
   });
 
-  test("a joining member must be in the list too", async () => {
+  test("a joining member need not be in the list, because its cluster may know its URL", async () => {
     const config = await configOf("--name=m3", "--initial-cluster-state=existing");
     const others = parseInitialCluster("m1=http://127.0.0.1:1");
-    await expect(verifyCluster(config, others, resolveHost)).rejects.toThrow('local name "m3"');
+    await expect(verifyCluster(config, others, resolveHost)).resolves.toBeUndefined();
     const all = parseInitialCluster("m1=http://127.0.0.1:1,m3=http://127.0.0.1:3");
     await verifyCluster(config, all, resolveHost);
   });

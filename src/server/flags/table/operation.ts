@@ -135,7 +135,7 @@ export const unsafeFlags: FlagGroup = {
       "force-new-cluster",
       "bool",
       "false",
-      "Start a new one-member cluster from this member's data, to recover from a lost quorum.",
+      "Start a new one-member cluster from this member's data, to recover from a lost quorum. With the state auto, it is ignored if another member answers with data.",
     ),
     flag(
       "discard-data",

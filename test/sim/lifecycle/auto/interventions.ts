@@ -148,7 +148,12 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     const { world, set, checks } = this;
     checks.mayLoseLatest();
     set.stop();
-    for (const pod of set.hosts) pod.start(pods.includes(pod) ? ["--force-new-cluster"] : []);
+    // The others start with the first one, while it decides, or after it has forced a cluster.
+    const delaySeconds = world.dice.pick([0, 0, 1, 2, 3, 6]);
+    for (const pod of set.hosts) {
+      pod.start(pods.includes(pod) ? ["--force-new-cluster"] : []);
+      if (pod === set.hosts[0] && delaySeconds > 0) await world.pause(delaySeconds);
+    }
     await world.pause(noticeSeconds + 1);
     await checks.oneCluster();
     for (const pod of pods) pod.crash();
