@@ -125,7 +125,14 @@ function globalsOf(process: Process, env: Readonly<Record<string, string>>) {
     ...timers,
     setImmediate: (fire: (...args: unknown[]) => void, ...args: unknown[]) =>
       process.after(30, () => fire(...args)),
-    performance: { now: uptimeMs, timeOrigin: nowMs() },
+    // Work takes no simulated time.
+    performance: {
+      now: uptimeMs,
+      timeOrigin: nowMs(),
+      get nodeTiming() {
+        return { idleTime: uptimeMs() };
+      },
+    },
     Date: class extends Date {
       static override now = nowMs;
       constructor(time: number | string = nowMs()) {
