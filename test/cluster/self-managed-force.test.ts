@@ -29,5 +29,5 @@ test("a member joins with the shared list and the state existing, and no flag fo
   await cluster.start(3, "--initial-cluster-state=existing").ready();
   await Promise.all(initial.map((member) => member.stop()));
   // A round that times out on an overloaded host would count as silence.
-  await logged(cluster.start(0, force, "--election-timeout=10000"), "because m4 answered with data");
+  await logged(cluster.start(0, force, "--election-timeout=10000"), "force_ambiguous");
 });
