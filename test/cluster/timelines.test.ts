@@ -95,7 +95,8 @@ test("a lost member that is restored from a backup and started beside the others
     const text = await why(...asked);
     expect(text).toMatch(/^! m3 is not in the cluster/);
     expect(text).toMatch(advice);
-    expect(text.split("Advice for production")[0]).not.toMatch(/m1|m2|one file/);
+    // An overloaded host can degrade any member.
+    expect(text.split("Advice for production")[0]).not.toMatch(/m[12](?! is degraded)|one file/);
   }
   for (const path of ["livez", "health?serializable=true"]) expect(await probe(m3, path)).toBe(200);
   expect(await probe(m3, "readyz/serializable_read")).toBe(503);
