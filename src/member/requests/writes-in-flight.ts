@@ -76,6 +76,8 @@ export class WritesInFlight implements Capacity<Proposal> {
   adjust(nowMs: number): void {
     const { count, cost, totalMs, peakCost, entries, startedMs, idleMs } = this.round;
     if (count === 0 || 2 * cost < peakCost) return;
+    // A window that holds nobody up is in no hurry.
+    if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
     const { core, output } = this.deps;
     this.round = this.roundFrom(nowMs);
     this.window = nextWindow(this.window, {
