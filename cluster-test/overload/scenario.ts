@@ -72,13 +72,13 @@ export const overload: Scenario = {
 };
 
 function planOf({ overload: options, seconds }: ScenarioContext): Plan {
-  const { short, loads = "put", times = options.plot !== undefined ? sweep : short ? "3" : "2" } = options;
+  const { short, loads = "put", times = options.plot !== undefined ? sweep : "2" } = options;
   return {
     loads: loadsNamed(loads.split(",")),
     multiples: times.split(",").map((text) => aboveZero("--times", text)),
     seconds: seconds ?? 20,
     targets: short ? noisyHost : quietHost,
-    tries: short ? 2 : 1,
+    tries: short ? 3 : 1,
   };
 }
 

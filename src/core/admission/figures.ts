@@ -19,6 +19,8 @@ export const admissionFigures = {
    */
   urgentPart: 1 / 4,
   urgentCostMin: 512 * kib,
+  /** The calls of a client that is being refused cost so many times more: it also takes the time that its refused calls need. */
+  refusedCostFactor: 8,
   /** Calls of light clients that start between two turns of the others. Without a bound, a stream of new connections would starve those. */
   passesMax: 8,
   /** Time in one turn for the answers to linearizable reads, as for any step of long work. */

@@ -180,7 +180,8 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     const cost = this.capacity.start(call, nowMs);
     this.turns.remove(flow);
     flow.starts++;
-    flow.rank += cost * this.flowsOfHost.get(flow.host)!;
+    const factor = this.misses.has(flow.client) ? admissionFigures.refusedCostFactor : 1;
+    flow.rank += factor * cost * this.flowsOfHost.get(flow.host)!;
     this.turns.add(flow);
     return cost;
   }

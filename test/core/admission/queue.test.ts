@@ -96,6 +96,15 @@ test("a late call is refused, unless an earlier step of it may have had an effec
   expect([serve(1, 995), refused]).toEqual(["a2", ["a1"]]);
 });
 
+test("a client that is being refused gets fewer turns", () => {
+  const { add, serve } = fullQueue("none");
+  add("a0");
+  serve(1, 995);
+  add("a1 a2");
+  add("b1 b2 b3");
+  expect(serve(5)).toBe("a1 b1 b2 b3 a2");
+});
+
 test("with the feature off, all calls start in the order of their arrival", () => {
   const { add, serve } = fullQueue("none", false);
   add("a1 a2 a3 b1");
