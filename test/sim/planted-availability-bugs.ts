@@ -1,9 +1,9 @@
 /** Planted bugs about degraded members, used like those of planted-bugs.ts. */
 
-import type { Caller } from "../../src/core/auth/caller.js";
 import { direct, type PeerRoute } from "../../src/core/health/peer-route.js";
 import type { ReadTable } from "../../src/core/member/reads.js";
 import type { Message } from "../../src/core/raft/message.js";
+import type { WaitingWrites } from "../../src/member/requests/waiting-writes.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedAvailabilityBugs = [
@@ -155,11 +155,9 @@ export const availabilitySabotages: Readonly<
   "proposed-write-redirected": {
     parts: ({ requests }) => {
       const withdraw = requests.withdraw.bind(requests);
-      const { proposals } = requests as unknown as {
-        proposals: { entries(): Iterable<[number, { term: number; caller: Caller }]> };
-      };
+      const { writes } = requests as unknown as { writes: WaitingWrites };
       requests.withdraw = (select, error) => {
-        for (const [, proposal] of proposals.entries()) if (select(proposal.caller)) proposal.term = 0;
+        for (const proposal of writes.table.filter(({ caller }) => select(caller))) proposal.term = 0;
         withdraw(select, error);
       };
     },

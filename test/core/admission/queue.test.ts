@@ -100,6 +100,7 @@ test("a client that is being refused gets fewer turns", () => {
   const { add, serve } = fullQueue("none");
   add("a0");
   serve(1, 995);
+  serve(0);
   add("a1 a2");
   add("b1 b2 b3");
   expect(serve(5)).toBe("a1 b1 b2 b3 a2");
