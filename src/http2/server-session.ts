@@ -34,6 +34,7 @@ export interface ServerSessionDeps {
 
 export class ServerSession implements ConnectionOwner {
   readonly connection: Connection;
+  requestCount = 0;
   private readonly session: CallSession;
 
   constructor(
@@ -48,6 +49,7 @@ export class ServerSession implements ConnectionOwner {
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
+    this.requestCount++;
     stream.countedBytes = http2Limits.streamBytes + head.sizeBytes;
     this.connection.account.count(MemoryUse.Streams, stream.countedBytes);
     if (isGrpc(head.contentType)) return this.call(stream, head, endStream);

@@ -139,7 +139,8 @@ export class GrpcServer {
       });
       this.http1.closeIdleConnections();
       for (const response of this.http1Answers) endWith(response);
-      this.drainSessions([...this.sessions]);
+      // The time may not suffice for all. Busy clients go first, because they would lose calls.
+      this.drainSessions([...this.sessions].sort((a, b) => b.requestCount - a.requestCount));
     }
     await this.emptied(options.graceMs);
   }

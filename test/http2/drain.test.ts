@@ -1,9 +1,11 @@
 /** A server that stops. Its clients must lose no call: each is answered, or refused so that another server gets it. */
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { http2Limits } from "../../src/http2/limits.js";
 import { ErrorCode } from "../../src/http2/protocol.js";
 import { RefusedStatus, StatusCode } from "../../src/http2/rpc.js";
+import { ServerSession } from "../../src/http2/server-session.js";
 import {
   commonMethods,
   frame,
@@ -62,6 +64,22 @@ describe("while a server drains", () => {
     expect(await peer.resetCode(3)).toBe(ErrorCode.RefusedStream);
     peer.destroy();
     await drained;
+  });
+
+  test("a busy client is sent away in the first step, although many idle ones came before it", async () => {
+    const open = () => RawPeer.open(server.port);
+    const idle = await Promise.all(Array.from({ length: http2Limits.connectionsDrainedAtOnce }, open));
+    await Promise.all(idle.map((one) => one.settle()));
+    const busy = await open();
+    busy.send(grpcRequest(1, "/test.Test/Echo", noBody));
+    await busy.frame(isHeadOf(1));
+    const sentAway = vi.spyOn(ServerSession.prototype, "drain");
+    const drained = server.server.drain({ graceMs: 10_000 });
+    const requestCounts = sentAway.mock.contexts.map((one) => (one as ServerSession).requestCount);
+    sentAway.mockRestore();
+    for (const one of [peer, busy, ...idle]) one.destroy();
+    await drained;
+    expect(requestCounts).toContain(1);
   });
 
   test("a call that its handler had not begun is refused", async () => {
