@@ -119,7 +119,8 @@ export class EtcdLink implements Link {
       const writer = this.writers.get(streamOf(message));
       const encoded = encodeParts(message);
       if (writer === undefined) this.post(encoded);
-      else if (!writer.write(encoded)) this.lost();
+      // A full stream still delivers what waits in it, so its peer is not unreachable.
+      else if (!writer.write(encoded)) this.sendFailures.add();
     }
     for (const writer of this.writers.values()) writer.flush();
   }

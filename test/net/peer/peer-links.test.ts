@@ -289,7 +289,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
         count / 4,
       );
       // Raft would encode its whole window again at each response, which keeps an overloaded leader busy for minutes.
-      if (protocol === "grpc") expect(from.unreachable.size).toBe(before);
+      expect(from.unreachable.size).toBe(before);
     });
   });
 
