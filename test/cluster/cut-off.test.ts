@@ -60,7 +60,8 @@ test("a member that was started with an empty directory, as a cluster of its own
     "No further member may fail",
   ];
   const [other] = everywhere(...texts);
-  await expect.poll(() => why(plan)).toEqual([expect.stringContaining("Nothing is wrong"), other, other]);
+  const [wiped] = everywhere("The only voter here is m1", "as a member of another cluster");
+  await expect.poll(() => why(plan)).toEqual([wiped, other, other]);
 });
 
 test.skipIf(process.platform !== "linux")(
