@@ -23,6 +23,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   vi.unstubAllEnvs();
+  vi.restoreAllMocks();
   expect(await readdir(scratch.path)).toEqual([]);
   await Promise.all([directory.remove(), scratch.remove()]);
 });
@@ -66,7 +67,10 @@ test("list shows the ranges on both sides of a gap", async () => {
   await member.snapshot();
   put();
   const { out } = await backup("list", directory.path);
-  expect(out).toMatch(/Z +2 +\S+Z +3 +then a gap: .*\n.*Z +5 +\S+Z +6 +restored by default/);
+  // No quorum has confirmed the times of this member.
+  expect(out).toMatch(
+    /Z +2 +\S+Z +3 +then a gap: .*\n.*Z +2 +\S+Z +3 +times .* rough.*\n.*Z +5 +\S+Z +6 +restored by default/,
+  );
   const { series } = JSON.parse((await backup("list", directory.path, "-w", "json")).out);
   expect(series).toMatchObject([{ clusterId: "7", snapshots: [{ revision: 2 }, { revision: 5 }] }]);
 });
@@ -77,6 +81,22 @@ test("verify prints the hash that it has compared", async () => {
   put();
   const { out } = await backup("verify", directory.path, "-w", "json");
   expect(JSON.parse(out)).toMatchObject({ revision: 4, hashRevision: 3, hash: recorded.hash });
+});
+
+test("verify warns of old backups and fails by --max-age, but not for an idle cluster", async () => {
+  member.archiver.record(await member.hashKeys());
+  put();
+  member.nowMs += 86_400_000;
+  await member.rest();
+  const time = new Date(member.nowMs).toISOString();
+  const verifyAfter = (minutes: number, ...flags: string[]) => {
+    vi.spyOn(Date, "now").mockReturnValue(member.nowMs + minutes * 60_000);
+    return backup("verify", directory.path, ...flags);
+  };
+  const outcome = (exitCode: number, text: string) => ({ exitCode, error: expect.stringContaining(text) });
+  expect(await verifyAfter(4, "--max-age=5m")).toMatchObject(outcome(0, `"revision":4,"time":"${time}"`));
+  expect(await verifyAfter(6, "--max-age=5m")).toMatchObject(outcome(1, `revision 4 of ${time}`));
+  expect(await verifyAfter(61)).toMatchObject(outcome(0, "more than an hour ago"));
 });
 
 test.each<[string, () => Promise<unknown>, RegExp]>([

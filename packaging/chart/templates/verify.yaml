@@ -31,6 +31,9 @@ spec:
                 - backup
                 - verify
                 - {{ include "quorate.backupLocation" . | quote }}
+                {{- with $verify.maxAge }}
+                - --max-age={{ . }}
+                {{- end }}
                 {{- if $verify.identitySecret }}
                 - --backup-identity-file=/etc/quorate/verify/identity
                 {{- end }}

@@ -4,28 +4,29 @@ import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { textFlag } from "../../base/go/flags.js";
-import {
-  listRestorable,
-  type RestorePoint,
-  type SeriesRanges,
-} from "../../replication/backups/restorable-ranges.js";
+import { durationFlag, textFlag } from "../../base/go/flags.js";
+import { listRestorable, type SeriesRanges } from "../../replication/backups/restorable-ranges.js";
 import {
   type FoundRestore,
   findRestore,
   isRestoreFailure,
   type Restored,
 } from "../../replication/backups/restore.js";
+import type { RestorePoint, RoughInterval } from "../../replication/backups/rough-times.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../command.js";
-import { CliFailure, ExitCode, onlyArgument } from "../failure.js";
-import { loggerOf } from "../global-flags.js";
+import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
+import { log, loggerOf } from "../global-flags.js";
 import type { Rows } from "../printers/printable.js";
 import { loadPrinter } from "../printers/printer.js";
+
+/** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
+const usualAgeMsMax = 3_600_000;
 
 const listCommand: Subcommand = {
   use: "list <directory or URL>",
   summary: "Shows which revisions and times can be restored, and each gap",
-  description: `Shows which revisions and times can be restored, and each gap. It needs no private key, and does not check the content of objects.
+  description: `Shows which revisions and times can be restored, each gap, and where the times of writes are known only roughly.
+It needs no private key, and does not check the content of objects.
 
 $ quorate backup list s3://bucket/prefix`,
   async run(context) {
@@ -42,10 +43,14 @@ const verifyCommand: Subcommand = {
   use: "verify [options] <directory or URL>",
   summary: "Restores the newest state into a temporary directory, and checks its hash",
   description: `Restores the newest state into a temporary directory, and compares its keys with the hashes that the cluster has recorded.
-Exits with status 1 if they differ, if there is no hash, or if a part of the log is missing. TMPDIR needs twice the size of the store.
+Exits with status 1 if they differ, if there is no hash, if a part of the log is missing, or if the state is older than --max-age.
+The backups of an idle cluster do not age. TMPDIR needs twice the size of the store.
 
 $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
-  flags: [textFlag("backup-identity-file", "file with the age private keys of encrypted backups")],
+  flags: [
+    textFlag("backup-identity-file", "file with the age private keys of encrypted backups"),
+    durationFlag("max-age", 0, "fail if the backups end longer ago than this (default: only warn, after 1h)"),
+  ],
   async run(context) {
     const { positional, flags, host } = context;
     const location = onlyArgument(positional, "backup verify requires one directory or URL");
@@ -55,15 +60,23 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
       logger: loggerOf(host),
       checksHashes: true,
     };
+    const ageMsMax = flags.durationMs("max-age");
+    if (ageMsMax < 0) throw badArguments("--max-age must not be negative");
+    const startedMs = Date.now();
     const found = await findRestore(location, { kind: "newest" }, options).catch(explain);
-    const { verified } = await restoreAndDelete(found, host.untilInterrupted()).catch(explain);
-    const restored = `revision ${found.revision} was restored`;
+    const state = await restoreAndDelete(found, host.untilInterrupted()).catch(explain);
+    const { verified } = state;
+    const restored = `revision ${state.revision} of ${pointOf(state).time} was restored`;
     if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);
     if (verified === undefined)
       throw failure(`${restored}, but the cluster has recorded no hash since its last snapshot`);
+    const ageMs = startedMs - state.timeMs;
+    if (ageMsMax > 0 && ageMs > ageMsMax) throw failure(`${restored}, but that is older than --max-age`);
+    if (ageMsMax === 0 && ageMs > usualAgeMsMax)
+      log(host, "warn", "the backups end more than an hour ago, so later writes are missing", pointOf(state));
     const header = ["restored to", "revision", "verified hash", "at revision"];
-    const row = [...cellsOf(found), String(verified.hash), String(verified.hashRevision)];
-    print({ header, rows: [row] }, { ...pointOf(found), ...verified });
+    const row = [...cellsOf(state), String(verified.hash), String(verified.hashRevision)];
+    print({ header, rows: [row] }, { ...pointOf(state), ...verified });
   },
 };
 
@@ -92,12 +105,20 @@ async function restoreAndDelete(found: FoundRestore, interrupted: AbortSignal): 
 }
 
 function rowsOf({ location, isDefault, ranges }: SeriesRanges): Rows["rows"] {
-  return ranges.map(({ from, to, gap }, at) => {
+  return ranges.flatMap(({ from, to, gap, rough }, at) => {
     const notes = [
       ...(isDefault && at === ranges.length - 1 ? ["restored by default"] : []),
       ...(gap === undefined ? [] : [`then a gap: ${gap}`]),
     ];
-    return [location, ...cellsOf(from), ...cellsOf(to), notes.join("; ")];
+    return [
+      [location, ...cellsOf(from), ...cellsOf(to), notes.join("; ")],
+      ...rough.map((part) => [
+        location,
+        ...cellsOf(part.from),
+        ...cellsOf(part.to),
+        "times in this part are rough",
+      ]),
+    ];
   });
 }
 
@@ -107,8 +128,12 @@ function dataOf({ location, isDefault, clusterId, snapshots, ranges }: SeriesRan
     isDefault,
     clusterId: clusterId?.toString(16),
     snapshots: snapshots.map(({ path, isEncrypted, ...point }) => ({ path, isEncrypted, ...pointOf(point) })),
-    ranges: ranges.map(({ from, to, gap }) => ({ from: pointOf(from), to: pointOf(to), gap })),
+    ranges: ranges.map((range) => ({ ...endsOf(range), gap: range.gap, rough: range.rough.map(endsOf) })),
   };
+}
+
+function endsOf({ from, to }: RoughInterval) {
+  return { from: pointOf(from), to: pointOf(to) };
 }
 
 /** As `--to-time` and `--to-revision` take them. */

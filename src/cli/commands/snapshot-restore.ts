@@ -106,7 +106,7 @@ export const snapshotRestoreCommand: CommandSpec = {
         "added-peer-peer-urls": peerUrls,
       });
     }
-    log(host, "info", "restored snapshot", fields);
+    log(host, "info", "restored snapshot", { ...fields, revision: cluster.revision });
   },
 };
 

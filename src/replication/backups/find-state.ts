@@ -15,6 +15,7 @@ import { Catalog } from "./catalog.js";
 import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { endOfLog } from "./log-end.js";
+import { batchesUntil, pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
 import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 
 export type RestoreTarget =
@@ -28,8 +29,8 @@ export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs">
   readonly snapshot: string;
   /** For the newest state: why the log ends early, if a crash has cut it or a later series has no snapshot. */
   readonly warning: string | undefined;
-  /** The log after it, at least up to the target. Errors: SnapshotError, and those of the system. */
-  batches(archive: Archive): AsyncIterable<Batch>;
+  /** The log after it, up to a time, or at least up to a revision. Errors: SnapshotError, and those of the system. */
+  batches(archive: Archive, onRough?: (interval: RoughInterval) => void): AsyncIterable<Batch>;
 }
 
 /** How far the log after a snapshot goes. */
@@ -69,7 +70,10 @@ export async function findState(
   for (const candidate of candidates) {
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
-      const batches = (from: Archive) => batchesTo(target, candidate, chainOf(candidate, from), reach);
+      const batches: FoundState["batches"] = (from, onRough = () => {}) => {
+        const log = batchesTo(target, candidate, chainOf(candidate, from), reach);
+        return target.kind === "time" ? batchesUntil(target.timeMs, startOf(candidate), log, onRough) : log;
+      };
       const rivals = target.kind === "newest" && choice === undefined ? all : [];
       return {
         ...reach,
@@ -145,13 +149,11 @@ function chainOf({ files, backups, position: { applied } }: Candidate, archive: 
   return new LogChain(applied, [files, ...later], archive);
 }
 
-type Point = Pick<Reach, "revision" | "timeMs">;
-
 /** Follows the log up to the target: files with all their checksums, and objects by their names. */
 async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
   let point = startOf(candidate);
   for await (const batch of chain.outline()) {
-    point = after(point, batch);
+    point = pointAfter(point, batch);
     if (target.kind === "revision" ? point.revision > target.revision : reaches(point, target)) break;
   }
   return reachAt(point, chain, target);
@@ -173,7 +175,7 @@ async function* batchesTo(
         yield { ...batch, entries, revision: undefined };
         return;
       }
-      point = after(point, batch);
+      point = pointAfter(point, batch);
       yield batch;
     }
   } catch (error) {
@@ -188,20 +190,20 @@ async function* batchesTo(
   }
 }
 
-function startOf({ position, files }: Candidate): Point {
+function startOf({ position, files }: Candidate): RestorePoint {
   return { revision: position.revision, timeMs: files.savedMs };
 }
 
-function after(point: Point, batch: Pick<Batch, "revision" | "timeMs">): Point {
-  return { revision: batch.revision ?? point.revision, timeMs: Math.max(point.timeMs, batch.timeMs) };
-}
-
-function reaches({ revision, timeMs }: Point, target: RestoreTarget): boolean {
+function reaches({ revision, timeMs }: RestorePoint, target: RestoreTarget): boolean {
   if (target.kind === "revision") return revision >= target.revision;
   return target.kind === "time" && timeMs >= target.timeMs;
 }
 
-function reachAt(point: Point, { isWhole, problem, lastIndex }: LogChain, target: RestoreTarget): Reach {
+function reachAt(
+  point: RestorePoint,
+  { isWhole, problem, lastIndex }: LogChain,
+  target: RestoreTarget,
+): Reach {
   const isEnough = reaches(point, target) || (target.kind === "newest" && isWhole);
   return { ...point, index: lastIndex, isEnough, problem };
 }

@@ -8,4 +8,6 @@ export const archiveLimits = {
   chunkBytes: 256 * kib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */
   timePointsMax: 30_000,
+  /** A write that may be older than its archived time by more than this gets an interval. Each member makes two reads in this time. */
+  timeErrorMsMax: 1_000,
 } as const;

@@ -13,6 +13,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { ArchiveWriter, LogWriter } from "../../storage/backups/archive-writer.js";
 import type { EntryId, SegmentHead } from "../../storage/backups/segment-format.js";
 import { type AppliedEntries, PendingLog, type TimePoint } from "./pending-log.js";
+import { QuorumChecks } from "./quorum-checks.js";
 
 export interface ArchivedLog extends AppliedEntries {
   readonly clusterId: ClusterId;
@@ -65,16 +66,22 @@ export class LogArchiver {
   private noted: TimePoint;
   /** For the next time point. */
   private hash: HashResult | undefined;
-  private confirming = false;
+  readonly quorum: QuorumChecks;
   /** A compaction that waits. */
   private awaited: { readonly index: Index; readonly resolve: () => void } | undefined;
   private readonly stopWrites: () => void;
 
   constructor(private readonly deps: LogArchiverDeps) {
     this.pending = new PendingLog(deps.log);
-    this.noted = this.timePointNow();
+    const catchUp = async (): Promise<void> => {
+      await deps.log.catchUp();
+      // The new bound does not hold for these entries.
+      this.noteUnanswered();
+    };
+    this.quorum = new QuorumChecks(catchUp, deps.clock);
+    this.noted = this.timePointNow(deps.log.applied);
     this.pending.add(this.noted);
-    this.stopWrites = deps.clock.every(tickMs, () => this.writeSoon());
+    this.stopWrites = deps.clock.every(tickMs, () => this.tick());
   }
 
   get isActive(): boolean {
@@ -144,7 +151,7 @@ export class LogArchiver {
   /** Writes what is applied now, and ends. Never rejects. */
   async stop(): Promise<void> {
     this.stopWrites();
-    if (this.deps.log.applied > this.noted.index) this.applied();
+    this.noteUnanswered();
     await this.end();
   }
 
@@ -166,29 +173,30 @@ export class LogArchiver {
     });
   }
 
-  private writeSoon(): void {
-    if (!this.isActive) return;
-    const { log, clock, writer } = this.deps;
+  private tick(): void {
+    const { clock, writer } = this.deps;
+    const { quorum, isActive } = this;
+    this.noteUnanswered();
     const isMarkDue =
       this.hash !== undefined || clock.monotonicMs() - this.noted.notedMs >= writer.pace.idleMs;
-    // A new leader's first entry has no answer.
-    if (log.applied > this.noted.index) this.applied();
-    else if (isMarkDue && !this.confirming) void this.noteSilence();
-    if (this.pending.oldest !== undefined && !this.isBusy) void this.enqueue(() => this.writeDue());
+    if (!quorum.isBusy) {
+      if (isActive && isMarkDue) void this.noteSilence();
+      else if (quorum.isDue) void quorum.confirm();
+    }
+    if (isActive && this.pending.oldest !== undefined && !this.isBusy)
+      void this.enqueue(() => this.writeDue());
+  }
+
+  /** A new leader's first entry has no answer, so nobody calls `applied` for it. */
+  private noteUnanswered(): void {
+    if (this.deps.log.applied > this.noted.index) this.applied();
   }
 
   /** Notes that nothing was written until now. A member that is cut off from the others cannot know that. */
   private async noteSilence(): Promise<void> {
     const now = this.timePointNow();
-    this.confirming = true;
-    try {
-      await this.deps.log.catchUp();
-      if (this.deps.log.applied <= now.index) this.note({ ...now, isQuiet: true });
-    } catch {
-      // The next tick asks again.
-    } finally {
-      this.confirming = false;
-    }
+    if ((await this.quorum.confirm()) && this.deps.log.applied <= now.index)
+      this.note({ ...now, isQuiet: true });
   }
 
   private note(timePoint: TimePoint): void {
@@ -198,13 +206,15 @@ export class LogArchiver {
     this.pending.add(hash === undefined ? timePoint : { ...timePoint, hash });
   }
 
-  private timePointNow(): TimePoint {
+  private timePointNow(previousIndex = this.noted.index): TimePoint {
     const { log, clock } = this.deps;
     return {
       index: log.applied,
       revision: log.revision,
       timeMs: clock.nowMs(),
       notedMs: clock.monotonicMs(),
+      previousIndex,
+      earliestMs: this.quorum.confirmedMs,
     };
   }
 

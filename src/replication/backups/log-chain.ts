@@ -40,7 +40,7 @@ export class LogChain {
   }
 
   /** The same without a key or a download: an object counts as one batch, as its name describes it. */
-  outline(): AsyncGenerator<Pick<Batch, "revision" | "timeMs">> {
+  outline(): AsyncGenerator<Pick<Batch, "revision" | "timeMs" | "earliestMs">> {
     return this.read({ opensObjects: false });
   }
 
@@ -68,11 +68,12 @@ export class LogChain {
     }
   }
 
-  private *summarized({ last, revision, timeMs }: LogSummary): Generator<Batch> {
+  private *summarized({ last, revision, timeMs, isRough }: LogSummary): Generator<Batch> {
     if (last.index === this.last.index && !isSameEntry(last, this.last)) return;
     this.last = last;
     this.nothingIsMissing();
-    if (revision > 0) yield { revision, timeMs, entries: [] };
+    if (revision > 0 || isRough)
+      yield { revision: revision || undefined, timeMs, earliestMs: isRough ? 0 : undefined, entries: [] };
   }
 
   /** Notes a gap before the segment at `path`, which continues after the entry `previous`. */

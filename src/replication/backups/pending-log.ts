@@ -15,6 +15,9 @@ export interface TimePoint {
   readonly timeMs: EpochMs;
   /** The same time on the monotonic clock. */
   readonly notedMs: number;
+  /** The entries after `previousIndex` were committed at `earliestMs` or later. */
+  readonly previousIndex: Index;
+  readonly earliestMs: EpochMs;
   /** Set if a quorum has confirmed that nothing was written between the time point before and this one. */
   readonly isQuiet?: true;
   /** Of the keys at the time point before this one, or earlier. */
@@ -45,8 +48,10 @@ export class PendingLog {
     // While the archive is slow, the newest time points are joined.
     const isFull = timePoints.length >= archiveLimits.timePointsMax;
     const mayJoin = newest !== undefined && newest.hash === undefined && timePoint.hash === undefined;
-    if (mayJoin && (isFull || newest.timeMs === timePoint.timeMs)) timePoints.pop();
-    timePoints.push(timePoint);
+    if (mayJoin && (isFull || newest.timeMs === timePoint.timeMs)) {
+      const { previousIndex, earliestMs } = newest;
+      timePoints[timePoints.length - 1] = { ...timePoint, previousIndex, earliestMs };
+    } else timePoints.push(timePoint);
   }
 
   /** For entries that are stored a second time. */
@@ -85,15 +90,21 @@ export class PendingLog {
     const batches: Uint8Array[] = [];
     let complete: Pick<TimePoint, "revision" | "timeMs"> = before;
     let newest: Entry | undefined;
+    let isRough = this.chunk?.isRough ?? false;
     let after = before.last.index;
     for (let freeBytes: number = archiveLimits.chunkBytes; freeBytes > 0 && this.hasMore(lastIndex); ) {
-      const { index, revision, timeMs, isQuiet, hash } = this.timePoints[this.encodedCount]!;
+      const timePoint = this.timePoints[this.encodedCount]!;
+      const { index, revision, timeMs, isQuiet, hash } = timePoint;
+      const earliestMs = index > after ? roughSince(timePoint, after) : undefined;
+      isRough ||= earliestMs !== undefined;
       const entries = index > after ? this.entriesAfter(after, index, freeBytes) : [];
       newest = entries.at(-1) ?? newest;
       after = newest?.index ?? after;
       const isComplete = after >= index;
       if (entries.length > 0 || (isQuiet && after === index)) {
-        batches.push(encodeBatch({ timeMs, revision: isComplete ? revision : undefined, entries, hash }));
+        batches.push(
+          encodeBatch({ timeMs, earliestMs, revision: isComplete ? revision : undefined, entries, hash }),
+        );
         freeBytes -= batches.at(-1)!.length;
         if (isComplete) complete = { revision, timeMs };
       }
@@ -104,6 +115,7 @@ export class PendingLog {
     const bytes = Buffer.concat(batches);
     this.chunk = {
       ...complete,
+      isRough,
       batches: [...before.batches, bytes],
       last: newest === undefined ? before.last : idOf(newest),
       sizeBytes: before.sizeBytes + bytes.length,
@@ -116,4 +128,11 @@ export class PendingLog {
     // The archive is too slow, or this member has received a snapshot.
     throw new Error(`the log after entry ${after} was dropped before it was archived`);
   }
+}
+
+/** `Batch.earliestMs` for the entries from `after` up to this time point. */
+function roughSince({ previousIndex, earliestMs, timeMs }: TimePoint, after: Index): EpochMs | undefined {
+  // Their own time points were dropped, or were those of an earlier process.
+  if (after < previousIndex) return 0;
+  return timeMs - earliestMs > archiveLimits.timeErrorMsMax ? earliestMs : undefined;
 }

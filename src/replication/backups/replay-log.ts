@@ -4,7 +4,7 @@
  * had after it, and a full resync brought a store that is not in the log.
  */
 
-import type { Index, Revision } from "../../base/brand.js";
+import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
@@ -40,6 +40,8 @@ export interface Replayed {
   readonly verified: HashResult | undefined;
   /** Of the last entry that was replayed; 0 if none was. */
   readonly lastIndex: Index;
+  /** Of the last batch that was replayed, even in part; undefined if none was. */
+  readonly timeMs: EpochMs | undefined;
 }
 
 /** The new cluster has no member of etcd, so nothing looks at them. A user whom etcd 3.4 has added needs a new password. */
@@ -65,7 +67,6 @@ export async function replayLog(
   );
   let verified: HashResult | undefined;
   for await (const batch of batches) {
-    if (until.kind === "time" && batch.timeMs > until.timeMs) break;
     if (checksHashes && batch.hash && (await compareHash(batch.hash, state, store))) verified = batch.hash;
     if (!replay.apply(batch)) break;
     if (store.pendingBytes > limits.flushBytes) await store.flush();
@@ -76,7 +77,12 @@ export async function replayLog(
       "the cluster was a standby in the middle of a resync then. Restore an earlier state",
     );
   await store.flush();
-  return { wasPrimary: !follows && !isHandedOver, verified, lastIndex: replay.lastIndex };
+  return {
+    wasPrimary: !follows && !isHandedOver,
+    verified,
+    lastIndex: replay.lastIndex,
+    timeMs: replay.timeMs,
+  };
 }
 
 /** False if they cannot be compared, because a compaction came in between. Errors: SnapshotError if they differ. */
@@ -101,6 +107,7 @@ class Replay {
   /** The record of the replication role, as of the last seal. */
   sealedRole: Uint8Array | undefined;
   lastIndex: Index = 0;
+  timeMs: EpochMs | undefined;
   /** The last revision that is known to be the cluster's. */
   private verified: Revision;
 
@@ -115,12 +122,14 @@ class Replay {
   }
 
   /** Returns false at the end of the replay. Errors: SnapshotError. */
-  apply({ entries, revision }: Batch): boolean {
+  apply({ entries, revision, timeMs }: Batch): boolean {
     for (const entry of entries) {
       if (!isReplayed(entry)) continue;
       if (!this.applyEntry(entry)) return false;
       this.lastIndex = entry.index;
+      this.timeMs = timeMs;
     }
+    this.timeMs = timeMs;
     const reached = this.state.mvcc.revision;
     if (revision !== undefined && revision !== reached)
       throw cannotFollow(`it leads to revision ${reached}, where the cluster had ${revision}`, this.verified);

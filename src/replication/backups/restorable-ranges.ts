@@ -1,5 +1,5 @@
 /** What can be restored from continuous backups, and what cannot. It needs no key: of objects it reads only the names, so it sees no damage in them. */
-import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
+import type { ClusterId, EpochMs } from "../../base/brand.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { openArchive } from "../../storage/backups/open-archive.js";
 import { Catalog } from "./catalog.js";
@@ -13,17 +13,15 @@ import {
   restorablesOf,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
-
-export interface RestorePoint {
-  readonly revision: Revision;
-  readonly timeMs: EpochMs;
-}
+import { pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
 
 export interface RestorableRange {
   readonly from: RestorePoint;
   readonly to: RestorePoint;
   /** Why the states right after `to` cannot be restored; undefined if the backups just end there. */
   readonly gap: string | undefined;
+  /** Each is widened to whole objects. */
+  readonly rough: readonly RoughInterval[];
 }
 
 export interface SeriesRanges {
@@ -70,17 +68,17 @@ async function rangesOf(
   });
   const ranges: RestorableRange[] = [];
   let from: RestorePoint | undefined;
+  const rough: RoughInterval[] = [];
   for (const [number, start] of starts.entries()) {
     const next = starts[number + 1];
     const chain = new LogChain(start.applied, series.backups.slice(start.at, next?.at), archive);
     from ??= start.from;
-    let to = start.from;
-    for await (const { revision = to.revision, timeMs } of chain.outline())
-      to = { revision, timeMs: Math.max(timeMs, to.timeMs) };
+    const { to, intervals } = await follow(chain, start.from);
+    rough.push(...intervals);
     if (next !== undefined && chain.lastIndex >= next.applied.index) continue;
     const missing =
       next && `the log from entry ${chain.lastIndex + 1} to ${next.applied.index} is not in the archive`;
-    ranges.push({ from, to, gap: chain.isWhole ? missing : chain.problem });
+    ranges.push({ from, to, gap: chain.isWhole ? missing : chain.problem, rough: rough.splice(0) });
     from = undefined;
   }
   const snapshots = starts.map(({ from, files: { snapshot, summary } }) => ({
@@ -89,4 +87,20 @@ async function rangesOf(
     isEncrypted: Boolean(summary?.fingerprint),
   }));
   return { snapshots, ranges };
+}
+
+async function follow(chain: LogChain, start: RestorePoint) {
+  const all: RoughInterval[] = [];
+  let to = start;
+  for await (const batch of chain.outline()) {
+    const before = to;
+    to = pointAfter(before, batch);
+    if (batch.earliestMs === undefined) continue;
+    const from = { ...before, timeMs: Math.max(before.timeMs, batch.earliestMs) };
+    all.push({ from: all.at(-1)?.to === before ? all.pop()!.from : from, to });
+  }
+  return {
+    to,
+    intervals: all.filter(({ from, to }) => from.revision < to.revision && from.timeMs < to.timeMs),
+  };
 }

@@ -22,6 +22,7 @@ import { caller } from "./cluster-backups.js";
 import { type FoundState, findState, type RestoreTarget } from "./find-state.js";
 import { progress, transferProgress } from "./progress.js";
 import { type Replayed, replayLog } from "./replay-log.js";
+import type { RestorePoint, RoughInterval } from "./rough-times.js";
 
 export interface RestoreOptions {
   /** "": none. */
@@ -31,7 +32,10 @@ export interface RestoreOptions {
   readonly checksHashes?: boolean;
 }
 
-export type Restored = RestoredCluster & Pick<Replayed, "verified">;
+export interface Restored extends RestoredCluster, RestorePoint, Pick<Replayed, "verified"> {
+  /** Set if the target is a time in such an interval. The restored state is that of its beginning. */
+  readonly rough: RoughInterval | undefined;
+}
 
 export interface FoundRestore extends Pick<FoundState, "warning"> {
   /** Equal for all who would restore the same state. */
@@ -97,23 +101,44 @@ async function restoreState(
   const open = (scratch: string) => archive.openSnapshot(files, scratch, watch);
   let isReplaying = false;
   let verified: Replayed["verified"];
+  let timeMs = files.savedMs;
+  let rough: RoughInterval | undefined;
+  const onRough = (interval: RoughInterval): void => {
+    rough = interval;
+  };
   try {
     const cluster = await restoreMember(open, member, async (store, snapshotRecord) => {
       isReplaying = true;
-      const batches = reported(found.batches(archive), found.revision, logger);
+      const batches = reported(found.batches(archive, onRough), found.revision, logger);
       const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
       verified = replayed.verified;
+      timeMs = replayed.timeMs ?? timeMs;
       const advice = "later writes are in the backups of the cluster that took over";
       if (!replayed.wasPrimary)
         logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
       return replayed.lastIndex;
     });
-    return { ...cluster, verified };
+    const restored = { ...cluster, timeMs, verified, rough };
+    announce(restored, logger);
+    return restored;
   } catch (error) {
     if (!(error instanceof SnapshotError) || isReplaying) throw error;
     const problem = error.message.startsWith(snapshot) ? error.message : `${snapshot}: ${error.message}`;
     throw new SnapshotError(`${problem}. Without this file, an older one is used`);
   }
+}
+
+function announce({ revision, timeMs, rough }: Restored, logger: RestoreOptions["logger"]): void {
+  const time = new Date(timeMs).toISOString();
+  logger.info(caller, "restored the backup", { revision, time });
+  if (rough === undefined) return;
+  logger.warn(caller, "writes before --to-time may be missing, because their times are known only roughly", {
+    "from-revision": revision,
+    "from-time": time,
+    "to-revision": rough.to.revision,
+    "to-time": new Date(rough.to.timeMs).toISOString(),
+    advice: `--to-revision ${rough.to.revision} restores them all, and perhaps later writes`,
+  });
 }
 
 async function* reported(

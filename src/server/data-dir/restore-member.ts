@@ -92,7 +92,7 @@ export async function restoreMember(
     keepEtcdOut(unfinished);
     await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), snapshotRecord);
     await renameDurably(unfinished, member);
-    return founding;
+    return { ...founding, revision: snapshotRecord.revision };
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
     // Another program may have used the directory meanwhile. Then it stays.
@@ -118,10 +118,12 @@ async function withFetched<Result>(
 /** The cluster that the restored member belongs to. */
 export interface RestoredCluster extends MemberIdentity {
   readonly members: readonly MemberRecord[];
+  /** Before any bump. */
+  readonly revision: Revision;
 }
 
 /** Ids are computed as for a new cluster with the same flags. Errors: ConfigError. */
-async function clusterOf(flags: RestoreFlags): Promise<RestoredCluster> {
+async function clusterOf(flags: RestoreFlags): Promise<Omit<RestoredCluster, "revision">> {
   const { name, initialCluster, initialClusterToken } = flags;
   const advertisePeerUrls = parseServerUrls(flags.advertisePeerUrls);
   const cluster = parseInitialCluster(initialCluster);

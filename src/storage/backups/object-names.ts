@@ -7,7 +7,8 @@
  *   log.BACKUP.SPAN.log.gz.age                              a segment
  *
  * SPAN is FIRST-LAST-TIME-TERM-DIGEST-REVISION-SIZE-WRITER, padded so that the segments of a backup sort in the order of the log. A week
- * has 150,000 of them. With a prefix of their own, they are listed only when they are needed.
+ * has 150,000 of them. With a prefix of their own, they are listed only when they are needed. REVISION has a leading zero if the
+ * segment has a rough time: release 0.4 would ignore a name with another field.
  */
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
@@ -29,6 +30,8 @@ export interface LogSummary {
   /** Of the last batch that has a revision; both are 0 without one. */
   readonly revision: Revision;
   readonly timeMs: EpochMs;
+  /** True if any batch has an `earliestMs`. */
+  readonly isRough?: boolean;
   /** Before compression. */
   readonly sizeBytes: number;
 }
@@ -63,7 +66,9 @@ export function headObjectName(backup: string, span: Span, checksum: number): st
   return `${catalogPrefix}${backup}.${spanText(span)}-${checksum.toString(16)}${headEnding}`;
 }
 
-function spanText({ firstIndex, writer, summary: { last, revision, timeMs, sizeBytes } }: Span): string {
+function spanText({ firstIndex, writer, summary }: Span): string {
+  const { last, timeMs, sizeBytes, isRough } = summary;
+  const revision = `${isRough ? "0" : ""}${summary.revision}`;
   const padded = (value: number, digits: number): string => String(value).padStart(digits, "0");
   const order = [padded(firstIndex, 16), padded(last.index, 16), padded(Math.floor(timeMs), 13)];
   return [...order, last.term, last.digest?.toString(16) ?? "x", revision, sizeBytes, writer].join("-");
@@ -98,9 +103,10 @@ function parseSpan(text: string): Span {
   const [first, index, time, term, hex, revision, size, writer] = text.split("-");
   const digest = hex === "x" ? undefined : Number.parseInt(hex!, 16);
   const last = { index: Number(index), term: Number(term), checksum: undefined, digest };
+  const isRough = /^0\d/.test(revision!);
   return {
     firstIndex: Number(first),
     writer: writer!,
-    summary: { last, revision: Number(revision), timeMs: Number(time), sizeBytes: Number(size) },
+    summary: { last, revision: Number(revision), timeMs: Number(time), isRough, sizeBytes: Number(size) },
   };
 }

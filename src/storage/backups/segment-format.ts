@@ -10,7 +10,7 @@
  *   origin  1: series   2: its beginning in ms   3: 1 for a fork   4: data id, repeated   5: quorate.v1.StoreHistory, repeated
  *           6: time of its newest legacy backup in ms   7: revision when it got its id
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
- *           4: hash of the keys   5: its revision   6: its compacted revision, plus 1
+ *           4: hash of the keys   5: its revision   6: its compacted revision, plus 1   7: earliest time in ms, plus 1
  *
  * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
  */
@@ -69,8 +69,13 @@ export interface SeriesOrigin {
 }
 
 export interface Batch {
-  /** When the newest entry was applied, to a tenth of a second. */
+  /** When the newest entry was applied. No entry was committed later. */
   readonly timeMs: EpochMs;
+  /**
+   * Set if that time is rough: the entries were committed at any time since this one. 0 if only the batches before it set a bound.
+   * Releases up to 0.4 write none, and skip it.
+   */
+  readonly earliestMs?: EpochMs | undefined;
   /** The revision of the store after the last entry; undefined if the next batch continues with the same time. */
   readonly revision: Revision | undefined;
   readonly entries: readonly Entry[];
@@ -200,9 +205,10 @@ function decodeTimeline(bytes: Uint8Array): Timeline {
   }
 }
 
-export function encodeBatch({ timeMs, revision = 0, entries, hash }: Batch): Uint8Array {
+export function encodeBatch({ timeMs, earliestMs, revision = 0, entries, hash }: Batch): Uint8Array {
   const writer = new ProtoWriter(recordHeadBytes + 32 + sizeBytesOf(entries));
   writer.raw(roomForHead).int64Field(1, timeMs).int64Field(2, revision);
+  if (earliestMs !== undefined) writer.int64Field(7, earliestMs + 1);
   for (const entry of entries) {
     writer.varint(3 * 8 + wireBytes).varint(entrySizeBytes(entry));
     writeEntry(writer, entry);
@@ -219,6 +225,7 @@ export function encodeBatch({ timeMs, revision = 0, entries, hash }: Batch): Uin
 export function decodeBatch(content: Uint8Array): Batch {
   const reader = new ProtoReader(content);
   let timeMs = 0;
+  let earliestMs: EpochMs | undefined;
   let revision: Revision | undefined;
   const entries: Entry[] = [];
   const hash = { hash: 0, hashRevision: 0, compactRevision: -1 };
@@ -230,9 +237,10 @@ export function decodeBatch(content: Uint8Array): Batch {
     else if (tag === 4 * 8) hash.hash = reader.int64();
     else if (tag === 5 * 8) hash.hashRevision = reader.int64();
     else if (tag === 6 * 8) hash.compactRevision = reader.int64() - 1;
+    else if (tag === 7 * 8) earliestMs = reader.int64() - 1;
     else reader.skip(tag);
   }
-  return { timeMs, revision, entries, hash: hash.hashRevision > 0 ? hash : undefined };
+  return { timeMs, earliestMs, revision, entries, hash: hash.hashRevision > 0 ? hash : undefined };
 }
 
 /** Length and checksum of the content of a record, from its head. */

@@ -170,12 +170,12 @@ export class BucketCluster {
 
 export async function restoredMember(found: FoundRestore) {
   const dataDir = await tempPath();
-  const { verified } = await found.restore({
+  const { verified, rough } = await found.restore({
     ...{ name: "m", dataDir, walDir: undefined, revisionBump: 0, skipHashCheck: false },
     initialCluster: "m=http://127.0.0.1:1",
     initialClusterToken: "",
     advertisePeerUrls: ["http://127.0.0.1:1"],
   });
   const state = await withClosedStore(join(dataDir, "member", "store"), silentLogger, stateOf);
-  return { state, verified, lineage: intactLineage(join(dataDir, "member"))! };
+  return { state, verified, rough, lineage: intactLineage(join(dataDir, "member"))! };
 }
