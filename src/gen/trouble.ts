@@ -69,6 +69,9 @@ export interface Trouble {
     | //
     /** Clients ask for more than the cluster can do. */
     { $case: "overload"; value: Overload }
+    | //
+    /** Since its start, the member "cannot be reached at its stored peer URL …". */
+    { $case: "peerUrl"; value: string }
     | undefined;
 }
 
@@ -196,6 +199,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "overload":
         Overload.encode(message.kind.value, writer.uint32(242).fork()).join();
+        break;
+      case "peerUrl":
+        writer.uint32(250).string(message.kind.value);
         break;
     }
     return writer;
@@ -364,6 +370,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "overload", value: Overload.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 31: {
+            if (tag !== 250) {
+              break;
+            }
+
+            message.kind = { $case: "peerUrl", value: reader.string() };
             continue;
           }
         }

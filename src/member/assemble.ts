@@ -32,6 +32,7 @@ import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
+import { MemberReachability } from "./health/reachability.js";
 import { StalledWrites } from "./health/stalled-writes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { LeaseTiming } from "./leases/lease-timing.js";
@@ -119,6 +120,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
+  const reachability = new MemberReachability(own, { ...context, cluster, identity });
   const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests });
   const changes = new MemberChanges(own, { ...context, decisions, leaders, lifecycle });
   const versions = new ClusterVersions(own, { ...context, requests });
@@ -147,7 +149,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate },
+    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate, reachability },
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming }),
   };
   observer.assembled(parts);

@@ -243,6 +243,14 @@ export interface Health {
   withdraw(select: (caller: Caller) => boolean, error?: Error): void;
 }
 
+/** Whether the other members can rely on this one after its start. */
+export interface Reachability {
+  /** "cannot be reached at its stored peer URL …"; undefined if it has been reached there, or that is not known yet. */
+  readonly urlProblem: string | undefined;
+  /** Why a rollout must not stop the next member yet; undefined if it may. Never rejects. */
+  unready(): Promise<string | undefined>;
+}
+
 export interface Overload {
   /** Of the client with the most calls waiting. */
   readonly address: string;
@@ -339,6 +347,7 @@ export interface Member {
   readonly cluster: Cluster;
   readonly identity: IdentityChecks;
   readonly health: Health;
+  readonly reachability: Reachability;
   readonly changes: Changes;
   readonly lifecycle: Lifecycle;
   readonly versions: Versions;

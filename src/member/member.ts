@@ -32,6 +32,7 @@ import type {
   Leases,
   Lifecycle,
   Member,
+  Reachability,
   Requests,
   Stores,
   Timelines,
@@ -42,6 +43,7 @@ import type { CorruptionChecks } from "./corruption/corruption-checks.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Driver } from "./driver.js";
 import type { MemberHealth } from "./health/member-health.js";
+import type { MemberReachability } from "./health/reachability.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { LocalKeys } from "./local-keys.js";
@@ -80,6 +82,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;
   readonly health: MemberHealth;
+  readonly reachability: MemberReachability;
   readonly election: EarlyElection;
   /** Decides changes of the members while this one leads. */
   readonly decisions: ChangeDecisions;
@@ -116,6 +119,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly cluster: Cluster;
   readonly identity: IdentityChecks;
   readonly health: Health;
+  readonly reachability: Reachability;
   readonly changes: Changes;
   readonly lifecycle: Lifecycle;
   readonly versions: Versions;
@@ -144,6 +148,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.cluster = parts.cluster;
     this.identity = parts.identity;
     this.health = parts.health;
+    this.reachability = parts.reachability;
     this.changes = parts.changes;
     this.lifecycle = parts.lifecycle;
     this.versions = parts.versions;

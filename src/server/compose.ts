@@ -28,7 +28,7 @@ import { afterRemoval, decideStart, type Restart } from "./decide-start.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
-import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
+import { isLoggedOneOf, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
@@ -181,6 +181,7 @@ async function openAll(
   for (const instance of instances) allHooks.push(opened.add((await instance.join?.(joined)) ?? {}));
   const methods = instances.flatMap((instance) => instance.methods?.(joined) ?? []);
   await Promise.race([replayLog(member.parts.core, member.requests), failed, stopped]);
+  opened.add({ close: member.parts.reachability.start(isLoggedOneOf(config.advertisePeerUrls)) });
   const opening: (readonly string[])[] = [];
   for (const { urls, options } of clientPorts(config, seen, {
     ...common,

@@ -38,6 +38,7 @@ export const routes: Readonly<Record<string, Route>> = {
   "/readyz/linearizable_read": monitoring,
   "/readyz/non_learner": monitoring,
   "/readyz/takes_writes": monitoring,
+  "/readyz/peer_links": monitoring,
   "/readyz/not_degraded": monitoring,
   "/version": get({ client: 200, peer: 200 }),
   "/proxy/health": get({ proxy: 200 }),

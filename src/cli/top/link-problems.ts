@@ -60,6 +60,14 @@ export function isLed(members: readonly MemberView[]): boolean {
   });
 }
 
+/** True if a quorum of the voters answers here with its data, and not all of them are known to reach each other. */
+export function hasDividedQuorum(members: readonly MemberView[]): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const running = voters.filter(({ status }) => status !== undefined && !isApart(status));
+  const isDivided = running.some((one) => running.some((other) => other !== one && !reaches(one, other.id)));
+  return isDivided && running.length >= quorumOf(voters.length);
+}
+
 export function noLeaderProblem(members: readonly MemberView[]): Problem {
   const text = "No leader answers: writes wait";
   const unknown = members.filter((member) => isLost(member, members) && !isKnownToRun(member, members));

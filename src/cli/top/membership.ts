@@ -1,10 +1,13 @@
 /** What the members of a self-managed cluster report. Pure: the dashboard runs it in a browser. */
 import type { ReportedChange } from "../../gen/trouble.js";
 import type { MemberView, Problem } from "./cluster-view.js";
+import { hasDividedQuorum } from "./link-problems.js";
 
 export function membershipProblems(members: readonly MemberView[]): readonly Problem[] {
   // Beside a leader, a member without a quorum is only cut off. Its advice to force it would split the cluster.
   const isLed = members.some(({ status }) => status?.hasLeader);
+  // The same advice would give up writes that are not lost: these members only have to connect.
+  if (!isLed && hasDividedQuorum(members)) return [];
   return members
     .flatMap(({ status }) => (status?.hasLeader === isLed ? (status.membership?.problems ?? []) : []))
     .filter(({ text }, at, all) => all.findIndex((first) => first.text === text) === at)

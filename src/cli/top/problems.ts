@@ -58,7 +58,7 @@ export function problemsOf(
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
-  problems.push(...apart, ...said.filter(({ kind }) => kind === "disk"));
+  problems.push(...apart, ...said.filter(({ kind }) => kind === "disk" || kind === "peerUrl"));
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT")
       problems.push({
@@ -91,7 +91,7 @@ export function problemsOf(
     ...paceProblems(view),
     ...spaceProblems(members, alarms),
     ...clockProblems(members),
-    ...said.filter(({ kind }) => kind !== "apart" && kind !== "disk"),
+    ...said.filter(({ kind }) => kind !== "apart" && kind !== "disk" && kind !== "peerUrl"),
     ...exposureProblems(members),
   );
   return problems;

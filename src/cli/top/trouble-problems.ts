@@ -13,6 +13,9 @@ export interface TroubleProblem extends Problem {
 const fullDiskAdvice =
   "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl get any -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
 
+const peerUrlAdvice =
+  "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
+
 /** What several members say of another cluster is one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
   const own = members.flatMap(({ urls }) => urls).join(",");
@@ -72,6 +75,8 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return { about: name, ...degradedProblem(kind.value, name) };
     case "overload":
       return { about: name, ...overloadProblem(kind.value, name) };
+    case "peerUrl":
+      return { about: name, text: `${name} ${kind.value}`, advice: peerUrlAdvice, page: "members" };
     case "disk":
     case "memory":
       return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };

@@ -45,6 +45,8 @@ export interface PeerState {
   readonly isStalled?: true | undefined;
   /** True if the link is up only by the peer's own calls, because this member cannot call it. Absent otherwise. */
   readonly isUncallable?: true | undefined;
+  /** True while the peer has a direct connection of its own to this member. Absent otherwise. */
+  readonly isCalled?: true | undefined;
   /** How long the link has stood; 0 if it is down. */
   readonly activeMs: number;
   /** Why the direct link is down. Absent while it is up, or nothing has failed yet. */

@@ -106,6 +106,8 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
   }
   const { overload } = member.health;
   if (overload !== undefined) troubles.push({ kind: { $case: "overload", value: overload } });
+  const { urlProblem } = member.reachability;
+  if (urlProblem !== undefined) troubles.push({ kind: { $case: "peerUrl", value: urlProblem } });
   const memory = member.upkeep.memoryShortage("keys");
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });

@@ -23,6 +23,8 @@ function sentenceOf(kind: TroubleKind): string {
       return kind.value.text;
     case "degraded":
       return `degraded: ${kind.value.reason}`;
+    case "peerUrl":
+      return `this member ${kind.value}`;
     case "overload":
       return `overloaded by ${kind.value.address}`;
     case "backup":

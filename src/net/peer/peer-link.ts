@@ -120,6 +120,7 @@ export class PeerLink<Other extends Link> {
     return this.routed.state({
       isActive: active,
       isUncallable: this.grpc.isUncallable || undefined,
+      isCalled: this.isCalled || undefined,
       activeMs,
       problem,
       roundTripMs: this.roundTripMs,

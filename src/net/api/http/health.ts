@@ -27,6 +27,8 @@ type CheckList = readonly (readonly [name: string, check: Check])[];
 const takesWrites = "takes_writes";
 /** The same. In `/readyz` it fails only if the member cannot serve, and at its own path for every degradation. */
 const notDegraded = "not_degraded";
+/** The same. It fails only after a start. */
+const peerLinks = "peer_links";
 
 const livezChecks: CheckList = [["serializable_read", ({ member }) => livenessFailure(member)]];
 const readyzChecks: CheckList = [
@@ -46,6 +48,7 @@ const readyzChecks: CheckList = [
   ],
   [takesWrites, async ({ refusal }) => refusal()],
   [notDegraded, async ({ member }) => unreadyText(member.health)],
+  [peerLinks, ({ member }) => member.reachability.unready()],
 ];
 
 /** Returns the reason that `/health` reports: that of the first failed check, or undefined if all pass. */
@@ -198,7 +201,7 @@ async function runChecks(
   let report = "";
   for (const [name, check] of checks) {
     const reason = await check(deps);
-    if (reason !== undefined || (name !== takesWrites && name !== notDegraded))
+    if (reason !== undefined || ![takesWrites, notDegraded, peerLinks].includes(name))
       report += reason === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${reason}\n`;
     failed ||= reason !== undefined;
     registry.gauge("etcd_server_healthcheck", type, name).set(reason === undefined ? 1 : 0);

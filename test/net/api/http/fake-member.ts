@@ -61,6 +61,7 @@ export function fakeMember(state: MemberState): Member {
       shortage: () => state.shortage,
       status: () => state.status,
     }),
+    reachability: { urlProblem: undefined, unready: async () => undefined },
     health: { degradation: undefined, canServe: true, mitigates: true } as Member["health"],
     cluster: only<Member["cluster"]>({ members: () => state.members }),
     requests: only<Member["requests"]>({

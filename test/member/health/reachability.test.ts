@@ -1,0 +1,87 @@
+/** If these fail, a rollout stops a member that the quorum needs, or waits for one that is down. */
+import "../../support/own-modules.js";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
+import { type PeerState, withoutLink } from "../../../src/core/ports/peer-transport.js";
+import { MemberReachability } from "../../../src/member/health/reachability.js";
+
+const linked: PeerState = { isActive: true, activeMs: 1, isCalled: true };
+const waits = "waiting for direct connections to and from m3";
+
+/** m1 has just started, and m2 leads. `third`: the link to m3. */
+function setUp(third: PeerState, isAdvertised = true) {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const members = [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [`u${id}`], isLearner: false }));
+  const links = { second: linked, third, brokenAtSecond: [] as bigint[] };
+  const cluster = {
+    leader: 2n,
+    isCutOff: false,
+    members: () => members,
+    about: (id: bigint) => (id === 3n ? links.third : links.second),
+    surveyLinks: async () => [{ id: 2n, brokenLinks: links.brokenAtSecond }],
+  };
+  const describeAt = vi.fn().mockRejectedValue(new Error("refused"));
+  const every = (ms: number, act: () => void) => {
+    const timer = setInterval(act, ms);
+    return () => clearInterval(timer);
+  };
+  const member = new MemberReachability({ memberId: 1n }, {
+    ...{ cluster, describeAt, logger: silentLogger, fail: expect.unreachable },
+    clock: { monotonicMs: Date.now, every },
+    identity: { origin: { dataId: "own" } },
+  } as never);
+  member.start(() => isAdvertised);
+  return { member, members, links, cluster, describeAt };
+}
+
+test.each<[string, PeerState]>([
+  ["is down", withoutLink],
+  ["is relayed", { ...linked, relay: 2n }],
+  ["is only incoming", { ...linked, isUncallable: true }],
+  ["is only outgoing", { ...linked, isCalled: undefined }],
+])("a link to a running voter that %s delays readiness, but does not end it", async (_name, state) => {
+  const { member, links } = setUp(state);
+  expect(await member.unready()).toBe(waits);
+  links.third = linked;
+  expect(await member.unready()).toBeUndefined();
+  links.third = state;
+  expect(await member.unready()).toBeUndefined();
+});
+
+test.each<[string, (given: ReturnType<typeof setUp>) => unknown]>([
+  ["after a minute", () => vi.advanceTimersByTimeAsync(60_000)],
+  ["for a voter that nobody reaches", ({ links }) => links.brokenAtSecond.push(3n)],
+  ["on the word of etcd", ({ links }) => Object.assign(links, { second: { ...linked, program: "etcd" } })],
+  ["for a learner", ({ members }) => Object.assign(members[2]!, { isLearner: true })],
+  ["as the leader", ({ cluster }) => Object.assign(cluster, { leader: 1n })],
+])("a member does not wait %s", async (_name, change) => {
+  const given = setUp(withoutLink);
+  await change(given);
+  expect(await given.member.unready()).toBeUndefined();
+});
+
+test("a probe before the first leader does not end the wait", async () => {
+  const { member, links, cluster } = setUp(withoutLink);
+  [cluster.isCutOff, links.brokenAtSecond] = [true, [3n]];
+  await member.unready();
+  [cluster.isCutOff, links.brokenAtSecond] = [false, []];
+  expect(await member.unready()).toBe(waits);
+});
+
+test("a member that advertises another URL is not ready until it answers at the stored one", async () => {
+  const { member, cluster, describeAt } = setUp(linked, false);
+  cluster.leader = 1n;
+  describeAt.mockResolvedValue({ origin: { dataId: "other" } });
+  await vi.advanceTimersByTimeAsync(90_000);
+  expect(await member.unready()).toMatch(/stored peer URL u1, .*another member answers/);
+  describeAt.mockResolvedValue({ origin: { dataId: "own" } });
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect([await member.unready(), member.urlProblem, vi.getTimerCount()]).toEqual([undefined, undefined, 0]);
+});
+
+test("the only member needs no peer URL", async () => {
+  const { member, members } = setUp(withoutLink, false);
+  members.length = 1;
+  expect(await member.unready()).toBeUndefined();
+});
