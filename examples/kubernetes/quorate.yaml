@@ -150,6 +150,8 @@ spec:
             failureThreshold: 6
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            # For commands in kubectl exec. With an emptyDir, kubectl drain would need another flag.
+            - { name: data, mountPath: /tmp, subPath: tmp }
             - { name: config, mountPath: /etc/quorate/config, readOnly: true }
             - { name: restore, mountPath: /etc/quorate/restore, readOnly: true }
       volumes:

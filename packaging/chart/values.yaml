@@ -14,6 +14,8 @@ initialMembers: 3
 
 # The name of the StatefulSet and of the clients' Service. Default: that of the release, with "-quorate" if it lacks this word.
 fullnameOverride: ""
+# Replaces "quorate" in that default. Never change either after the installation: the volumes have the name too.
+nameOverride: ""
 clusterDomain: cluster.local
 
 # Without compaction, the history grows until the cluster rejects writes (NOSPACE). "0" turns it off.
@@ -38,6 +40,8 @@ tls:
   serverSecret: ""
   # For the peer port, from a CA that signs nothing else. Valid for <name>-members and *.<name>-members.
   peerSecret: ""
+  # The members get that Secret, but still listen without TLS: the first step of adding it to a running release.
+  peerPlaintext: false
   # Clients of a port with TLS need a certificate.
   clientCertAuth: true
 
@@ -98,7 +102,7 @@ podAnnotations: {}
 podLabels: {}
 podSecurityContext:
   runAsNonRoot: true
-  # Set it to null where the platform assigns the group, as OpenShift does.
+  # OpenShift assigns the group, so this default is left out there, unless you set runAsUser.
   fsGroup: 65532
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }

@@ -1,11 +1,12 @@
 /** What the chart renders. life-cycle.check.ts runs it. */
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { isLeftOut } from "../support/leave-out.js";
 import { run } from "../support/made-once.js";
 import { findProgram, repositoryRoot } from "../support/server-binary.js";
+import { makeTempDir } from "../support/temp-dir.js";
 import { condaTool } from "../tools/conda.js";
 
 const hasHelm = ["helm", "micromamba"].some((name) => findProgram(name) !== undefined);
@@ -93,6 +94,79 @@ helmTest("the alerts are those of the examples, for this release alone", async (
   expect(rules).toEqual(examples.rules.map((rule: object) => ({ ...rule, expr })));
 });
 
+/** The StatefulSets of the release "shop" of a parent chart with these values. Each key but `global` is an alias of this chart. */
+async function asSubcharts(values: object, ...flags: readonly string[]) {
+  const parent = await makeTempDir("parent-chart");
+  onTestFinished(() => parent.remove());
+  const aliases = Object.keys(values).filter((key) => key !== "global");
+  const dependencies = aliases.map((alias) => ({ name: "quorate", version: "*", alias }));
+  const chart = { apiVersion: "v2", name: "parent", version: "1.0.0", dependencies };
+  writeFileSync(join(parent.path, "Chart.yaml"), JSON.stringify(chart));
+  writeFileSync(join(parent.path, "values.yaml"), JSON.stringify(values));
+  cpSync(join(repositoryRoot, "packaging/chart"), join(parent.path, "charts/quorate"), { recursive: true });
+  return parseAllDocuments(
+    await run(await condaTool("helm"), ["template", "shop", ".", ...flags], parent.path),
+  )
+    .map((document) => document.toJS())
+    .filter(({ kind }) => kind === "StatefulSet");
+}
+
+const image = { repository: "quorate/etcd", tag: "1" };
+
+helmTest(
+  "an alias changes no name, which would abandon the volumes, so a second one needs nameOverride",
+  async () => {
+    await expect(asSubcharts({ etcd: { image }, events: { image } })).rejects.toThrow("set nameOverride");
+    const sets = await asSubcharts({ etcd: { image }, events: { image, nameOverride: "events" } });
+    expect(sets.map(({ metadata, spec }) => [metadata.name, spec.selector.matchLabels])).toEqual([
+      ["shop-quorate", { app: "shop-quorate" }],
+      ["shop-events", { app: "shop-events" }],
+    ]);
+  },
+);
+
+helmTest("global values fill in what a subchart does not set", async () => {
+  const sets = await asSubcharts({
+    global: {
+      imageRegistry: "mirror.example.com",
+      imagePullSecrets: ["a", { name: "b" }],
+      storageClass: "all",
+    },
+    etcd: { image },
+    events: {
+      nameOverride: "events",
+      image: { ...image, repository: "own.example.com/etcd", pullSecrets: ["b"] },
+      persistence: { storageClass: "own" },
+    },
+  });
+  const settings = sets.map(({ spec: { template, volumeClaimTemplates } }) => [
+    template.spec.containers[0].image,
+    template.spec.imagePullSecrets,
+    volumeClaimTemplates[0].spec.storageClassName,
+  ]);
+  expect(settings).toEqual([
+    ["mirror.example.com/quorate/etcd:1", [{ name: "a" }, { name: "b" }], "all"],
+    ["own.example.com/etcd:1", [{ name: "b" }, { name: "a" }], "own"],
+  ]);
+});
+
+helmTest.each([
+  [{ fsGroup: null }, undefined],
+  [{ fsGroup: 7 }, 7],
+  [{ runAsUser: 65532 }, 65532],
+])("on OpenShift, a subchart with %o has the fsGroup %s", async (podSecurityContext, group) => {
+  const [set] = await asSubcharts(
+    { etcd: { image, podSecurityContext } },
+    "--api-versions=security.openshift.io/v1",
+  );
+  expect(set.spec.template.spec.securityContext.fsGroup).toBe(group);
+});
+
+helmTest("a mount at /tmp in the values replaces that of the chart", async () => {
+  const manifest = await render('--set-json=extraVolumeMounts=[{"name":"own","mountPath":"/tmp"}]');
+  expect(manifest.match(/mountPath: \/tmp/g)).toHaveLength(1);
+});
+
 helmTest.each([
   ["image.repository=", "set image.repository"],
   ["replicas=4", "replicas must be odd"],
@@ -103,6 +177,7 @@ helmTest.each([
   ["fullnameOverride=a.b", "must start with a letter"],
   ["podLabels.app=mine", "selects the members"],
   ["auth.rootPasswordSecret=root", "open peer port"],
+  ["auth.rootPasswordSecret=root,tls.peerSecret=peer,tls.peerPlaintext=true", "open peer port"],
   ["tls.serverSecret=server", "open peer port"],
   ["tls.serverSecret=one,tls.peerSecret=one", "a CA of its own"],
   ["tls.certManager=true,tls.peerSecret=peer", "creates its own Secrets"],

@@ -2,7 +2,7 @@
 {{- define "quorate.flags" -}}
 {{- $name := include "quorate.name" . }}
 {{- $client := include "quorate.serverSecret" . | include "quorate.scheme" }}
-{{- $peer := include "quorate.peerSecret" . | include "quorate.scheme" }}
+{{- $peer := include "quorate.peerScheme" . }}
 {{- $initial := list }}
 {{- range until (int .Values.initialMembers) }}
 {{- $initial = append $initial (printf "%s-%d=%s://%s-%d.%s-members:2380" $name . $peer $name . $name) }}
@@ -28,7 +28,7 @@
 - --client-cert-auth
 {{- end }}
 {{- end }}
-{{- if eq $peer "https" }}
+{{- if include "quorate.peerSecret" . }}
 - --peer-cert-file=/etc/quorate/peer/tls.crt
 - --peer-key-file=/etc/quorate/peer/tls.key
 - --peer-trusted-ca-file=/etc/quorate/peer/ca.crt

@@ -4,13 +4,22 @@
 automountServiceAccountToken: false
 # A Service named etcd would set variables that look like flags.
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- $security := .Values.podSecurityContext | default dict }}
+{{- /* OpenShift refuses the default group, and Helm 4.2 ignores a null for it in the values.yaml of a parent chart. */}}
+{{- if and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (eq (int $security.fsGroup) 65532) (not (hasKey $security "runAsUser")) }}
+{{- $security = omit $security "fsGroup" }}
+{{- end }}
+securityContext: {{- toYaml $security | nindent 2 }}
 {{- range $field, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- if $value }}
 {{ toYaml (dict $field $value) }}
 {{- end }}
 {{- end }}
-{{- with .Values.image.pullSecrets }}
+{{- $pullSecrets := .Values.image.pullSecrets | default list }}
+{{- range (.Values.global).imagePullSecrets }}
+{{- if kindIs "map" . }}{{ $pullSecrets = append $pullSecrets .name }}{{ else }}{{ $pullSecrets = append $pullSecrets . }}{{ end }}
+{{- end }}
+{{- with uniq $pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -19,7 +28,7 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "quorate.container" -}}
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+image: {{ include "quorate.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 resources: {{- toYaml .Values.resources | nindent 2 }}
 securityContext:

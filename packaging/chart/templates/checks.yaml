@@ -12,6 +12,12 @@
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,43}[a-z0-9])?$" $name) }}
 {{- fail (printf "the name %q must start with a letter, and have at most 45 lower-case letters, digits and dashes: set fullnameOverride" $name) }}
 {{- end }}
+{{- /* A subchart cannot see its siblings, but all charts of a release get the same .Release. */}}
+{{- $claim := print "quorate/" $name }}
+{{- with get .Release $claim }}
+{{- fail (printf "the subcharts %s and %s are both named %s: set nameOverride for the one that is new" . $.Chart.Name $name) }}
+{{- end }}
+{{- $_ := set .Release $claim .Chart.Name }}
 {{- if hasKey .Values.podLabels "app" }}
 {{- fail "podLabels cannot set app, because that label selects the members" }}
 {{- end }}
@@ -33,8 +39,8 @@
 {{- if and $tls.peerSecret (eq $tls.peerSecret $tls.serverSecret) }}
 {{- fail "tls.peerSecret needs a CA of its own: with that of tls.serverSecret, each client could act as a member" }}
 {{- end }}
-{{- if and (or .Values.auth.rootPasswordSecret (and $tls.serverSecret $tls.clientCertAuth)) (not (include "quorate.peerSecret" .)) }}
-{{- fail "a root password or client certificates need tls.peerSecret or tls.certManager: an open peer port gives all data to anybody" }}
+{{- if and (or .Values.auth.rootPasswordSecret (and $tls.serverSecret $tls.clientCertAuth)) (eq (include "quorate.peerScheme" .) "http") }}
+{{- fail "a root password or client certificates need tls.peerSecret or tls.certManager, without tls.peerPlaintext: an open peer port gives all data to anybody" }}
 {{- end }}
 
 {{- if and $backup.url $backup.existingClaim }}

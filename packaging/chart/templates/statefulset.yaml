@@ -91,6 +91,12 @@ spec:
             failureThreshold: 6
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            {{- $mounted := list }}
+            {{- range .Values.extraVolumeMounts }}{{ $mounted = append $mounted (clean .mountPath) }}{{ end }}
+            {{- if not (has "/tmp" $mounted) }}
+            # For commands in kubectl exec. With an emptyDir, kubectl drain would need another flag.
+            - { name: data, mountPath: /tmp, subPath: tmp }
+            {{- end }}
             - { name: config, mountPath: /etc/quorate/config, readOnly: true }
             - { name: restore, mountPath: /etc/quorate/restore, readOnly: true }
             {{- if $serverSecret }}
@@ -129,8 +135,8 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
+        {{- with include "quorate.storageClass" . }}
+        storageClassName: {{ . }}
         {{- end }}
         resources:
           requests: { storage: {{ .Values.persistence.size }} }
