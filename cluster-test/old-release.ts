@@ -66,18 +66,32 @@ export async function unpackSources(hash: string, directory: string): Promise<st
   return source;
 }
 
-/** Unpacks a commit below `directory`, and returns the server in the archive that it makes. */
-export async function packageRelease(hash: string, directory: string): Promise<ServerBinary> {
+/** The same, with the dependencies that its build needs. */
+export async function installSources(hash: string, directory: string): Promise<string> {
   const source = await unpackSources(hash, directory);
   await run("npm", ["ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], source);
-  return packageServer(source, join(directory, "packages"));
+  return source;
+}
+
+/** Unpacks a commit below `directory`, and returns the server in the archive that it makes. */
+export async function packageRelease(hash: string, directory: string): Promise<ServerBinary> {
+  return packageServer(await installSources(hash, directory), join(directory, "packages"));
+}
+
+/** `kinds` are the arguments of `npm run package`. */
+export async function buildPackages(
+  source: string,
+  output: string,
+  ...kinds: readonly string[]
+): Promise<void> {
+  const program = [process.execPath, join(source, "packaging/main.mjs")];
+  // The time of the files. Only a clone knows that of its commit.
+  await run("env", ["SOURCE_DATE_EPOCH=0", ...program, "--large", `--output=${output}`, ...kinds], source);
 }
 
 /** Makes the archive of a checkout, and returns the server in it. */
 export async function packageServer(source: string, output: string): Promise<ServerBinary> {
-  const program = [process.execPath, join(source, "packaging/main.mjs")];
-  // The time of the files. Only a clone knows that of its commit.
-  await run("env", ["SOURCE_DATE_EPOCH=0", ...program, "--large", `--output=${output}`, "archive"], source);
+  await buildPackages(source, output, "archive");
   const [archive] = readdirSync(output).filter((name) => name.endsWith(".tar.gz"));
   await run("tar", ["-xf", archive!], output);
   const path = join(output, archive!.replace(/\.tar\.gz$/, ""), "bin/etcd");

@@ -15,6 +15,7 @@ const programs = [
   { name: "cc", packages: "gcc libc6-dev" },
   { name: "ip", packages: "iproute2" },
   { name: "runc", packages: "runc" },
+  { name: "nft", packages: "nftables" },
   { name: "age", packages: "age" },
 ];
 

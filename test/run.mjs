@@ -13,6 +13,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { bareEnvironment } from "./bare-environment.mjs";
+import { kernelRefusal, setupRefusal } from "./chart/rig/host.mjs";
 import { missingPrograms } from "./programs.mjs";
 import { projectFiles } from "./project-files.mjs";
 import { Tally, tallyFile } from "./tally.mjs";
@@ -81,10 +82,14 @@ async function runSecondLevel() {
       process.env,
     );
   runOnThisHost("rest", { QUORATE_LEFT_OUT: list });
-  // It measures a capacity, so no other test may run beside it.
+  // These measure a capacity and pauses, so no other test may run beside them.
   if (args.length === 0 && process.platform === "linux") {
-    const clusterTest = [tool("vite-node"), "-c", "vitest.config.ts", "cluster-test/main.ts", "--"];
-    await runStep("overload", [...clusterTest, "overload", "--short"], process.env);
+    const program = (path) => [tool("vite-node"), "-c", "vitest.config.ts", path, "--"];
+    await runStep("overload", [...program("cluster-test/main.ts"), "overload", "--short"], process.env);
+    // CI must provide privileges and programs, but it cannot choose how its kernel was booted.
+    const refusal = kernelRefusal() ?? (process.env.CI === "true" ? undefined : setupRefusal());
+    if (refusal !== undefined) console.log(`left out: chart-test, because ${refusal}`);
+    else await runStep("chart", [...program("test/chart/main.ts"), "--short"], process.env);
   }
   if (process.env.CI === "true" && args.length === 0)
     tally.failures.push(...tally.skipped(started).map((test) => `${test}: skipped at the second level`));

@@ -39,89 +39,54 @@ interface Limits {
   readonly tasks: number;
 }
 
-export interface Mount {
-  readonly source: string;
-  readonly destination: string;
-  readonly readOnly: boolean;
-}
-
-export interface ContainerSettings extends Limits {
-  readonly command: readonly string[];
-  /** "NAME=value", beside those of the image. */
-  readonly env: readonly string[];
-  readonly mounts: readonly Mount[];
-  /** The path of a network namespace. Default: one of its own, with only loopback. */
-  readonly network?: string;
-}
-
 export interface Container {
-  /** runc, with the output of the command. */
+  /** runc, with the output of the image's command. */
   readonly process: TestProcess;
+  /** The folder that is mounted at the working directory. */
+  readonly volume: string;
   /** Runs a command inside, and returns its output. Rejects if it fails. */
   exec(...command: readonly string[]): Promise<string>;
   stop(): Promise<ProcessExit>;
-  kill(): Promise<ProcessExit>;
 }
 
-/** `bundle` is a folder for the files of runc. */
-export function runContainer(image: Image, bundle: string, settings: ContainerSettings): Container {
-  writeFileSync(join(bundle, "config.json"), JSON.stringify(runtimeSpec(image, settings)));
-  writeFileSync(join(bundle, "hosts"), "127.0.0.1 localhost\n");
-  const id = `quorate-test-${randomUUID()}`;
-  const state = `--root=${join(bundle, "state")}`;
-  const process = new TestProcess("runc", [state, "run", `--bundle=${bundle}`, id]);
-  const end = async (signal: string): Promise<ProcessExit> => {
-    // runc refuses a signal while it still creates the container.
-    while (process.running) if ((await runToEnd("runc", [state, "kill", id, signal])).code === 0) break;
-    return process.exited;
-  };
-  return {
-    process,
-    exec: (...command) => succeed(bundle, "runc", state, "exec", id, ...command),
-    stop: () => end("TERM"),
-    kill: () => end("KILL"),
-  };
-}
-
-/** Starts the image's command, with `volume` at its working directory. Both are deleted at the end of the test. */
-export async function startContainer(
-  image: Image,
-  limits: Limits,
-): Promise<Container & { readonly volume: string }> {
+/** Starts the image's command. The container is deleted at the end of the test. */
+export async function startContainer(image: Image, limits: Limits): Promise<Container> {
   const bundle = await makeTempDir("container");
   const volume = join(bundle.path, "volume");
-  const { uid, gid } = userOf(image);
+  const spec = runtimeSpec(image, limits, volume);
   mkdirSync(volume);
-  chownSync(volume, uid, gid);
-  const mounts = [{ source: volume, destination: image.config.WorkingDir, readOnly: false }];
-  const container = runContainer(image, bundle.path, {
-    ...limits,
-    command: image.config.Cmd,
-    env: [],
-    mounts,
-  });
+  chownSync(volume, spec.process.user.uid, spec.process.user.gid);
+  writeFileSync(join(bundle.path, "config.json"), JSON.stringify(spec));
+  writeFileSync(join(bundle.path, "hosts"), "127.0.0.1 localhost\n");
+  const id = `quorate-test-${randomUUID()}`;
+  const state = `--root=${join(bundle.path, "state")}`;
+  const process = new TestProcess("runc", [state, "run", `--bundle=${bundle.path}`, id]);
   onTestFinished(async () => {
-    await container.kill();
+    await runToEnd("runc", [state, "delete", "--force", id]);
+    await process.exited;
     await bundle.remove();
   });
-  return { ...container, volume };
+  return {
+    process,
+    volume,
+    exec: (...command) => succeed(bundle.path, "runc", state, "exec", id, ...command),
+    stop: async () => {
+      await succeed(bundle.path, "runc", state, "kill", id, "TERM");
+      return process.exited;
+    },
+  };
 }
 
-function userOf({ config }: Image): { readonly uid: number; readonly gid: number } {
+/** The OCI configuration of a container with a read-only root, no capabilities, and no network but its own loopback. */
+function runtimeSpec({ root, config }: Image, { memoryMib, tasks }: Limits, volume: string) {
   const [uid, gid] = config.User.split(":").map(Number) as [number, number];
-  return { uid, gid };
-}
-
-/** The OCI configuration of a container with a read-only root, and no capabilities. */
-function runtimeSpec(image: Image, { command, env, mounts, network, memoryMib, tasks }: ContainerSettings) {
-  const { root, config } = image;
   return {
     ociVersion: "1.0.2",
     root: { path: root, readonly: true },
     process: {
-      user: userOf(image),
-      args: command,
-      env: [...config.Env, ...env],
+      user: { uid, gid },
+      args: config.Cmd,
+      env: config.Env,
       cwd: config.WorkingDir,
       capabilities: {},
       noNewPrivileges: true,
@@ -132,17 +97,10 @@ function runtimeSpec(image: Image, { command, env, mounts, network, memoryMib, t
       { destination: "/sys", type: "sysfs", source: "sysfs", options: ["ro"] },
       { destination: "/sys/fs/cgroup", type: "cgroup", source: "cgroup", options: ["ro"] },
       { destination: "/etc/hosts", type: "bind", source: "hosts", options: ["bind", "ro"] },
-      ...mounts.map(({ readOnly, ...paths }) => ({
-        ...paths,
-        type: "bind",
-        options: ["bind", readOnly ? "ro" : "rw"],
-      })),
+      { destination: config.WorkingDir, type: "bind", source: volume, options: ["bind"] },
     ],
     linux: {
-      namespaces: [
-        { type: "network", path: network },
-        ...["pid", "ipc", "uts", "mount", "cgroup"].map((type) => ({ type })),
-      ],
+      namespaces: ["pid", "network", "ipc", "uts", "mount", "cgroup"].map((type) => ({ type })),
       resources: { memory: { limit: memoryMib * 2 ** 20 }, pids: { limit: tasks } },
     },
   };

@@ -2,11 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { quorateRelease } from "../../src/base/etcd/release.js";
-import { isolatedTests } from "../chart/rig/isolate.js";
 import { type ProcessExit, runToEnd, TestProcess } from "../support/child-process.js";
 import { httpGet } from "../support/http-get.js";
 import { leaveOut } from "../support/leave-out.js";
@@ -208,7 +206,6 @@ else {
 const imageTitles = {
   whole: "the image runs under runc with its own settings, sees its limits, and needs no fallback",
   fallbacks: "an image with few tasks and a missing native module runs too, and says what it lacks",
-  chart: "the packed chart runs the image, and its cluster recovers from lost volumes",
 };
 
 const runcRefusal = refusal ?? (findProgram("runc") === undefined ? "runc is not in PATH" : undefined);
@@ -245,15 +242,6 @@ else {
     const why = await container.exec("quorate", "why");
     expect(why).toMatch(/^- The native module ffi-rs is not loaded \(Cannot find module .*\) at default$/m);
     expect(why).toContain("- The size of the thread pool is only 16 at default");
-  });
-
-  // `npm run chart-test` runs the others too.
-  test(imageTitles.chart, async () => {
-    const tests = await isolatedTests(packages, [
-      "-t",
-      "one volume is lost|two volumes|bucket|optional part",
-    ]);
-    expect(stripVTControlCharacters(await succeed(repositoryRoot, ...tests))).toContain("4 passed");
   });
 }
 

@@ -8,11 +8,14 @@ const kubernetes = "kubernetes-server=1.34.3";
 
 /** The package of each program. */
 const packages = {
+  coredns: "coredns=1.8.4",
   helm: "kubernetes-helm=4.2.0",
   "kube-apiserver": kubernetes,
   "kube-controller-manager": kubernetes,
+  "kube-proxy": kubernetes,
   "kube-scheduler": kubernetes,
   kubectl: "kubernetes-client=1.34.3",
+  kubelet: kubernetes,
   minio: "minio-server=2025.01.20.14.49.07",
   weed: "seaweedfs=4.18",
 } as const;

@@ -1,140 +1,135 @@
 /** A release of the chart in a namespace of its own, as its operator sees it. */
-import { readdirSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type ConnectOptions, connect, type QuorateClient } from "quorate/client";
-import { expect, onTestFailed, onTestFinished } from "vitest";
-import type { Image } from "../../package/container.js";
-import { succeed } from "../../package/project.js";
-import { type Authority, makeAuthority } from "../../support/certificates.js";
-import { makeTempDir } from "../../support/temp-dir.js";
-import { condaTool } from "../../tools/conda.js";
-import type { ControlPlane } from "./control-plane.js";
-import { isolatedPackages } from "./isolate.js";
-import { Kubelet } from "./kubelet.js";
-import type { StatefulSet } from "./objects.js";
-import type { RunningPod } from "./running-pod.js";
+import { expect, onTestFinished } from "vitest";
+import { type Authority, type KeyPair, makeAuthority } from "../../support/certificates.js";
+import { repositoryRoot } from "../../support/server-binary.js";
+import { containerOf, freeze, Namespace } from "./namespace.js";
 import { callOptions, Writer } from "./writer.js";
 
-export const root = { user: "root", password: "password-of-the-test" };
+const root = { user: "root", password: "password-of-the-test" };
+export const asRoot = `--user=${root.user}:${root.password}`;
 
-export function packageFile(ending: string): string {
-  return join(isolatedPackages(), readdirSync(isolatedPackages()).find((name) => name.endsWith(ending))!);
+/** The values and the client's options for a release without TLS and authentication. */
+export const plain = { tls: undefined, auth: undefined };
+
+/** This checkout, or the last release. */
+export type Build = "current" | "previous";
+export const chartOf = (build: Build): string => join(process.env.QUORATE_CHARTS!, `${build}.tgz`);
+export const imageOf = (build: Build) => ({ repository: `localhost/${build}`, tag: "1" });
+
+export const wipe = (data: string): void => rmSync(data, { recursive: true });
+
+interface StatefulSet {
+  readonly metadata: { readonly generation: number };
+  readonly status: { readonly observedGeneration?: number; readonly updateRevision?: string };
 }
-
-let releases = 0;
 
 export class Release {
   private readonly cas = { client: makeAuthority(), peer: makeAuthority() };
+  private readonly clientKeys = this.cas.client.issue("nobody", "extendedKeyUsage=clientAuth");
 
-  private constructor(
-    readonly namespace: string,
-    readonly directory: string,
-    readonly kubelet: Kubelet,
-    private readonly plane: ControlPlane,
-  ) {}
+  private constructor(readonly namespace: Namespace) {}
 
-  /** Creates a namespace that enforces the restricted pod security standard. Its pods end with the test. */
-  static async prepare(plane: ControlPlane, image: Image): Promise<Release> {
-    const name = `test-${++releases}`;
-    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
-    await plane.server.create("/api/v1/namespaces", { metadata: { name, labels } });
-    const directory = await makeTempDir("chart");
-    const kubelet = new Kubelet(name, directory.path, { server: plane.server, image });
-    const release = new Release(name, directory.path, kubelet, plane);
-    onTestFailed(() => {
-      for (const { pod, log } of kubelet.history.values()) console.log(`==> ${pod.metadata.name}\n${log}`);
-    });
-    onTestFinished(async () => {
-      await kubelet.stop();
+  /** Creates the Secrets "server", "peer" and "root". */
+  static async prepare(): Promise<Release> {
+    const release = new Release(await Namespace.create());
+    onTestFinished(() => {
       for (const ca of Object.values(release.cas)) ca.close();
-      await directory.remove();
     });
+    await release.issueCertificates();
+    await release.namespace.setSecret("root", { password: `${root.password}\n` });
     return release;
   }
 
-  get pods(): readonly RunningPod[] {
-    return this.kubelet.podsOf("quorate");
-  }
-
-  /** With TLS at both ports, client certificates and a root password. */
-  async install(values: object): Promise<void> {
-    await this.issueCertificates();
-    await this.setSecret("root", { password: `${root.password}\n` });
-    const secure = {
+  /** Installs or upgrades. By default with TLS at both ports, client certificates and a root password. */
+  async install(values: object = {}, build: Build = "current"): Promise<void> {
+    const defaults = {
+      image: imageOf(build),
+      // Each node must have space for the pods of all tests.
+      resources: { requests: { cpu: "100m" } },
       tls: { serverSecret: "server", peerSecret: "peer" },
       auth: { rootPasswordSecret: "root" },
     };
-    const file = this.writeFile(
-      "values.json",
-      JSON.stringify({ image: { repository: "quorate/etcd" }, ...secure, ...values }),
-    );
-    await this.run("helm", "install", "quorate", packageFile("-chart.tgz"), `--values=${file}`);
+    const file = this.namespace.writeFile("values.yaml", JSON.stringify({ ...defaults, ...values }));
+    await this.namespace.run("helm", "upgrade", "--install", "quorate", chartOf(build), `--values=${file}`);
+  }
+
+  /** Installs three members, and keeps writing. A client without a user tries the same from the start, and must never succeed. */
+  async installAndWrite(values: object = {}, build: Build = "current"): Promise<Writer> {
+    await this.install(values, build);
+    await expect.poll(() => this.endpoints()).toHaveLength(3);
+    const anonymous = this.startWriter({ endpoints: await this.endpoints(), auth: undefined });
+    await this.settled(3);
+    await anonymous.stop();
+    expect(anonymous.acknowledged).toEqual([]);
+    const writer = this.startWriter();
+    await writer.progress();
+    return writer;
   }
 
   async upgrade(setting: string): Promise<void> {
-    await this.run(
+    await this.namespace.run(
       "helm",
       "upgrade",
       "quorate",
-      packageFile("-chart.tgz"),
+      chartOf("current"),
       "--reuse-values",
       "--set",
       setting,
     );
   }
 
-  async run(program: "helm" | "kubectl", ...args: readonly string[]): Promise<string> {
-    const env = [`KUBECONFIG=${this.plane.kubeconfig}`, `KUBECACHEDIR=${this.plane.kubeconfig}.cache`];
-    return succeed(
-      this.directory,
-      "env",
-      ...env,
-      await condaTool(program),
-      `--namespace=${this.namespace}`,
-      ...args,
-    );
-  }
-
-  writeFile(name: string, content: string): string {
-    const path = join(this.directory, name);
-    writeFileSync(path, content);
-    return path;
-  }
-
-  async setSecret(name: string, stringData: Readonly<Record<string, string>>): Promise<void> {
-    const path = `/api/v1/namespaces/${this.namespace}/secrets`;
-    await this.plane.server.create(path, { metadata: { name } });
-    expect(await this.plane.server.insist("PATCH", `${path}/${name}`, { stringData })).toMatchObject({
-      status: 200,
-    });
+  /** Runs the block of commands in the manual that contains `words`. */
+  typeFromManual(words: string, edit = (commands: string) => commands): Promise<string> {
+    const page = readFileSync(join(repositoryRoot, "docs/operate/kubernetes.md"), "utf8");
+    const blocks = page.match(/(?<=```sh\n)[^`]*/g)!.filter((block) => block.includes(words));
+    expect(blocks).toHaveLength(1);
+    const commands = blocks[0]!.replaceAll(/quorate-\S+-chart\.tgz/g, chartOf("current"));
+    return this.namespace.run("bash", "-ec", edit(commands));
   }
 
   /** The certificates have only the names that values.yaml asks for. */
-  async issueCertificates(): Promise<void> {
-    const issue = (secret: string, authority: Authority, names: string): Promise<void> => {
-      const { cert, key } = authority.issue("/O=quorate", `subjectAltName=${names}`);
-      return this.setSecret(secret, {
+  async issueCertificates(): Promise<Readonly<Record<"server" | "peer", KeyPair>>> {
+    const issue = async (secret: string, authority: Authority, names: string): Promise<KeyPair> => {
+      const { cert, key } = await authority.issueLater("/O=quorate", `subjectAltName=${names}`);
+      await this.namespace.setSecret(secret, {
         "tls.crt": `${cert}`,
         "tls.key": `${key}`,
         "ca.crt": `${authority.ca}`,
       });
+      return { cert, key };
     };
-    await issue("server", this.cas.client, `IP:127.0.0.1,DNS:*.quorate-members.${this.namespace}.svc`);
-    await issue("peer", this.cas.peer, "DNS:quorate-members,DNS:*.quorate-members");
+    const members = `*.quorate-members.${this.namespace.name}.svc`;
+    return {
+      server: await issue("server", this.cas.client, `IP:127.0.0.1,DNS:${members},DNS:${this.service}`),
+      peer: await issue("peer", this.cas.peer, "DNS:quorate-members,DNS:*.quorate-members"),
+    };
+  }
+
+  get service(): string {
+    return `quorate.${this.namespace.name}.svc`;
   }
 
   host(ordinal: number): string {
-    return `quorate-${ordinal}.quorate-members.${this.namespace}.svc`;
+    return `quorate-${ordinal}.quorate-members.${this.namespace.name}.svc`;
   }
 
-  /** By default, a client of the initial members that logs in as root. */
+  /** The pods' present addresses, which DNS may not know yet. */
+  async endpoints(): Promise<readonly string[]> {
+    return (await this.namespace.pods()).flatMap(({ status }) =>
+      status.podIP ? `${status.podIP}:2379` : [],
+    );
+  }
+
+  /** By default, a client of the Service that logs in as root. */
   connect(options: Partial<ConnectOptions> = {}): QuorateClient {
-    const { cert, key } = this.cas.client.issue("nobody", "extendedKeyUsage=clientAuth");
+    const { cert, key } = this.clientKeys;
     const client = connect({
-      endpoints: [0, 1, 2].map((ordinal) => `${this.host(ordinal)}:2379`),
-      tls: { caPem: this.cas.client.ca, certPem: cert, keyPem: key },
+      endpoints: [`${this.service}:2379`],
+      tls: { caPem: this.cas.client.ca, certPem: cert, keyPem: key, serverName: this.service },
       auth: root,
-      timeouts: { dialMs: callOptions.timeoutMs },
       ...options,
     });
     onTestFinished(() => client.close());
@@ -159,48 +154,67 @@ export class Release {
     await expect.poll(members).toEqual(names);
   }
 
-  /** The node of each of these pods fails, and `change` gets its volume. Resolves when the pods are replaced. */
-  async crash(ordinals: readonly number[], change: (volume: string) => void = () => {}): Promise<void> {
-    const pods = ordinals.map((ordinal) => this.pods[ordinal]!);
-    await Promise.all(pods.map((pod) => pod.crash()));
-    for (const ordinal of ordinals) change(this.kubelet.volumes.claim(`data-quorate-${ordinal}`));
-    await Promise.all(pods.flatMap((pod) => [pod.delete(), this.kubelet.replaced(pod)]));
+  async expectWhole(writer: Writer, size = 3): Promise<void> {
+    await this.settled(size);
+    expect(await writer.lost()).toEqual([]);
   }
 
-  /** What `kubectl drain` does to a pod. Returns the HTTP status. */
-  async evict({ pod }: RunningPod): Promise<number> {
-    const { name } = pod.metadata;
-    const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name } };
-    return (
-      await this.plane.server.ask(
-        "POST",
-        `/api/v1/namespaces/${this.namespace}/pods/${name}/eviction`,
-        eviction,
-      )
-    ).status;
+  async makeLeader(ordinal: number): Promise<void> {
+    const endpoints = await this.endpoints();
+    await using client = this.connect({ endpoints });
+    const leads = async (): Promise<boolean> => {
+      const states = await Promise.all(endpoints.map((endpoint) => client.maintenance.status({ endpoint })));
+      const ids = states.map(({ header }) => header!.memberId);
+      const leader = ids.indexOf(states[ordinal]!.leader);
+      if (leader !== ordinal)
+        await client.maintenance.moveLeader(ids[ordinal]!, { endpoint: endpoints[leader] });
+      return leader === ordinal;
+    };
+    await expect.poll(leads).toBe(true);
   }
 
-  /** The output of `kubectl exec … quorate why`, whatever its exit status is. */
+  /** These pods end without a shutdown, and `change` gets the data directory of each. Resolves when their successors have started. */
+  async crash(ordinals: readonly number[], change: (data: string) => void = () => {}): Promise<void> {
+    const { namespace } = this;
+    const before = await namespace.pods();
+    const pods = ordinals.map((ordinal) => before[ordinal]!);
+    for (const pod of pods) freeze(pod);
+    const names = pods.map(({ metadata }) => metadata.name);
+    for (const name of names) change(join(await namespace.folderOf(`data-${name}`), "data"));
+    await namespace.run("kubectl", "delete", "pod", "--grace-period=1", "--wait=false", ...names);
+    await this.started(before.length);
+  }
+
+  /** Resolves when this many pods have passed their startup probes. */
+  async started(count: number): Promise<void> {
+    const pods = async () =>
+      (await this.namespace.pods()).filter(
+        (pod) => !pod.metadata.deletionTimestamp && containerOf(pod)?.started,
+      );
+    await expect.poll(pods).toHaveLength(count);
+  }
+
+  exec(ordinal: number, ...command: readonly string[]): Promise<string> {
+    return this.namespace.run("kubectl", "exec", `quorate-${ordinal}`, "--", ...command);
+  }
+
+  /** The output of `quorate why`, whatever its exit status is. */
   why(ordinal: number): Promise<string> {
-    return this.pods[ordinal]!.container.exec("quorate", "why").catch(String);
+    return this.exec(ordinal, "quorate", "why").catch(String);
   }
 
-  private async podStates(): Promise<readonly string[]> {
-    const { items } = await this.plane.server.list<StatefulSet>(
-      `/apis/apps/v1/namespaces/${this.namespace}/statefulsets`,
+  /** Such as "quorate-0 ready", "quorate-1 not ready" or "quorate-2 outdated". */
+  async podStates(): Promise<readonly string[]> {
+    const { metadata, status } = await this.namespace.get<StatefulSet>(
+      "statefulsets/quorate",
+      "apis/apps/v1",
     );
-    const { metadata, status } = items[0]!;
     const revision = status.observedGeneration === metadata.generation ? status.updateRevision : undefined;
-    return this.pods.map(
-      ({
-        pod: {
-          metadata: { name, labels },
-        },
-        isReady,
-      }) => {
-        if (labels!["controller-revision-hash"] !== revision) return `${name} outdated`;
-        return `${name} ${isReady ? "ready" : "not ready"}`;
-      },
-    );
+    return (await this.namespace.pods()).map((pod) => {
+      const { name, labels, deletionTimestamp } = pod.metadata;
+      if (deletionTimestamp !== undefined) return `${name} terminating`;
+      if (labels["controller-revision-hash"] !== revision) return `${name} outdated`;
+      return `${name} ${containerOf(pod)?.ready ? "ready" : "not ready"}`;
+    });
   }
 }

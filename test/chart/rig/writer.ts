@@ -1,4 +1,5 @@
 /** A client that keeps writing new keys, and remembers those that were acknowledged. */
+import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { QuorateClient } from "quorate/client";
 import { expect } from "vitest";
@@ -9,13 +10,14 @@ export interface Write {
   readonly atMs: number;
 }
 
-const prefix = "writes/";
-const pauseMs = 50;
+const pauseMs = 100;
 /** A call to a pod that has vanished gets no error. */
 export const callOptions = { timeoutMs: 3000 };
 
 export class Writer {
   readonly acknowledged: Write[] = [];
+  readonly errors = new Set<string>();
+  private readonly prefix = `${randomUUID()}/`;
   private isStopped = false;
   private readonly ended: Promise<void>;
 
@@ -33,9 +35,22 @@ export class Writer {
   async lost(): Promise<readonly Write[]> {
     await this.progress();
     const expected = [...this.acknowledged];
-    const { kvs } = await this.client.kv.get(prefix, { prefix: true });
-    const revisions = new Map(kvs.map(({ key, modRevision }) => [String(key), modRevision]));
+    let revisions = new Map<string, bigint>();
+    const read = async () => {
+      const { kvs } = await this.client.kv.get(this.prefix, { prefix: true });
+      revisions = new Map(kvs.map(({ key, modRevision }) => [String(key), modRevision]));
+    };
+    // A busy host can cause an election at any time.
+    await expect.poll(read).toBeUndefined();
     return expected.filter(({ key, revision }) => revisions.get(key) !== revision);
+  }
+
+  /** The longest time between two acknowledgements, of which the second came after `startMs`. It includes the writer's own pause. */
+  longestGapMs(startMs: number): number {
+    const times = this.acknowledged.map(({ atMs }) => atMs);
+    return Math.max(
+      ...times.map((atMs, index) => (atMs > startMs ? atMs - (times[index - 1] ?? startMs) : 0)),
+    );
   }
 
   async stop(): Promise<void> {
@@ -46,10 +61,13 @@ export class Writer {
 
   private async write(): Promise<void> {
     for (let count = 0; !this.isStopped; count++) {
-      const key = `${prefix}${count}`;
-      const response = await this.client.kv.put(key, "value", callOptions).catch(() => undefined);
-      if (response !== undefined)
-        this.acknowledged.push({ key, revision: response.header!.revision, atMs: performance.now() });
+      const key = `${this.prefix}${count}`;
+      try {
+        const { header } = await this.client.kv.put(key, "value", callOptions);
+        this.acknowledged.push({ key, revision: header!.revision, atMs: performance.now() });
+      } catch (error) {
+        if (!this.isStopped) this.errors.add(String(error));
+      }
       await delay(pauseMs);
     }
   }

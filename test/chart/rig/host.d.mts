@@ -1,0 +1,3 @@
+export const controllers: readonly string[];
+export function kernelRefusal(): string | undefined;
+export function setupRefusal(): string | undefined;
