@@ -19,8 +19,6 @@ import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import type { ArchiveWriter } from "../../storage/backups/archive-writer.js";
 import { isDatedAhead, nameResolutionMs } from "../../storage/backups/backup-files.js";
-import { sha256Bytes } from "../../storage/etcd/etcd-file.js";
-import { openSnapshot } from "../../storage/etcd/snapshot.js";
 import { checkSpace } from "./check-space.js";
 import { chooseSaver } from "./choose-saver.js";
 import {
@@ -32,7 +30,8 @@ import {
 } from "./cluster-backups.js";
 import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
 import { LogArchiver } from "./log-archiver.js";
-import { transferProgress } from "./progress.js";
+import { LogCheck } from "./log-check.js";
+import { saveSnapshot } from "./save-snapshot.js";
 import { hasSnapshot, type Identity } from "./series.js";
 import { SnapshotAttempts } from "./snapshot-attempts.js";
 
@@ -64,7 +63,7 @@ export interface BackupsDeps extends ClusterBackupsDeps, Pick<HashScheduleDeps, 
   readonly timers: Timers;
 }
 
-/** Another member takes over after one or two of these times. */
+/** Another member takes over once the saver has been silent at such a look, and again `answerMsMax` later. */
 const lookMs = 5_000;
 /** A member that has failed leaves the backups to others for this long. */
 const retryMs = 600_000;
@@ -81,6 +80,7 @@ export class Backups implements MemberBackups {
   private readonly own: ClusterBackups;
   private readonly hashes: HashSchedule;
   private readonly attempts: SnapshotAttempts;
+  private readonly logCheck: LogCheck;
   private readonly looks: RepeatedTask;
   private saves = false;
   private stopped = false;
@@ -109,6 +109,7 @@ export class Backups implements MemberBackups {
     this.attempts = new SnapshotAttempts(writer.pace.retryMs, clock);
     this.archivedMs = clock.monotonicMs();
     this.heardUntilMs = clock.nowMs();
+    this.logCheck = new LogCheck(deps);
     this.own = new ClusterBackups(deps);
     this.seen = this.history;
     const look = async (): Promise<void> => {
@@ -159,7 +160,7 @@ export class Backups implements MemberBackups {
     return {
       ageSeconds: secondsSinceNewest(times, nowMs),
       logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
-      problem: problem ?? this.failure?.text,
+      problem: problem ?? this.failure?.text ?? (this.saves ? this.logCheck.problem : undefined),
     };
   }
 
@@ -246,6 +247,7 @@ export class Backups implements MemberBackups {
     const isUnsure = this.answers.some(
       ({ id, answer }) => answer === "silent" && before.find((one) => one.id === id)?.answer !== "silent",
     );
+    if (isNew && isUnsure) clock.after(answerMsMax, () => void this.looks.now());
     // Without a leader nothing is written, and members could choose differently.
     if (isNew && (isUnsure || cluster.leader === 0n)) return;
     this.saves = saver === log.memberId;
@@ -263,7 +265,7 @@ export class Backups implements MemberBackups {
       this.archiver.leaveTo(0);
       throw error;
     }
-    const { identity, archiver, attempts } = this;
+    const { identity, archiver, attempts, logCheck } = this;
     if (!this.needsListing(identity)) return;
     this.listed = undefined;
     const series = await this.own.find(identity, archiver.backup);
@@ -272,22 +274,25 @@ export class Backups implements MemberBackups {
     const label = { origin, branchPoint: identity.branchPoint };
     const newest = backups.findLast(hasSnapshot);
     this.savedMs = newest?.savedMs ?? 0;
-    // After a correction of the clock, the log may go to a backup that is not the newest by its time. A restore would miss its end.
-    const following =
-      newest === undefined ? [] : backups.slice(backups.indexOf(newest)).map(({ name }) => name);
-    const isAstray = archiver.backup !== undefined && !following.includes(archiver.backup);
-    if (!archiver.isActive && end !== undefined && following.includes(end.backup)) {
+    const following = newest === undefined ? [] : backups.slice(backups.indexOf(newest));
+    const resumes = !archiver.isActive && end !== undefined && newest !== undefined;
+    if (resumes) {
       await archiver.begin(end.backup, end.last, label);
       // A snapshot does not cure a failing bucket, and would displace an older one.
       if (!archiver.isActive && archive.disk === undefined && !this.isSnapshotOld) return;
-    } else if (!isAstray) await archiver.relabel(label);
+    }
+    // The log may go to a backup that is not the latest by its name. A standby, or a restore by release 0.4, would miss its end.
+    const isAstray = archiver.isActive && !following.some(({ name }) => name === archiver.backup);
+    if (!isAstray) await archiver.relabel(label);
     // After a change of the recipients, the new keys alone must soon be enough.
     const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;
     if (hasOtherKeys && archive.codec.fingerprint === "")
       logger.warn(caller, "encrypted backups continue in plaintext: --backup-recipients-file is not set");
     const isScheduled = newest === undefined || isAstray || hasOtherKeys || this.isSnapshotOld;
-    if (!isScheduled && archiver.isActive) this.listed = { identity, atMs: clock.monotonicMs() };
-    else if (attempts.tryToBegin({ isScheduled })) await this.saveSnapshot(series);
+    if (!isScheduled && archiver.isActive) await logCheck.run(following, archiver.archivedIndex);
+    if (!isScheduled && archiver.isActive && logCheck.problem === undefined)
+      this.listed = { identity, atMs: clock.monotonicMs() };
+    else await this.save(series, isScheduled);
     if (this.failure === undefined || (attempts.hasFailed && isScheduled) || !archiver.isActive) return;
     this.failure = undefined;
     logger.info(caller, "backups resumed", { "backup-dir": archive.location });
@@ -307,59 +312,37 @@ export class Backups implements MemberBackups {
     );
   }
 
-  private async saveSnapshot(series: OwnSeries): Promise<void> {
-    const { name } = this.options;
-    const { clock, logger, upkeep, log, archive, writer } = this.deps;
-    const startedMs = clock.monotonicMs();
-    announce(series, logger);
-    await this.own.removeUnfinished(series, name);
-    const view = await upkeep.openStore();
-    const savedMs = clock.nowMs();
-    let backup: string | undefined;
-    try {
-      if (!this.hasNewTimeline && (await this.savesStill(startedMs)))
-        backup = await writer.reserve(name, savedMs, series.origin.series);
-      if (backup === undefined) {
-        this.attempts.forget();
-        clock.after(nameResolutionMs, () => void this.looks.now());
-        return;
-      }
-      // The log of the series before it ends now.
-      const sinceMs = series.backups.length > 0 ? series.origin.sinceMs : Math.ceil(clock.nowMs());
-      await this.archiver.begin(
-        backup,
-        log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
-        { origin: { ...series.origin, sinceMs }, branchPoint: this.identity.branchPoint },
-      );
-      const { sizeBytes, revision, chunks } = await openSnapshot(view);
-      await checkSpace(archive, sizeBytes);
-      const summary = { applied: view.applied, revision, sizeBytes: sizeBytes + sha256Bytes };
-      const content = transferProgress("saving a backup", this.deps)(chunks(), summary.sizeBytes);
-      const path = await writer.saveSnapshot(backup, this.untilStop(content), summary);
-      logger.info(caller, "saved a backup", {
-        path,
-        bytes: sizeBytes,
-        "took-ms": Math.round(clock.monotonicMs() - startedMs),
-      });
-    } finally {
-      await view.close();
+  private async save(series: OwnSeries, isScheduled: boolean): Promise<void> {
+    const { archiver, attempts, options, deps } = this;
+    // Without a quorum, this member's state may be older than the archive.
+    if (!(await archiver.quorum.confirm()) || !attempts.tryToBegin({ isScheduled })) return;
+    const startedMs = deps.clock.monotonicMs();
+    await this.own.removeUnfinished(series, options.name);
+    const saver = {
+      ...{ archiver, name: options.name, branchPoint: this.identity.branchPoint },
+      isResponsible: async () => (await this.savesStill(startedMs)) && !this.hasNewTimeline,
+      isStopped: () => this.stopped,
+    };
+    const saved = await saveSnapshot(series, saver, deps);
+    if (saved === undefined) {
+      attempts.forget();
+      deps.clock.after(nameResolutionMs, () => void this.looks.now());
+      return;
     }
-    this.attempts.succeeded();
-    this.savedMs = savedMs;
-    if (await this.savesStill(startedMs)) await this.own.removeOld(backup, this.options);
+    attempts.succeeded();
+    this.savedMs = saved.savedMs;
+    this.logCheck.problem = undefined;
+    if (!(await this.savesStill(startedMs))) return;
+    await archiver.flush();
+    // Unless the new backup has all writes now, another member may have archived some to the one before it.
+    const kept = Math.max(options.kept, archiver.isActive ? 1 : 2);
+    await this.own.removeOld(saved.backup, { ...options, kept });
   }
 
-  /** A disk may have held this member up since `sinceMs`. If another one has taken over, its files must stay. */
+  /** A disk may have held this member up since `sinceMs`. If another one has taken over, or may have, its files must stay. */
   private async savesStill(sinceMs: number): Promise<boolean> {
     if (this.deps.clock.monotonicMs() - sinceMs > stalledMsMax) await this.decide();
-    return this.saves;
-  }
-
-  private async *untilStop(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const chunk of chunks) {
-      if (this.stopped) throw new Error("the member stops");
-      yield chunk;
-    }
+    return this.saves && (await this.archiver.quorum.confirm());
   }
 
   /** Logs a failure once, and again while it lasts. */
@@ -372,17 +355,6 @@ export class Backups implements MemberBackups {
     this.failure = { text, atMs };
     this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.deps.archive.location });
   }
-}
-
-function announce({ backups, origin, gapAfter }: OwnSeries, logger: BackupsDeps["logger"]): void {
-  if (backups.length === 0)
-    logger.info(caller, "starting a series of backups for this timeline", { series: origin.series });
-  if (gapAfter === undefined) return;
-  const fields = {
-    "after-revision": gapAfter.revision,
-    "after-time": new Date(gapAfter.timeMs).toISOString(),
-  };
-  logger.warn(caller, "the archived log has a gap, which ends with the next snapshot", fields);
 }
 
 /** 0 is no time. */

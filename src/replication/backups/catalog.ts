@@ -7,12 +7,13 @@
 
 import type { EpochMs } from "../../base/brand.js";
 import { isNamed } from "../../core/replication/timelines.js";
-import type { Archive } from "../../storage/backups/archive.js";
+import { type Archive, readEach } from "../../storage/backups/archive.js";
 import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
 import { isSameEntry, type SegmentHead } from "../../storage/backups/segment-format.js";
-import { isUnfinished } from "../../storage/backups/segment-reader.js";
+import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
 import { endOfLog } from "./log-end.js";
-import { isSameSeries, merged, type Series } from "./series.js";
+import { inLogOrder, startIndexOf } from "./log-order.js";
+import { backupsIn, isSameSeries, merged, type Series } from "./series.js";
 
 /** How the log of one backup leads to a later one. "gap": it ends no later in index, term and time. An empty restart begins at index 1. */
 type Link = "unbroken" | "gap" | "none";
@@ -25,73 +26,111 @@ interface Known {
   readonly links: Map<string, Link>;
 }
 
-interface Listed extends Known {
-  readonly files: BackupFiles;
-  /** Of its first segment. */
-  readonly head: SegmentHead;
+/** The backups that have one series in their names, or one backup without. */
+interface Part {
+  readonly series: Series;
+  /** Of the first segment. */
+  readonly head?: SegmentHead;
 }
+
+/** The backups stay apart until the end, because `merged` sorts them. */
+interface Group {
+  readonly series: Series;
+  readonly backups: BackupFiles[];
+}
+
+/** If the heads of this many backups cannot be read, those of the older ones are unlikely to be. */
+const triesMax = 4;
 
 export class Catalog {
   /** By the name of the backup. */
-  private known = new Map<string, Known>();
+  private readonly known = new Map<string, Known>();
 
   constructor(private readonly archive: Archive) {}
 
   /** In the order of their beginnings. Errors: SnapshotError for a segment of a newer release, and those of the system. */
   async list(nowMs: EpochMs): Promise<readonly Series[]> {
-    let all: Series[] = [];
-    const earlier: Listed[] = [];
-    const kept = new Map<string, Known>();
-    for (const files of await this.archive.backups(nowMs)) {
-      const known = this.known.get(files.name) ?? { heads: new Map(), links: new Map() };
-      kept.set(files.name, known);
-      const heads = await this.headsOf(files, known);
-      const listed = heads[0] && { ...known, files, head: heads[0] };
-      const part = listed ? heads.map((head) => partOf(files, head)).reduce(merged) : partOf(files);
-      const before = listed && (await this.leadingTo(listed, earlier, all));
-      const same = all.filter((series) => series === before || isSameSeries(series, part));
-      all = [...all.filter((series) => !same.includes(series)), [...same, part].reduce(merged)];
-      if (listed) earlier.push(listed);
+    const listed = await this.archive.backups(nowMs);
+    const names = new Set(listed.map(({ name }) => name));
+    for (const name of this.known.keys()) if (!names.has(name)) this.known.delete(name);
+    let all: Group[] = [];
+    for (const { series: part, head } of await readEach(bySeriesName(listed), (backups) =>
+      this.read(backups),
+    )) {
+      const before = head && (await this.leadingTo(part.backups[0]!, head, all));
+      const same = all.filter((group) => group === before || isSameSeries(group.series, part));
+      const added = { series: { ...part, backups: [] }, backups: [...part.backups] };
+      all = [...all.filter((group) => !same.includes(group)), [...same, added].reduce(joined)];
     }
-    this.known = kept;
-    return all.sort((a, b) => a.sinceMs - b.sinceMs);
+    return all
+      .map((group) => ({ ...group.series, backups: backupsIn([group]) }))
+      .sort((a, b) => a.sinceMs - b.sinceMs);
   }
 
-  private async headsOf({ segments }: BackupFiles, known: Known): Promise<SegmentHead[]> {
-    const heads: SegmentHead[] = [];
-    for (const segment of segments) {
-      const { path, firstIndex, summary } = segment;
-      const head = known.heads.get(path) ?? (await readHead(segment, this.archive));
-      if (head === undefined) continue;
-      heads.push(head);
-      // A file without entries is written again when its cluster knows more about itself.
-      const isFinal = firstIndex < segments.at(-1)!.firstIndex || isNamed(head.origin?.timelines ?? []);
-      if (isFinal || summary !== undefined) known.heads.set(path, head);
+  /** Each head repeats what the earlier ones of its series have said, so those of the newest backup are enough. */
+  private async read(backups: readonly BackupFiles[]): Promise<Part> {
+    let unreadable: Error | undefined;
+    const withLog = inLogOrder(backups).filter(({ segments }) => segments.length > 0);
+    for (const files of withLog.slice(-triesMax).reverse()) {
+      const found = await readEach(files.segments, (segment) =>
+        this.headOf(segment, files).catch((error: unknown) => {
+          if (isUnreadable(error)) unreadable ??= error;
+          else if (!isUnfinished(error)) throw error;
+          return undefined;
+        }),
+      );
+      const heads = found.filter((head) => head !== undefined);
+      if (heads[0] === undefined) continue;
+      return {
+        series: { ...heads.map((head) => partOf(files, head)).reduce(merged), backups },
+        head: heads[0],
+      };
     }
-    return heads;
+    return { series: { ...partOf(backups[0]!), backups, unreadable } };
+  }
+
+  private knownOf({ name }: BackupFiles): Known {
+    if (!this.known.has(name)) this.known.set(name, { heads: new Map(), links: new Map() });
+    return this.known.get(name)!;
+  }
+
+  private async headOf(segment: ArchiveSegment, files: BackupFiles): Promise<SegmentHead> {
+    const { path, firstIndex, summary } = segment;
+    const { heads } = this.knownOf(files);
+    if (heads.has(path)) return heads.get(path)!;
+    await using reader = await this.archive.openSegment(segment);
+    const { head } = reader;
+    // A file without entries is written again when its cluster knows more about itself.
+    const isFinal = firstIndex < files.segments.at(-1)!.firstIndex || isNamed(head.origin?.timelines ?? []);
+    if (isFinal || summary !== undefined) heads.set(path, head);
+    return head;
   }
 
   /** The series of a backup that an earlier release has begun. */
   private async leadingTo(
-    next: Listed,
-    earlier: readonly Listed[],
-    all: readonly Series[],
-  ): Promise<Series | undefined> {
-    const { clusterId, branchPoint, previous, origin } = next.head;
-    if (origin !== undefined && origin.legacyMs < next.files.savedMs) return undefined;
-    let beforeGap: Series | undefined;
-    for (const series of all.toReversed()) {
-      if (series.clusterId !== clusterId || series.branchPoint !== branchPoint) continue;
-      const own = earlier.filter(({ files }) => series.backups.includes(files));
-      const before = own.findLast(({ head }) => head.previous.index <= previous.index);
-      const link = before && (await this.linkOf(before.files, next));
-      if (link === "unbroken") return series;
-      if (link === "gap" && before === own.at(-1)) beforeGap ??= series;
+    next: BackupFiles,
+    head: SegmentHead,
+    all: readonly Group[],
+  ): Promise<Group | undefined> {
+    const { clusterId, branchPoint, previous, origin } = head;
+    if (next.series !== undefined || (origin !== undefined && origin.legacyMs < next.savedMs))
+      return undefined;
+    let beforeGap: Group | undefined;
+    for (const group of all.toReversed()) {
+      if (group.series.clusterId !== clusterId || group.series.branchPoint !== branchPoint) continue;
+      const own = backupsIn([group]).filter(
+        ({ savedMs, segments }) => savedMs <= next.savedMs && segments.length > 0,
+      );
+      const before = own.findLast((files) => startIndexOf(files)! <= previous.index);
+      const link = before && (await this.linkOf(before, next, head));
+      if (link === "unbroken") return group;
+      if (link === "gap" && before === own.at(-1)) beforeGap ??= group;
     }
     return beforeGap;
   }
 
-  private async linkOf(before: BackupFiles, { files, head: { previous }, links }: Listed): Promise<Link> {
+  private async linkOf(before: BackupFiles, files: BackupFiles, { previous }: SegmentHead): Promise<Link> {
+    const { links } = this.knownOf(files);
     const { path } = before.segments.at(-1)!;
     if (links.has(path)) return links.get(path)!;
     const end = await endOfLog([before], this.archive, previous.index);
@@ -120,12 +159,18 @@ function partOf(files: BackupFiles, head?: SegmentHead): Series {
   };
 }
 
-async function readHead(segment: ArchiveSegment, archive: Archive): Promise<SegmentHead | undefined> {
-  try {
-    await using reader = await archive.openSegment(segment);
-    return reader.head;
-  } catch (error) {
-    if (isUnfinished(error)) return undefined;
-    throw error;
+function bySeriesName(backups: readonly BackupFiles[]): BackupFiles[][] {
+  const parts = new Map<string, BackupFiles[]>();
+  for (const files of backups) {
+    const key = files.series ?? files.name;
+    if (!parts.has(key)) parts.set(key, []);
+    parts.get(key)!.push(files);
   }
+  return [...parts.values()];
+}
+
+/** Uses up `one`. */
+function joined(one: Group, other: Group): Group {
+  for (const files of other.backups) one.backups.push(files);
+  return { series: merged(one.series, other.series), backups: one.backups };
 }

@@ -23,10 +23,11 @@ import {
 import { formatId } from "../../member/ids.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, nameResolutionMs, newestFirst } from "../../storage/backups/backup-files.js";
-import { isUnfinished } from "../../storage/backups/segment-reader.js";
+import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { endOfLog } from "./log-end.js";
+import { inLogOrder } from "./log-order.js";
 import { hasSnapshot, isSameTimeline, merged, type Series, sharesMembers, union } from "./series.js";
 
 export interface BackupLocation {
@@ -46,6 +47,8 @@ export interface Restorable extends Series, History {
   /** Of its oldest snapshot. */
   readonly firstRevision: Revision;
   readonly untilMs: EpochMs;
+  /** The backup whose log goes furthest. */
+  readonly endBackup: string | undefined;
 }
 
 export class SeveralSeries extends SnapshotError {
@@ -68,7 +71,9 @@ export async function restorablesOf(all: readonly Series[], archive: Archive): P
   const found: Restorable[] = [];
   const withoutLog: Restorable[] = [];
   for (const series of all.filter(({ backups }) => backups.some(hasSnapshot)))
-    (series.clusterId === undefined ? withoutLog : found).push(await restorableOf(series, archive));
+    (series.clusterId === undefined && series.ids.length === 0 ? withoutLog : found).push(
+      await restorableOf(series, archive),
+    );
   for (const snapshot of withoutLog) {
     const at = found.findLastIndex((series) => fitsInto(series, snapshot));
     if (at < 0) found.push(snapshot);
@@ -78,15 +83,24 @@ export async function restorablesOf(all: readonly Series[], archive: Archive): P
 }
 
 async function restorableOf(series: Series, archive: Archive): Promise<Restorable> {
-  const backups = newestFirst(series.backups);
-  const positions = backups.flatMap((files) => readablePosition(files, series, archive) ?? []);
-  const end = await endOfLog(backups.toReversed(), archive);
+  const firstReadable = (backups: readonly BackupFiles[]): SnapshotPosition | undefined => {
+    const files = backups.find((one) => readablePosition(one, series, archive) !== undefined);
+    return files && readablePosition(files, series, archive);
+  };
+  const ordered = inLogOrder(series.backups);
+  const newest = firstReadable(ordered.toReversed());
+  const end = await endOfLog(series.backups, archive);
+  // A clock that was ahead must not make the series look as if it had outlived its successor.
+  const latest = newestFirst(series.backups)[0]!;
+  const isEndAhead =
+    !latest.isDatedAhead && ordered.some((files) => files.isDatedAhead && files.name === end?.backup);
   return {
     ...series,
-    timelines: isNamed(series.timelines) ? series.timelines : (positions[0] ?? series).timelines,
-    firstRevision: positions.at(-1)?.revision ?? 1,
-    revision: Math.max(end?.revision ?? 1, positions[0]?.revision ?? 1),
-    untilMs: Math.max(end?.timeMs ?? 0, backups[0]!.earliestMs),
+    timelines: isNamed(series.timelines) ? series.timelines : (newest ?? series).timelines,
+    firstRevision: firstReadable(ordered)?.revision ?? 1,
+    revision: Math.max(end?.revision ?? 1, newest?.revision ?? 1),
+    untilMs: Math.max(isEndAhead ? 0 : (end?.timeMs ?? 0), latest.earliestMs),
+    endBackup: end?.backup,
   };
 }
 
@@ -244,7 +258,7 @@ export function readablePosition(
   try {
     return hasSnapshot(files) ? archive.positionOf(files, series) : undefined;
   } catch (error) {
-    if (error instanceof SnapshotError || isUnfinished(error)) return undefined;
+    if (error instanceof SnapshotError || isUnfinished(error) || isUnreadable(error)) return undefined;
     throw error;
   }
 }

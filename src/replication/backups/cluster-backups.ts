@@ -14,6 +14,7 @@ import { type EntryId, isSameEntry, type SeriesOrigin } from "../../storage/back
 import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
 import { type EndOfLog, endOfLog } from "./log-end.js";
+import { inLogOrder } from "./log-order.js";
 import {
   backupsIn,
   hasSnapshot,
@@ -64,6 +65,9 @@ export class ClusterBackups {
   async find(own: Identity, writing: string | undefined): Promise<OwnSeries | undefined> {
     const { log, archive, clock, logger } = this.deps;
     const all = (await this.catalog.list(clock.nowMs())).toReversed();
+    // A member that cannot read what it writes would start one series after the other.
+    const unreadable = all.find(({ backups }) => backups.some(({ name }) => name === writing))?.unreadable;
+    if (unreadable !== undefined) throw unreadable;
     const related = all.filter((series) => isSameTimeline(series, own));
     const current = related.find((series) => dated(series.backups).at(-1)?.name === (writing ?? ""));
     if (current !== undefined) return this.continuing(current, own);
@@ -91,7 +95,7 @@ export class ClusterBackups {
     return isFork ? { ...found, origin: { ...found.origin, isFork } } : { ...found, gapAfter };
   }
 
-  /** Deletes whole backups, the oldest first. `saved`: the newest backup, whatever the clock says. */
+  /** Deletes whole backups, in the order of the log. `saved`: the new backup, which stays with all after it. */
   async removeOld(saved: string, { kept, ageMsMax }: Retention): Promise<void> {
     const { archive, clock, logger } = this.deps;
     const all = await this.catalog.list(clock.nowMs());
@@ -102,7 +106,7 @@ export class ClusterBackups {
     const pruned: Series[] = [];
     for (const series of all)
       if (!isForked(series, all) && (await this.isContinued(series, own))) pruned.push(series);
-    const backups = dated(backupsIn([...pruned, own]));
+    const backups = dated([...backupsIn(pruned), ...inLogOrder(own.backups)]);
     const isOld = ({ savedMs }: BackupFiles): boolean =>
       ageMsMax === 0 || savedMs <= clock.nowMs() - ageMsMax;
     const oldest = backups
@@ -116,11 +120,12 @@ export class ClusterBackups {
       ),
     );
     const expired = oldest === undefined ? [] : earlier.slice(0, backups.indexOf(oldest));
-    await this.discard(earlier.filter((files) => !hasSnapshot(files) || expired.includes(files)));
+    await this.discard(earlier.filter((files, at) => !hasSnapshot(files) || at < expired.length));
     await this.tryTo("delete old backups", async () => {
       for (const files of expired) await archive.remove(files);
     });
-    const others = backupsIn(all).filter((files) => !backups.includes(files));
+    const counted = new Set(backups);
+    const others = backupsIn(all).filter((files) => !counted.has(files));
     if (others.length === 0) return;
     logger.warn(caller, "--backup-keep does not apply to the backups of other clusters and timelines", {
       "backup-dir": archive.location,
@@ -175,7 +180,7 @@ export class ClusterBackups {
   /** True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back, for example. */
   private async isContinued(series: Series, own: Series): Promise<boolean> {
     if (!sharesMembers(series, own) || isSameTimeline(series, own)) return false;
-    const end = await endOfLog(series.backups.slice(-1), this.deps.archive);
+    const end = await endOfLog(series.backups, this.deps.archive);
     if (end?.revision === undefined || end.timeMs > own.sinceMs) return false;
     const { revision } = this.deps.log;
     const archived = { timelines: series.timelines, revision: end.revision };

@@ -6,23 +6,19 @@
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { branchPointOf } from "../../core/replication/timelines.js";
 import type { Archive } from "../../storage/backups/archive.js";
-import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
+import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
+import { type Candidate, Candidates, type RestoreTarget } from "./candidates.js";
 import { Catalog } from "./catalog.js";
 import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { endOfLog } from "./log-end.js";
 import { batchesUntil, pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
-import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
+import { hasSnapshot, type Series } from "./series.js";
 
-export type RestoreTarget =
-  | { readonly kind: "newest" }
-  /** Everything that was done before the next revision. */
-  | { readonly kind: "revision"; readonly revision: Revision }
-  | { readonly kind: "time"; readonly timeMs: EpochMs };
+export type { RestoreTarget };
 
 export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
@@ -42,14 +38,6 @@ interface Reach {
   readonly problem: string | undefined;
 }
 
-interface Candidate {
-  readonly files: BackupFiles;
-  readonly snapshot: string;
-  readonly position: SnapshotPosition;
-  /** Those whose segments may continue its log. */
-  readonly backups: readonly BackupFiles[];
-}
-
 /** `choice`: the id of a series. Errors: SnapshotError, also SeveralSeries, and those of the system. */
 export async function findState(
   archive: Archive,
@@ -58,16 +46,12 @@ export async function findState(
   choice?: string,
 ): Promise<FoundState> {
   const all = await new Catalog(archive).list(nowMs);
-  const complete = await candidatesIn(all, archive, target, choice);
-  const oldest = complete.at(-1)!;
-  const candidates = complete.filter((candidate) => !isAfter(candidate, target));
-  const [newest] = candidates;
-  if (newest === undefined) {
-    throw new SnapshotError(`${describe(target)} is older than the oldest backup, ${describeBackup(oldest)}`);
-  }
-  let best: Reach | undefined;
-  // Usually the newest is right. After a restore, a higher revision may be on the timeline before it.
-  for (const candidate of candidates) {
+  const restorables = await restorablesOf(all, archive);
+  const chosen = chooseSeries(restorables, { directory: archive.location, choice });
+  const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
+  const candidates = new Candidates(line, all, target, archive);
+  let best: (Reach & Candidate) | undefined;
+  for (const candidate of candidates.newestFirst()) {
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
       const batches: FoundState["batches"] = (from, onRough = () => {}) => {
@@ -83,39 +67,17 @@ export async function findState(
         batches,
       };
     }
-    best ??= reach;
+    best ??= { ...reach, ...candidate };
   }
-  const next = complete.findLast((candidate) => isAfter(candidate, target));
+  const next = candidates.next();
+  if (best === undefined)
+    throw new SnapshotError(`${describe(target)} is older than the oldest backup, ${describeBackup(next!)}`);
   const isAcross =
-    next !== undefined && branchPointOf(newest.position.timelines) !== branchPointOf(next.position.timelines);
+    next !== undefined && branchPointOf(best.position.timelines) !== branchPointOf(next.position.timelines);
   const why = isAcross
     ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
     : "";
-  throw new SnapshotError(unreachable(target, best!, next) + why);
-}
-
-/** The snapshots of the chosen series, and for an earlier state also of those before it. The newest first; at least one. */
-async function candidatesIn(
-  all: readonly Series[],
-  archive: Archive,
-  target: RestoreTarget,
-  choice: string | undefined,
-): Promise<Candidate[]> {
-  const location = { directory: archive.location, choice };
-  const restorables = await restorablesOf(all, archive);
-  const chosen = chooseSeries(restorables, location);
-  const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
-  // The first snapshot of a new timeline may have failed, while its log was archived.
-  const usable = [...line, ...all.filter(({ backups }) => !backups.some(hasSnapshot))];
-  return line.toReversed().flatMap((series) => {
-    const backups = backupsIn(usable.filter((other) => mayShareLog(series, other)));
-    return newestFirst(series.backups).flatMap((files) => {
-      const { snapshot } = files;
-      return snapshot === undefined
-        ? []
-        : { files, snapshot, backups, position: archive.positionOf(files, series) };
-    });
-  });
+  throw new SnapshotError(unreachable(target, best, next) + why);
 }
 
 /** Describes a log that continued after `reach` in a series whose only snapshot has failed or is lost. */
@@ -134,19 +96,8 @@ async function orphanedLog(
   return undefined;
 }
 
-function mayShareLog(series: Series, other: Series): boolean {
-  const isUnknown = series.ids.length === 0 && other.ids.length === 0;
-  return other === series || isUnknown || (sharesMembers(series, other) && !other.isFork);
-}
-
-function isAfter({ files, position: { revision } }: Candidate, target: RestoreTarget): boolean {
-  if (target.kind === "revision") return revision > target.revision;
-  return target.kind === "time" && files.savedMs > target.timeMs;
-}
-
-function chainOf({ files, backups, position: { applied } }: Candidate, archive: Archive): LogChain {
-  const later = backups.filter((other) => other !== files && other.savedMs >= files.savedMs);
-  return new LogChain(applied, [files, ...later], archive);
+function chainOf({ backups, position }: Candidate, archive: Archive): LogChain {
+  return new LogChain(position.applied, backups, archive);
 }
 
 /** Follows the log up to the target: files with all their checksums, and objects by their names. */

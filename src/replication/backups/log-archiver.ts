@@ -142,6 +142,11 @@ export class LogArchiver {
     });
   }
 
+  /** Writes what is applied now. Never rejects. */
+  flush(): Promise<void> {
+    return this.enqueue(() => this.writeAll());
+  }
+
   /** Another member has archived the log up to `index`. */
   leaveTo(index: Index): void {
     if (this.isActive) void this.end();

@@ -11,6 +11,7 @@ import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import type { LogSummary } from "../../storage/backups/object-names.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
 import { type SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
+import { startIndexOf } from "./log-order.js";
 
 export class LogChain {
   private last: EntryId;
@@ -46,6 +47,9 @@ export class LogChain {
 
   private async *read({ opensObjects }: { readonly opensObjects: boolean }): AsyncGenerator<Batch> {
     for (const files of this.backups) {
+      // After a gap, the logs of all later snapshots would be listed in vain.
+      const first = files.snapshot && files.segments[0];
+      if (first && this.endsBefore(startIndexOf(files)!, first.path)) continue;
       for (const [segment, open] of this.archive.inOrder(await this.archive.logOf(files))) {
         const { path, firstIndex, summary } = segment;
         this.isWhole &&= this.problem === undefined;

@@ -4,12 +4,13 @@ import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
-import { isUnfinished } from "../../storage/backups/segment-reader.js";
+import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
+import { inLogOrder, LaterWriters } from "./log-order.js";
 
 export interface EndOfLog {
-  /** Name of the backup that the newest file belongs to. */
+  /** Name of the backup whose log goes furthest. */
   readonly backup: string;
-  /** The newest entry in that file, or the one before it. */
+  /** The newest entry in that log, or the one before it. */
   readonly last: EntryId;
   /** Undefined if that backup has no complete batch. */
   readonly revision: Revision | undefined;
@@ -25,28 +26,43 @@ export async function endOfLog(
   archive: Archive,
   sought?: Index,
 ): Promise<EndOfLog | undefined> {
-  for (const files of backups.toReversed()) {
-    const { name, earliestMs } = files;
-    const ends: SegmentEnd[] = [];
-    // Two members may write for a moment, and then either of them continues.
-    const finished = new Set<string>();
-    for (const segment of (await archive.logOf(files)).toReversed()) {
-      const { writer } = segment;
-      const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, sought);
-      if (end === undefined) continue;
-      ends.push(end);
-      if (end.revision > 0) finished.add(writer);
-    }
-    if (ends.length === 0) continue;
-    return {
-      backup: name,
-      last: ends.reduce((newest, end) => (end.last.index > newest.last.index ? end : newest)).last,
-      revision: Math.max(...ends.map(({ revision }) => revision)) || undefined,
-      timeMs: Math.max(earliestMs, ...ends.map(({ timeMs }) => timeMs)),
-      found: ends.find(({ found }) => found !== undefined)?.found,
-    };
+  const later = new LaterWriters();
+  let furthest: EndOfLog | undefined;
+  for (const files of inLogOrder(backups).reverse()) {
+    const end = later.mayBePassedBy(files) ? await endOfBackup(files, archive, sought) : undefined;
+    if (end === undefined) continue;
+    if (furthest === undefined || end.last.index > furthest.last.index) furthest = end;
+    else if (end.revision !== undefined) break;
+    // Without a batch, its writer may have had no quorum.
+    if (end.revision !== undefined) later.add(files);
   }
-  return undefined;
+  return furthest;
+}
+
+async function endOfBackup(
+  files: BackupFiles,
+  archive: Archive,
+  sought?: Index,
+): Promise<EndOfLog | undefined> {
+  const { name, earliestMs } = files;
+  const ends: SegmentEnd[] = [];
+  // Two members may write for a moment, and then either of them continues.
+  const finished = new Set<string>();
+  for (const segment of (await archive.logOf(files)).toReversed()) {
+    const { writer } = segment;
+    const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, sought);
+    if (end === undefined) continue;
+    ends.push(end);
+    if (end.revision > 0) finished.add(writer);
+  }
+  if (ends.length === 0) return undefined;
+  return {
+    backup: name,
+    last: ends.reduce((newest, end) => (end.last.index > newest.last.index ? end : newest)).last,
+    revision: Math.max(...ends.map(({ revision }) => revision)) || undefined,
+    timeMs: Math.max(earliestMs, ...ends.map(({ timeMs }) => timeMs)),
+    found: ends.find(({ found }) => found !== undefined)?.found,
+  };
 }
 
 /** The numbers are 0 without a batch. */
@@ -77,7 +93,7 @@ async function endOfSegment(
       end.timeMs = timeMs;
     }
   } catch (error) {
-    if (!isUnfinished(error)) throw error;
+    if (!isUnfinished(error) && !isUnreadable(error)) throw error;
   }
   return end;
 }

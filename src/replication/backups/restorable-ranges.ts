@@ -1,6 +1,6 @@
 /** What can be restored from continuous backups, and what cannot. It needs no key: of objects it reads only the names, so it sees no damage in them. */
 import type { ClusterId, EpochMs } from "../../base/brand.js";
-import type { Archive } from "../../storage/backups/archive.js";
+import { type Archive, readEach } from "../../storage/backups/archive.js";
 import { openArchive } from "../../storage/backups/open-archive.js";
 import { Catalog } from "./catalog.js";
 import {
@@ -13,6 +13,7 @@ import {
   restorablesOf,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
+import { inLogOrder } from "./log-order.js";
 import { pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
 
 export interface RestorableRange {
@@ -56,7 +57,8 @@ async function rangesOf(
   series: Restorable,
   archive: Archive,
 ): Promise<Pick<SeriesRanges, "snapshots" | "ranges">> {
-  const starts = series.backups.flatMap((files, at) => {
+  const backups = inLogOrder(series.backups);
+  const starts = backups.flatMap((files, at) => {
     const position = readablePosition(files, series, archive);
     if (position === undefined) return [];
     return {
@@ -66,15 +68,21 @@ async function rangesOf(
       from: { revision: position.revision, timeMs: files.savedMs },
     };
   });
+  const parts = await readEach(starts, async (start, number) => {
+    const next = starts[number + 1];
+    const chain = new LogChain(start.applied, backups.slice(start.at, next?.at), archive);
+    return { start, next, chain, ...(await follow(chain, start.from)) };
+  });
   const ranges: RestorableRange[] = [];
   let from: RestorePoint | undefined;
   const rough: RoughInterval[] = [];
-  for (const [number, start] of starts.entries()) {
-    const next = starts[number + 1];
-    const chain = new LogChain(start.applied, series.backups.slice(start.at, next?.at), archive);
+  let furthest = parts[0]!;
+  for (const part of parts) {
+    const { start, next, intervals } = part;
     from ??= start.from;
-    const { to, intervals } = await follow(chain, start.from);
     rough.push(...intervals);
+    if (part.chain.lastIndex >= furthest.chain.lastIndex) furthest = part;
+    const { chain, to } = furthest;
     if (next !== undefined && chain.lastIndex >= next.applied.index) continue;
     const missing =
       next && `the log from entry ${chain.lastIndex + 1} to ${next.applied.index} is not in the archive`;

@@ -22,6 +22,8 @@ export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "legacy
   readonly sinceRevision: Revision;
   /** Undefined for snapshots without a log. */
   readonly clusterId: ClusterId | undefined;
+  /** Set if none of its heads could be read, so that only the names say whose it is. */
+  readonly unreadable?: Error | undefined;
   /** The oldest first; at least one. */
   readonly backups: readonly BackupFiles[];
 }
@@ -68,7 +70,7 @@ export function merged(one: Series, other: Series): Series {
 }
 
 /** The oldest first. */
-export function backupsIn(series: readonly Series[]): BackupFiles[] {
+export function backupsIn(series: readonly Pick<Series, "backups">[]): BackupFiles[] {
   return union(...series.map(({ backups }) => backups)).sort((a, b) => a.savedMs - b.savedMs);
 }
 

@@ -209,6 +209,8 @@ export class DirectorySource implements Source {
   /** A snapshot whose log has not arrived yet does not say whose it is. */
   private async list(): Promise<Series[]> {
     const all = await this.catalog.list(this.deps.clock.nowMs());
+    const unreadable = all.at(-1)?.unreadable;
+    if (unreadable !== undefined) throw unreadable;
     return all.filter(({ clusterId }) => clusterId !== undefined);
   }
 

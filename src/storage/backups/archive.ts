@@ -28,6 +28,19 @@ export type Watch = (chunks: AsyncIterable<Uint8Array>, sizeBytes: number) => As
 /** The log of a day has 21,600 objects, and a bucket takes tens of milliseconds for each. */
 const readAhead = { objectsMax: 16, bytesMax: 16 * 1024 * 1024 } as const;
 
+/** Maps with several requests under way. */
+export async function readEach<Item, Result>(
+  items: readonly Item[],
+  read: (item: Item, at: number) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (let at = 0; at < items.length; at += readAhead.objectsMax) {
+    const part = items.slice(at, at + readAhead.objectsMax);
+    results.push(...(await Promise.all(part.map((item, offset) => read(item, at + offset)))));
+  }
+  return results;
+}
+
 export class Archive implements Disposable {
   /** `disk`: undefined for a bucket. */
   constructor(

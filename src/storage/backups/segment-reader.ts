@@ -35,6 +35,15 @@ export function isUnfinished(error: unknown): boolean {
   );
 }
 
+/**
+ * True if this one file or object cannot be read, while others may: it is in an archival storage class, its KMS key is retired, or it
+ * has other permissions or a bad sector. An outage of the location has other errors.
+ */
+export function isUnreadable(error: unknown): error is Error {
+  const { code = "" } = error as NodeJS.ErrnoException;
+  return /^(InvalidObjectState|AccessDenied|KMS\..*|EACCES|EIO)$/i.test(code);
+}
+
 /** Most records are small, and each read is a job in the thread pool. */
 const readAheadBytes = 64 * 1024;
 

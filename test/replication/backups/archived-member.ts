@@ -45,7 +45,7 @@ export function stateOf(store: RevisionStore): Promise<ReplicatedState> {
 
 export class ArchivedMember implements ArchivedLog {
   readonly clusterId = 7n;
-  readonly memberId = 1n;
+  memberId = 1n;
   /** Of its data directory, and of its series. */
   readonly id = randomBytes(8).toString("hex");
   /** True: it writes its files as release 0.3.0 does. */

@@ -40,6 +40,7 @@ export class BucketCluster {
   readonly warnings: string[] = [];
   /** Requests that fail. "reply NAME" loses the reply to a put. */
   refused: RegExp | undefined;
+  refusalCode = "ServiceUnavailable";
   dataId: string;
   archive!: Archive;
   backups!: Backups;
@@ -146,7 +147,8 @@ export class BucketCluster {
 
   private watched(store: ObjectStore): ObjectStore {
     const check = (request: string): void => {
-      if (this.refused?.test(request)) throw new Error("the bucket refuses");
+      if (this.refused?.test(request))
+        throw Object.assign(new Error("the bucket refuses"), { code: this.refusalCode });
     };
     const counted = <Result>(request: string, work: () => Result): Result => {
       this.requests.push(request);
