@@ -9,13 +9,20 @@ import type { Archive } from "../../storage/backups/archive.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
+import { isUnreadable } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { type Candidate, Candidates, type RestoreTarget } from "./candidates.js";
 import { Catalog } from "./catalog.js";
 import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { endOfLog } from "./log-end.js";
-import { batchesUntil, pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
+import {
+  batchesUntil,
+  pointAfter,
+  RepeatedTimes,
+  type RestorePoint,
+  type RoughInterval,
+} from "./rough-times.js";
 import { hasSnapshot, type Series } from "./series.js";
 
 export type { RestoreTarget };
@@ -35,6 +42,8 @@ interface Reach {
   readonly revision: Revision;
   readonly timeMs: EpochMs;
   readonly isEnough: boolean;
+  /** Set if the log has the time of the target twice. */
+  readonly rough?: RoughInterval | undefined;
   readonly problem: string | undefined;
 }
 
@@ -55,6 +64,7 @@ export async function findState(
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
       const batches: FoundState["batches"] = (from, onRough = () => {}) => {
+        if (reach.rough !== undefined) onRough(reach.rough);
         const log = batchesTo(target, candidate, chainOf(candidate, from), reach);
         return target.kind === "time" ? batchesUntil(target.timeMs, startOf(candidate), log, onRough) : log;
       };
@@ -103,11 +113,24 @@ function chainOf({ backups, position }: Candidate, archive: Archive): LogChain {
 /** Follows the log up to the target: files with all their checksums, and objects by their names. */
 async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
   let point = startOf(candidate);
-  for await (const batch of chain.outline()) {
-    point = pointAfter(point, batch);
-    if (target.kind === "revision" ? point.revision > target.revision : reaches(point, target)) break;
+  const repeated = new RepeatedTimes(point);
+  let reach: Reach | undefined;
+  try {
+    for await (const batch of chain.outline()) {
+      point = pointAfter(point, batch);
+      if (target.kind === "revision" && point.revision > target.revision) break;
+      if (target.kind !== "time") continue;
+      repeated.add(batch);
+      if (!reaches(point, target)) continue;
+      // The rest shows whether the clock came by this time again.
+      reach ??= reachAt(point, chain, target);
+      chain.endWithThisBackup();
+    }
+  } catch (error) {
+    if (reach === undefined || !(isUnreadable(error) || error instanceof SnapshotError)) throw error;
   }
-  return reachAt(point, chain, target);
+  reach ??= reachAt(point, chain, target);
+  return target.kind === "time" ? { ...reach, rough: repeated.around(target.timeMs) } : reach;
 }
 
 /** Fails rather than end early: damage in an object shows only now. */

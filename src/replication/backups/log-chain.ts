@@ -20,6 +20,7 @@ export class LogChain {
   problem: string | undefined;
   /** True if only the end of the last file cannot be read. A crash leaves it like that. */
   isWhole = true;
+  private isEnding = false;
 
   /** `start`: the last entry in the snapshot. `backups`: that of the snapshot first. A chain can be read once. */
   constructor(
@@ -35,6 +36,11 @@ export class LogChain {
     return this.last.index;
   }
 
+  /** Leaves out the backups after the one that is being read. */
+  endWithThisBackup(): void {
+    this.isEnding = true;
+  }
+
   /** Errors: SnapshotError, and those of the archive. */
   batches(): AsyncGenerator<Batch> {
     return this.read({ opensObjects: true });
@@ -47,6 +53,7 @@ export class LogChain {
 
   private async *read({ opensObjects }: { readonly opensObjects: boolean }): AsyncGenerator<Batch> {
     for (const files of this.backups) {
+      if (this.isEnding) return;
       // After a gap, the logs of all later snapshots would be listed in vain.
       const first = files.snapshot && files.segments[0];
       if (first && this.endsBefore(startIndexOf(files)!, first.path)) continue;

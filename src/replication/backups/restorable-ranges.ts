@@ -14,7 +14,7 @@ import {
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { inLogOrder } from "./log-order.js";
-import { pointAfter, type RestorePoint, type RoughInterval } from "./rough-times.js";
+import { pointAfter, RepeatedTimes, type RestorePoint, type RoughInterval } from "./rough-times.js";
 
 export interface RestorableRange {
   readonly from: RestorePoint;
@@ -99,8 +99,10 @@ async function rangesOf(
 
 async function follow(chain: LogChain, start: RestorePoint) {
   const all: RoughInterval[] = [];
+  const repeated = new RepeatedTimes(start);
   let to = start;
   for await (const batch of chain.outline()) {
+    repeated.add(batch);
     const before = to;
     to = pointAfter(before, batch);
     if (batch.earliestMs === undefined) continue;
@@ -109,6 +111,8 @@ async function follow(chain: LogChain, start: RestorePoint) {
   }
   return {
     to,
-    intervals: all.filter(({ from, to }) => from.revision < to.revision && from.timeMs < to.timeMs),
+    intervals: [...all, ...repeated.intervals].filter(
+      ({ from, to }) => from.revision < to.revision && from.timeMs < to.timeMs,
+    ),
   };
 }

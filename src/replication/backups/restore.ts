@@ -33,7 +33,7 @@ export interface RestoreOptions {
 }
 
 export interface Restored extends RestoredCluster, RestorePoint, Pick<Replayed, "verified"> {
-  /** Set if the target is a time in such an interval. The restored state is that of its beginning. */
+  /** Set if the target is a time in such an interval. */
   readonly rough: RoughInterval | undefined;
 }
 
@@ -104,7 +104,7 @@ async function restoreState(
   let timeMs = files.savedMs;
   let rough: RoughInterval | undefined;
   const onRough = (interval: RoughInterval): void => {
-    rough = interval;
+    if (interval.to.revision >= (rough?.to.revision ?? 0)) rough = interval;
   };
   try {
     const cluster = await restoreMember(open, member, async (store, snapshotRecord) => {

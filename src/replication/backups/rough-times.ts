@@ -8,6 +8,7 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
+import { archiveLimits } from "./limits.js";
 
 export interface RestorePoint {
   readonly revision: Revision;
@@ -47,4 +48,36 @@ export async function* batchesUntil(
   }
   if (doubtful.some(({ entries }) => entries.some((entry) => storeEntryKind(entry) !== "other")))
     onRough({ from, to: doubtful.reduce(pointAfter, from) });
+}
+
+/** Finds the times that a log has twice: a clock was set back, or a member with a slower one took over. */
+export class RepeatedTimes {
+  readonly intervals: RoughInterval[] = [];
+  /** Ascending, and `timeErrorMsMax` or more apart. */
+  private readonly passed: RestorePoint[];
+  private latest: RestorePoint;
+
+  constructor(start: RestorePoint) {
+    this.passed = [start];
+    this.latest = start;
+  }
+
+  add(batch: Pick<Batch, "revision" | "timeMs" | "earliestMs">): void {
+    const { intervals, passed, latest } = this;
+    const { timeErrorMsMax } = archiveLimits;
+    // A rough time may be late by any clock.
+    if (batch.earliestMs !== undefined && batch.timeMs > latest.timeMs) return;
+    const to = pointAfter(latest, batch);
+    this.latest = to;
+    if (to.timeMs - passed.at(-1)!.timeMs >= timeErrorMsMax) passed.push(to);
+    if (latest.timeMs - batch.timeMs <= timeErrorMsMax) return;
+    const open = intervals.at(-1);
+    if (open?.to === latest && open.from.timeMs <= Math.max(batch.timeMs, passed[0]!.timeMs))
+      intervals[intervals.length - 1] = { ...open, to };
+    else intervals.push({ from: passed.findLast(({ timeMs }) => timeMs <= batch.timeMs) ?? passed[0]!, to });
+  }
+
+  around(timeMs: EpochMs): RoughInterval | undefined {
+    return this.intervals.findLast(({ from, to }) => from.timeMs <= timeMs && timeMs < to.timeMs);
+  }
 }

@@ -1,10 +1,15 @@
 /** If these fail, a restore to a time lacks writes that were acknowledged before it, and does not say so. */
 import { describe, expect, test } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
+import { newMessage } from "../../../src/base/new-message.js";
+import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { archiveLimits } from "../../../src/replication/backups/limits.js";
 import { PendingLog } from "../../../src/replication/backups/pending-log.js";
 import { listRestorable } from "../../../src/replication/backups/restorable-ranges.js";
+import { findRestore } from "../../../src/replication/backups/restore.js";
 import { batchesUntil, type RoughInterval } from "../../../src/replication/backups/rough-times.js";
-import { BucketCluster, restoredMember } from "./bucket-cluster.js";
+import { ArchivedMember } from "./archived-member.js";
+import { BucketCluster, restoredMember, tempPath } from "./bucket-cluster.js";
 
 const ends = ({ from, to }: RoughInterval): string => `${from.revision}-${to.revision}`;
 
@@ -74,4 +79,25 @@ test("the late time of a saver that was paused does not hide what its successor 
   for await (const batch of batchesUntil(30, { revision: 1, timeMs: 0 }, log(), () => {}))
     revisions.push(batch.revision);
   expect(revisions).toEqual([2, 3]);
+});
+
+test("a time that the log has twice, because the clock was set back, is rough", async () => {
+  const member = await ArchivedMember.start(await tempPath());
+  const startMs = member.nowMs;
+  await member.snapshot();
+  for (const seconds of [10, 60, 20, 70]) {
+    member.nowMs = startMs + seconds * 1_000;
+    await member.archiver.quorum.confirm();
+    member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: Buffer.from("k") })).finish());
+  }
+  await member.archiver.stop();
+  const until = { kind: "time", timeMs: startMs + 30_000 } as const;
+  const found = await findRestore(member.directory, until, { identityFile: "", logger: silentLogger });
+  const { state, rough } = await restoredMember(found);
+  const [series] = await listRestorable(member.directory, member.nowMs);
+  expect([state.mvcc.revision, ends(rough!), series!.ranges[0]!.rough.map(ends)]).toEqual([
+    2,
+    "2-4",
+    ["2-4"],
+  ]);
 });
