@@ -217,20 +217,35 @@ function testOtherFaults(): void {
     await expect(buffer(store.get("a"))).rejects.toThrow("replaced during its download");
   });
 
-  test("reports deletes that are denied, also inside a 200", async () => {
-    const body = "<DeleteResult><Error><Key>a</Key><Code>AccessDenied</Code></Error></DeleteResult>";
-    proxy.handler = () => ({ status: 200, body });
-    await expect(store.delete(["a", "b"])).rejects.toThrow("1 of 2 objects remain, such as a: AccessDenied");
+  const denied = (key: string) => ({
+    status: 200,
+    body: `<DeleteResult><Error><Key>${key}</Key><Code>AccessDenied</Code></Error></DeleteResult>`,
+  });
+  const many = Array.from({ length: 100 }, (_, at) => String(at));
+
+  test("reports deletes that are denied, and gives up only if all are", async () => {
     proxy.handler = () => s3Error(403, "AccessDenied");
-    await expect(store.delete(["a"])).rejects.toThrow("AccessDenied (HTTP 403)");
+    await expect(store.delete(many)).rejects.toThrow(/100 of 100 objects remain.*AccessDenied \(HTTP 403\)/);
+    expect(proxy.requests.length).toBeLessThan(20);
+    inject(
+      always,
+      ({ method, url }) => method === "POST" || url.includes("/0?"),
+      () => s3Error(403, "AccessDenied"),
+    );
+    await expect(store.delete(many)).rejects.toThrow(": 1 of 100 objects remain");
   });
 
-  test("deletes one by one where a provider has no batches", async () => {
+  test.each([
+    s3Error(501, "NotImplemented"),
+    s3Error(400, "MalformedXML"),
+    { status: 405, body: "" },
+    denied("a"),
+  ])("deletes one by one where a provider refuses a bulk delete with $status", async (refusal) => {
     await put(store, "a");
     inject(
       always,
       ({ method }) => method === "POST",
-      () => s3Error(501, "NotImplemented"),
+      () => refusal,
     );
     await store.delete(["a"]);
     expect(await store.list()).toEqual([]);

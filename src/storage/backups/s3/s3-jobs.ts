@@ -1,7 +1,5 @@
 /** The operations on a bucket, in the backup thread. None of them is conditional, because some providers refuse that. */
 import {
-  DeleteObjectCommand,
-  DeleteObjectsCommand,
   GetObjectCommand,
   ListMultipartUploadsCommand,
   type ListMultipartUploadsRequest,
@@ -9,11 +7,9 @@ import {
   type ListObjectsV2Request,
 } from "@aws-sdk/client-s3";
 import type { ListedKey, S3Job, Upload } from "../thread/jobs.js";
+import { deleteKeys } from "./s3-delete.js";
 import { invalidResponse, request, sharedClient } from "./s3-request.js";
-import { abortUpload, contentMd5, type ObjectId, upload } from "./s3-upload.js";
-
-/** S3's limit for one request. */
-const deleteKeysMax = 1_000;
+import { abortUpload, type ObjectId, upload } from "./s3-upload.js";
 
 export async function* runS3Job(
   job: S3Job,
@@ -91,48 +87,4 @@ async function* listUploads(
     if (KeyMarker === input.KeyMarker && UploadIdMarker === input.UploadIdMarker) throw invalidResponse();
     input = { ...first, KeyMarker, UploadIdMarker };
   }
-}
-
-async function deleteKeys(Bucket: string, keys: readonly string[], abortSignal: AbortSignal): Promise<void> {
-  const refusals: string[] = [];
-  for (let from = 0; from < keys.length; from += deleteKeysMax) {
-    const batch = keys.slice(from, from + deleteKeysMax);
-    try {
-      const { Errors = [] } = await request((client) =>
-        client.send(deleteCommand(Bucket, batch), { abortSignal }),
-      );
-      for (const { Key, Code } of Errors) if (Code !== "NoSuchKey") refusals.push(`${Key}: ${Code}`);
-    } catch (error) {
-      if ((error as Error).name !== "NotImplemented") throw error;
-      for (const Key of batch) await deleteOne({ Bucket, Key }, abortSignal);
-    }
-  }
-  if (refusals.length > 0)
-    throw new Error(`${refusals.length} of ${keys.length} objects remain, such as ${refusals[0]}`);
-}
-
-async function deleteOne(object: ObjectId, abortSignal: AbortSignal): Promise<void> {
-  await request((client) => client.send(new DeleteObjectCommand(object), { abortSignal })).catch(
-    (error: Error) => {
-      if (error.name !== "NoSuchKey") throw error;
-    },
-  );
-}
-
-/** This request must have a checksum. The SDK sends a CRC32 whatever its settings are, and other providers require Content-MD5. */
-function deleteCommand(Bucket: string, keys: readonly string[]): DeleteObjectsCommand {
-  const command = new DeleteObjectsCommand({
-    Bucket,
-    Delete: { Objects: keys.map((Key) => ({ Key })), Quiet: true },
-  });
-  command.middlewareStack.add(
-    (next) => (args) => {
-      const { headers, body } = args.request as { headers: Record<string, string>; body: string };
-      for (const name of Object.keys(headers)) if (name.includes("-checksum-")) delete headers[name];
-      headers["content-md5"] = contentMd5(body);
-      return next(args);
-    },
-    { step: "build", priority: "low" },
-  );
-  return command;
 }
