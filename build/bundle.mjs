@@ -138,6 +138,8 @@ async function bundleBackupThread() {
     splitting: true,
     // Only from the SDK's ES modules can the unused commands be dropped.
     mainFields: ["module", "main"],
+    // The proxy agent loads it only with an option that is never set.
+    external: ["kerberos"],
     banner: withRequire,
   });
   // npm does not install these packages, so their licences come with the bundle.

@@ -226,6 +226,20 @@ function testSettings(): void {
   });
 }
 
+function testMistakes(): void {
+  test.each([
+    [{ AWS_SECRET_ACCESS_KEY: '"hidden"' }, "the value of AWS_SECRET_ACCESS_KEY includes quotes"],
+    [{ AWS_SECRET_ACCESS_KEY: "hidden " }, "AWS_SECRET_ACCESS_KEY begins or ends with whitespace"],
+    [{ AWS_SECRET_ACCESS_KEY: "" }, "AWS_ACCESS_KEY_ID is set without AWS_SECRET_ACCESS_KEY"],
+    [{ AWS_ACCESS_KEY_ID: "ASIA1" }, "needs AWS_SESSION_TOKEN"],
+    [{ AWS_PROFILE: "ours" }, /the profile ours is not in.*AWS_SECRET_ACCESS_KEY are ignored/],
+  ])("names the cause for %j", async (env, text) => {
+    const failure = await failureOf((await open({ ...keys, ...env })).list());
+    expect(failure).toMatch(text);
+    expect(failure).not.toContain("hidden");
+  });
+}
+
 describeInOwnNetwork(
   "the S3 client",
   () => condaTool("minio"),
@@ -253,5 +267,6 @@ describeInOwnNetwork(
     describe("with a web identity", testWebIdentity);
     describe("without keys", testRoles);
     describe("with keys", testSettings);
+    describe("with a mistake", testMistakes);
   },
 );

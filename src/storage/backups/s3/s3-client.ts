@@ -1,8 +1,10 @@
 /** Configures the SDK from the `AWS_*` variables and the shared files. It runs in the backup thread, which has its own environment. */
 import { S3Client } from "@aws-sdk/client-s3";
+import { defaultProvider } from "@aws-sdk/credential-provider-node";
 import { getProfileName, parseKnownFiles } from "@smithy/core/config";
 import { loadPem } from "../../../base/pem.js";
 import { trustedCas, trustIn } from "../../../base/trusted-cas.js";
+import { proxyAgent } from "./https-proxy.js";
 
 /** A connection is closed after this time without a byte. A transfer that progresses may take any time. */
 const silentMsMax = 15_000;
@@ -26,6 +28,13 @@ export async function makeClient(): Promise<S3Client> {
   const profile = (await parseKnownFiles({ ignoreCache: true }))[getProfileName({})] ?? {};
   const caFile = env.AWS_CA_BUNDLE || profile.ca_bundle;
   const ca = (caFile ? trustIn(loadPem(caFile)).authorities : trustedCas()).map(String);
+  const tls = { timeout: silentMsMax, ca, allowPartialTrustChain: true };
+  const requestHandler = {
+    connectionTimeout: silentMsMax,
+    socketTimeout: silentMsMax,
+    httpAgent: { timeout: silentMsMax },
+    httpsAgent: proxyAgent(env, tls) ?? tls,
+  };
   const client = new S3Client({
     region: env.AWS_REGION || env.AWS_DEFAULT_REGION || profile.region || "us-east-1",
     followRegionRedirects: true,
@@ -35,17 +44,14 @@ export async function makeClient(): Promise<S3Client> {
     // For that header, the SDK would open a connection that knows nothing of the CAs.
     expectContinueHeader: false,
     logger: silent,
-    requestHandler: {
-      connectionTimeout: silentMsMax,
-      socketTimeout: silentMsMax,
-      httpAgent: { timeout: silentMsMax },
-      httpsAgent: { timeout: silentMsMax, ca, allowPartialTrustChain: true },
-    },
+    requestHandler,
+    // STS inherits the handler, but single sign-on would not. The agents of a container or an instance are always asked directly.
+    credentialDefaultProvider: (init) => defaultProvider({ ...init, clientConfig: { requestHandler } }),
   });
   const endpoint = await client.config.serviceConfiguredEndpoint?.();
   if (endpoint && !(/^https?:\/\/[^@]+$/i.test(endpoint) && URL.canParse(endpoint)))
     throw new Error(
-      "the endpoint (AWS_ENDPOINT_URL) must be a URL such as https://host:port, without credentials",
+      "the endpoint (AWS_ENDPOINT_URL) must be a URL such as https://host:port, without credentials or quotes",
     );
   client.config.forcePathStyle = booleanIn("AWS_S3_FORCE_PATH_STYLE") ?? Boolean(endpoint);
   return client;

@@ -1,7 +1,9 @@
 /** One request to S3. The SDK retries transient failures; this file adds rotated credentials, and errors without secrets. */
 import type { S3Client } from "@aws-sdk/client-s3";
 import { fileErrorText } from "../../../base/file-error.js";
+import { ProxyError } from "./https-proxy.js";
 import { makeClient } from "./s3-client.js";
+import { settingMistakes } from "./setting-mistakes.js";
 
 type Credentials = Awaited<ReturnType<S3Client["config"]["credentials"]>>;
 type SdkError = NodeJS.ErrnoException & { readonly $metadata?: { readonly httpStatusCode?: number } };
@@ -27,10 +29,11 @@ export async function request<Output>(send: (client: S3Client) => Promise<Output
       used.push(credentials, await credentialsOf(client));
       const status = error.$metadata?.httpStatusCode;
       const isRefused = status === 400 || status === 401 || status === 403;
+      if (!isRefused && status !== undefined) throw withoutSecrets(error, used);
       // A client keeps the keys and CAs that it has read, and their files may have changed.
-      if (isRefused || status === undefined) shared = undefined;
+      shared = undefined;
       if (isRepeat || !isRefused || areSame(credentials, await credentialsOf(await sharedClient())))
-        throw withoutSecrets(error, used);
+        throw withMistakes(withoutSecrets(error, used));
     }
   }
 }
@@ -53,16 +56,29 @@ async function credentialsOf(client: S3Client): Promise<Credentials> {
     return await client.config.credentials();
   } catch (error) {
     shared = undefined;
-    throw new Error(`no credentials: ${credentialsFailure(error as SdkError)}`);
+    throw withMistakes(new Error(`no credentials: ${credentialsFailure(error as SdkError)}`));
   }
+}
+
+function withMistakes(error: Error): Error {
+  const mistakes = settingMistakes(process.env);
+  if (mistakes.length > 0) error.message += ` (${mistakes.join("; ")})`;
+  return error;
 }
 
 /** The message of a source can quote a token or the output of a program, so only those of the system are shown. */
 function credentialsFailure(error: SdkError): string {
   if (error.path !== undefined) return `open ${error.path}: ${fileErrorText(error)}`;
-  if (error.syscall !== undefined) return error.message;
+  if (error.syscall !== undefined || error instanceof ProxyError) return error.message;
   if (error.name !== "CredentialsProviderError")
     return `their source failed with ${error.code ?? error.name}`;
+  const { AWS_PROFILE, AWS_CONTAINER_CREDENTIALS_FULL_URI, AWS_CONTAINER_CREDENTIALS_RELATIVE_URI } =
+    process.env;
+  if (AWS_PROFILE) return `the profile ${AWS_PROFILE} is not in the shared files, or has provided none`;
+  if (AWS_CONTAINER_CREDENTIALS_FULL_URI || AWS_CONTAINER_CREDENTIALS_RELATIVE_URI)
+    return "the agent that AWS_CONTAINER_CREDENTIALS_* names has provided none";
+  if (process.env.AWS_EC2_METADATA_DISABLED === "false")
+    return "neither a profile nor the instance metadata service has provided any";
   return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or check the profile or the web identity; an instance role needs AWS_EC2_METADATA_DISABLED=false";
 }
 
