@@ -8,6 +8,7 @@ import { runToEnd } from "../test/support/child-process.js";
 import { type S3Proxy, startS3Proxy } from "../test/support/s3-proxy.js";
 import { startMinio } from "../test/support/s3-servers.js";
 import { makeTempDir } from "../test/support/temp-dir.js";
+import { measureDayOfLog } from "./day-of-log.js";
 import { type Bench, loadOf, measureLoad } from "./measure.js";
 import { BenchCluster, type Launch } from "./servers.js";
 import { median } from "./statistics.js";
@@ -43,6 +44,7 @@ export async function measureBackups(bench: Bench, launch: Launch): Promise<void
     if (bench.options.only.test("log")) await measureLog(setup, proxy);
     Object.assign(process.env, server.env);
     if (bench.options.only.test("snapshot")) await measureSnapshot(setup);
+    if (bench.options.only.test("day")) bench.say(await measureDayOfLog(directory.path, bench.options.quick));
   } finally {
     proxy.stop();
     await Promise.all([server.stop(), directory.remove()]);

@@ -13,6 +13,7 @@ import {
   type Restored,
 } from "../../replication/backups/restore.js";
 import type { RestorePoint, RoughInterval } from "../../replication/backups/rough-times.js";
+import { backupThread } from "../../storage/backups/thread/backup-thread.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { log, loggerOf } from "../global-flags.js";
@@ -63,6 +64,7 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     const ageMsMax = flags.durationMs("max-age");
     if (ageMsMax < 0) throw badArguments("--max-age must not be negative");
     const startedMs = Date.now();
+    backupThread.sizeForCommand();
     const found = await findRestore(location, { kind: "newest" }, options).catch(explain);
     const state = await restoreAndDelete(found, host.untilInterrupted()).catch(explain);
     const { verified } = state;

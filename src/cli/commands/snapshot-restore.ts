@@ -13,6 +13,7 @@ import {
 } from "../../server/data-dir/restore-member.js";
 import { dataDirOf, separateWalDirOf } from "../../server/flags/data-dir-flag.js";
 import { isUrl } from "../../storage/backups/object-store.js";
+import { backupThread } from "../../storage/backups/thread/backup-thread.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { log, loggerOf } from "../global-flags.js";
@@ -92,6 +93,7 @@ export const snapshotRestoreCommand: CommandSpec = {
     try {
       if (isUrl(path) || isDirectory(parseLocation(path).directory)) {
         const options = { identityFile: flags.string("backup-identity-file"), logger: loggerOf(host) };
+        backupThread.sizeForCommand();
         cluster = await (await findRestore(path, until, options)).restore(member);
       } else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));

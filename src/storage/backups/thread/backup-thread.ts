@@ -24,11 +24,23 @@ interface Running {
   readonly exited: Promise<SentError>;
 }
 
+/**
+ * A member keeps the thread for good, so memory counts most. But the requests that a restore has in flight outlive so small a young
+ * generation, which costs the thread over half more CPU time.
+ */
+const youngGenerationMb = { member: 3, command: 48 } as const;
+
 export class BackupThread {
   private running: Running | undefined;
+  private user: keyof typeof youngGenerationMb = "member";
 
   /** The thread gets a copy of `environment` when it starts. */
   constructor(private readonly environment: NodeJS.ProcessEnv) {}
+
+  /** For a process that exits after its restore. Call it before the first job. */
+  sizeForCommand(): void {
+    this.user = "command";
+  }
 
   /** The job starts with the first `next`, and is cancelled by `return`. */
   async *run<Item>(job: Job, { input = [], signal, toError }: JobOptions): AsyncGenerator<Item> {
@@ -79,7 +91,7 @@ export class BackupThread {
       // It gets none of the program's preloads.
       execArgv: [],
       env: { ...this.environment, NODE_OPTIONS: "", NODE_NO_WARNINGS: "1" },
-      resourceLimits: { maxYoungGenerationSizeMb: 3 },
+      resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb[this.user] },
     });
     worker.unref();
     let message = "the backup thread has exited";
