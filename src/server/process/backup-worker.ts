@@ -2,6 +2,7 @@
 import { parentPort } from "node:worker_threads";
 import { exposedCollector } from "../../base/runtime/garbage-collector.js";
 import type { Job, JobMessage } from "../../storage/backups/thread/jobs.js";
+import { listDirectory } from "../../storage/backups/thread/list-directory.js";
 import { receiveStream, sendStream } from "../../storage/backups/thread/port-stream.js";
 
 /** zlib and age allocate a buffer for each chunk. V8 alone would collect them only after tens of megabytes. */
@@ -28,6 +29,8 @@ async function* run(
   if ("s3" in job) {
     const { runS3Job } = await import("../../storage/backups/s3/s3-jobs.js");
     yield* runS3Job(job.s3, job.bucket, input, signal);
+  } else if ("directory" in job) {
+    yield* listDirectory(job.directory, job.options);
   } else {
     const { runAgeJob } = await import("../../storage/backups/encryption/age-jobs.js");
     yield* runAgeJob(job.age, input);

@@ -16,7 +16,14 @@ import { saveStream } from "../write-parts.js";
 import { type BackupDisk, memoryFile } from "./backup-disk.js";
 import { type ArchiveSegment, type BackupFiles, backupOf, backupsAmong, hasObjects } from "./backup-files.js";
 import type { ObjectCodec } from "./object-codec.js";
-import { catalogPrefix, headEnding, logPrefix, parseObjectName, type Span } from "./object-names.js";
+import {
+  catalogPrefix,
+  headEnding,
+  logPrefix,
+  parseObjectName,
+  type Span,
+  segmentEnding,
+} from "./object-names.js";
 import type { ObjectStore } from "./object-store.js";
 import { SegmentReader, TruncatedSegment } from "./segment-reader.js";
 
@@ -25,8 +32,8 @@ export type SegmentObject = ArchiveSegment & Span;
 /** Sees the bytes of a long transfer. */
 export type Watch = (chunks: AsyncIterable<Uint8Array>, sizeBytes: number) => AsyncIterable<Uint8Array>;
 
-/** The log of a day has 21,600 objects, and a bucket takes tens of milliseconds for each. */
-const readAhead = { objectsMax: 16, bytesMax: 16 * 1024 * 1024 } as const;
+/** The log of a day has 21,600 objects, and a bucket takes tens of milliseconds for each. The SDK opens up to 50 connections. */
+const readAhead = { objectsMax: 48, bytesMax: 16 * 1024 * 1024 } as const;
 
 /** Maps with several requests under way. */
 export async function readEach<Item, Result>(
@@ -59,7 +66,7 @@ export class Archive implements Disposable {
 
   /** In the order of their times. */
   async backups(nowMs: EpochMs): Promise<readonly BackupFiles[]> {
-    const listed = await this.store.list({ prefix: this.disk ? "" : catalogPrefix });
+    const listed = await this.store.list(this.disk ? { except: segmentEnding } : { prefix: catalogPrefix });
     return backupsAmong(listed, nowMs, (name) => this.pathOf(name));
   }
 

@@ -5,6 +5,7 @@ import { spaceOf } from "../disk-space.js";
 import type { FileBytes } from "../etcd/bbolt/reader.js";
 import { EtcdFile } from "../etcd/etcd-file.js";
 import { replaceFile } from "../replace-file.js";
+import { isListed, type ListOptions } from "./object-store.js";
 
 export interface ReadableFile {
   stat(): Promise<{ readonly size: number }>;
@@ -39,7 +40,7 @@ export interface GrowingFile {
 export interface BackupDisk {
   makeDirectory(directory: string): Promise<unknown>;
   /** The names of the files. */
-  list(directory: string): Promise<string[]>;
+  list(directory: string, options: ListOptions): Promise<string[]>;
   space(directory: string): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
   /** Truncates a file that exists. */
   create(path: string): Promise<GrowingFile>;
@@ -55,7 +56,7 @@ export interface BackupDisk {
 
 export const localDisk: BackupDisk = {
   makeDirectory: (directory) => mkdir(directory, { recursive: true, mode: directoryMode }),
-  list: (directory) => readdir(directory),
+  list: async (directory, options) => (await readdir(directory)).filter((name) => isListed(name, options)),
   space: spaceOf,
   create: (path) => open(path, "w", 0o600),
   createExclusively: (path) => writeFile(path, "", { flag: "wx", mode: 0o600 }),

@@ -4,6 +4,7 @@ import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { unfinishedEnding } from "../replace-file.js";
 import type { BackupDisk } from "./backup-disk.js";
+import { segmentEnding } from "./object-names.js";
 import type { ObjectStore } from "./object-store.js";
 
 export function directoryStore(directory: string, disk: BackupDisk): ObjectStore {
@@ -25,16 +26,16 @@ export function directoryStore(directory: string, disk: BackupDisk): ObjectStore
         await file.close();
       }
     },
-    list: async ({ prefix = "", after = "" } = {}) =>
-      (await disk.list(directory))
-        .filter((name) => name.startsWith(prefix) && name > after && !name.endsWith(unfinishedEnding))
+    list: async (options = {}) =>
+      (await disk.list(directory, options))
+        .filter((name) => !name.endsWith(unfinishedEnding))
         .sort()
         .map((name) => ({ name })),
     async delete(names) {
       for (const name of names) await disk.remove(join(directory, name));
     },
     async discardUnfinished(isAbandoned) {
-      for (const name of await disk.list(directory))
+      for (const name of await disk.list(directory, { except: segmentEnding }))
         if (name.endsWith(unfinishedEnding) && isAbandoned(name.slice(0, -unfinishedEnding.length)))
           await disk.remove(join(directory, name));
     },

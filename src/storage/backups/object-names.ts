@@ -45,6 +45,7 @@ export interface Span {
 
 export const catalogPrefix = "backup.";
 export const headEnding = ".head";
+export const segmentEnding = /\.log\.gz(?:\.age)?$/;
 
 export function logPrefix(backup: string): string {
   return `log.${backup}.`;

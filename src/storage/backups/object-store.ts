@@ -14,6 +14,12 @@ export interface ListOptions {
   readonly prefix?: string;
   /** Only names that sort after it. */
   readonly after?: string;
+  /** Only names that do not match it. The others take no memory, but a bucket still sends them. */
+  readonly except?: RegExp;
+}
+
+export function isListed(name: string, { prefix = "", after = "", except }: ListOptions): boolean {
+  return name.startsWith(prefix) && name > after && !except?.test(name);
 }
 
 export interface ObjectStore {
@@ -39,4 +45,11 @@ export interface ObjectStore {
 /** True for any scheme, so that a mistyped URL is refused and does not become a directory. */
 export function isUrl(location: string): boolean {
   return /^[a-z][a-z0-9+.-]*:\/\//i.test(location);
+}
+
+/** True for a relative path that was hardly meant as one: "s3:/bucket", "s3:bucket", "host:/export", or anything after a quote or a space. */
+export function isMistyped(location: string): boolean {
+  return (
+    !isUrl(location) && /^(?:[\s\p{Quotation_Mark}`=]|s3(?::|;?\/\/)|[a-z][a-z0-9+.-]+:\/)/iu.test(location)
+  );
 }

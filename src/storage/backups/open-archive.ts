@@ -24,7 +24,11 @@ export async function openArchive(
   pool?: BufferPool,
 ): Promise<Archive> {
   const codec = await codecOf(keys, pool);
-  if (!isUrl(location)) return directoryArchive(location, localDisk, codec);
+  if (!isUrl(location)) {
+    const isEncrypted = keys.recipientsFile || keys.identityFile;
+    const disk = isEncrypted ? (await import("./thread/large-disk.js")).largeDisk : localDisk;
+    return directoryArchive(location, disk, codec);
+  }
   const { openS3Store } = await import("./s3/s3-store.js");
   return new Archive(await openS3Store(location), codec, undefined);
 }

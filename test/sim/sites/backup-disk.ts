@@ -5,6 +5,7 @@ import { concatBytes } from "../../../src/base/bytes.js";
 import { Archive } from "../../../src/storage/backups/archive.js";
 import { type BackupDisk, memoryFile } from "../../../src/storage/backups/backup-disk.js";
 import type { ObjectCodec } from "../../../src/storage/backups/object-codec.js";
+import { isListed } from "../../../src/storage/backups/object-store.js";
 import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
 import { unfinishedEnding } from "../../../src/storage/replace-file.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
@@ -42,7 +43,8 @@ export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) =>
   };
   return {
     makeDirectory: async () => {},
-    list: async () => [...files.keys()].map((path) => basename(path)),
+    list: async (_, options) =>
+      [...files.keys()].map((path) => basename(path)).filter((name) => isListed(name, options)),
     space: async () => ({ freeBytes: 2 ** 40, totalBytes: 2 ** 40 }),
     create: async (path) => {
       await write(path, () => new Uint8Array());

@@ -37,7 +37,7 @@ class S3Store implements ObjectStore {
     return this.run(`get ${name} from`, { kind: "get", key: this.keyOf(name) });
   }
 
-  async list({ prefix = "", after }: ListOptions = {}): Promise<StoredObject[]> {
+  async list({ prefix = "", after, except }: ListOptions = {}): Promise<StoredObject[]> {
     const job: S3Job = {
       kind: "list",
       prefix: this.keyOf(prefix),
@@ -47,7 +47,7 @@ class S3Store implements ObjectStore {
     for await (const page of this.run<ListedKey[]>("list", job)) {
       for (const { key, sizeBytes } of page) {
         const name = this.nameOf(key);
-        if (name !== undefined) objects.push({ name, sizeBytes });
+        if (name !== undefined && !except?.test(name)) objects.push({ name, sizeBytes });
       }
     }
     return objects.sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -1,5 +1,6 @@
 /** What the backup thread does. Each job turns a stream of bytes into a stream of results. */
 import type { MessagePort } from "node:worker_threads";
+import type { ListOptions } from "../object-store.js";
 
 export type KeyKind = "recipient" | "identity";
 
@@ -31,7 +32,11 @@ export interface Upload {
   readonly id: string;
 }
 
-export type Job = { readonly age: AgeJob } | { readonly s3: S3Job; readonly bucket: string };
+export type Job =
+  | { readonly age: AgeJob }
+  | { readonly s3: S3Job; readonly bucket: string }
+  /** Yields lists of the names in it. */
+  | { readonly directory: string; readonly options: ListOptions };
 
 export interface JobMessage {
   readonly job: Job;

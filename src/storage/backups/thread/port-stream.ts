@@ -14,6 +14,8 @@ const chunkBytesMax = 96 * 1024;
 export interface SentError {
   readonly name: string;
   readonly message: string;
+  /** Set for an error of the system. */
+  readonly system?: Pick<NodeJS.ErrnoException, "code" | "errno" | "syscall" | "path">;
 }
 
 type Frame<Item> =
@@ -67,8 +69,12 @@ export async function sendStream(port: MessagePort, items: AsyncIterable<unknown
     }
     post({ kind: "end" });
   } catch (error) {
-    const { name, message } = error instanceof Error ? error : new Error(String(error));
-    post({ kind: "error", error: { name, message } });
+    const { name, message, code, errno, syscall, path }: NodeJS.ErrnoException =
+      error instanceof Error ? error : new Error(String(error));
+    post({
+      kind: "error",
+      error: { name, message, ...(syscall && { system: { code, errno, syscall, path } }) },
+    });
   }
 }
 
