@@ -4,7 +4,7 @@ import type { Extension } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { flag } from "../../server/flags/flag-spec.js";
 import { openBackups } from "./open-backups.js";
-import { openConfigured } from "./open-configured.js";
+import { openConfigured, refuseMistyped } from "./open-configured.js";
 
 export const archives: Extension = {
   flags: {
@@ -54,6 +54,7 @@ export const archives: Extension = {
     if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
     return async (context) => {
       if (location === "") return {};
+      await refuseMistyped(location, context.logger);
       const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
       return {
         backups: (member) => openBackups(options, member, { ...context, archive }),
