@@ -8,6 +8,8 @@ import { segmentEnding } from "./object-names.js";
 import type { ObjectStore } from "./object-store.js";
 
 export function directoryStore(directory: string, disk: BackupDisk): ObjectStore {
+  /** One at a time: each listing may hold all names of the directory, however few it returns. */
+  let listing = Promise.resolve();
   return {
     location: directory,
     put: (name, content) => disk.replace(join(directory, name), content),
@@ -26,11 +28,14 @@ export function directoryStore(directory: string, disk: BackupDisk): ObjectStore
         await file.close();
       }
     },
-    list: async (options = {}) =>
-      (await disk.list(directory, options))
+    async list(options = {}) {
+      const names = listing.then(() => disk.list(directory, options));
+      listing = Promise.allSettled([names]).then(() => {});
+      return (await names)
         .filter((name) => !name.endsWith(unfinishedEnding))
         .sort()
-        .map((name) => ({ name })),
+        .map((name) => ({ name }));
+    },
     async delete(names) {
       for (const name of names) await disk.remove(join(directory, name));
     },
