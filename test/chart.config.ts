@@ -12,6 +12,6 @@ export default defineConfig({
     // Ten rollouts wait for DNS thirty times.
     testTimeout: 3_600_000,
     reporters: ["verbose"],
-    expect: { poll: { ...all.test?.expect?.poll, interval: 500 } },
+    expect: { poll: { ...all.test?.expect?.poll, interval: 1000 } },
   },
 });

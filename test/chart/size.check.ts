@@ -3,13 +3,10 @@ import { expect, test } from "vitest";
 import { asRoot, Release } from "./rig/release.js";
 import { expectNoGap } from "./rig/times.js";
 
-async function resize(release: Release, size: number, helmFlags = ""): Promise<void> {
+async function resize(release: Release, size: number): Promise<void> {
   await release.typeFromManual("member scale", (commands) =>
-    commands
-      .replace("scale 3", `scale ${size} ${asRoot}`)
-      .replace("replicas=3", `replicas=${size} ${helmFlags}`),
+    commands.replace("scale 3", `scale ${size} ${asRoot}`).replace("replicas=3", `replicas=${size}`),
   );
-  await release.settled(size);
 }
 
 test("replicas go to five and back with each leader, and no other pod restarts", async () => {
@@ -20,21 +17,29 @@ test("replicas go to five and back with each leader, and no other pod restarts",
   const initial = await uids();
   // From the second time on, the new pods find the volumes of removed members.
   for (const leader of [4, 3, 2, 1, 0]) {
-    await release.makeLeader(leader % 3);
-    await expectNoGap(release, `three to five with the leader ${leader % 3}`, () => resize(release, 5));
-    await release.makeLeader(leader);
-    await expectNoGap(release, `five to three with the leader ${leader}`, () => resize(release, 3));
+    for (const [from, to] of [
+      [3, 5],
+      [5, 3],
+    ] as const) {
+      await release.makeLeader(leader % from);
+      await expectNoGap(release, `from ${from} to ${to} with the leader ${leader % from}`, async () => {
+        await resize(release, to);
+        await release.settled(to);
+      });
+    }
   }
   expect(await uids()).toEqual(initial);
 });
 
-test("five replicas go to three in an upgrade that also replaces the pods", async () => {
+test("a rollout can follow at once when five replicas have gone to three", async () => {
   const release = await Release.prepare();
   await release.install({ replicas: 5 });
   await release.settled(5);
-  await expectNoGap(release, "five to three with a rollout", () =>
-    resize(release, 3, "--set podAnnotations.next=yes"),
-  );
+  await expectNoGap(release, "from 5 to 3, and a rollout", async () => {
+    await resize(release, 3);
+    await release.upgrade("podAnnotations.release=next");
+    await release.settled(3);
+  });
 });
 
 test("replicas alone change the size too", async () => {

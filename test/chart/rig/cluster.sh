@@ -63,6 +63,14 @@ start() {
   disown
 }
 
+# Runs a command that is on the path of a measured write, and so must not wait for the CPUs while pods start.
+mkdir /sys/fs/cgroup/cpu/urgent
+echo 32768 >/sys/fs/cgroup/cpu/urgent/cpu.shares
+urgent() (
+  echo $BASHPID >/sys/fs/cgroup/cpu/urgent/cgroup.procs
+  exec "$@"
+)
+
 await() {
   until "$@" >/dev/null 2>&1; do
     if [ $SECONDS -gt 600 ]; then
@@ -126,8 +134,11 @@ cat >"$work/Corefile" <<END
   loadbalance
 }
 END
-start dns coredns -conf "$work/Corefile"
+start dns urgent coredns -conf "$work/Corefile"
 
+# On one disk, the start of any container would stall the syncs of all members.
+mkdir "$work/volumes"
+mount -t tmpfs none "$work/volumes"
 for number in $(seq $nodes); do start "node$number" "$here/node.sh" "$number"; done
 kubectl create --validate=false -f - >/dev/null <<END
 apiVersion: storage.k8s.io/v1
@@ -138,9 +149,9 @@ allowVolumeExpansion: true
 END
 for number in $(seq $nodes); do await kubectl wait --for=condition=Ready "node/node$number"; done
 # The nodes share one network namespace, and so one kube-proxy. With these zeros, it leaves the host's connection table alone.
-start proxy kube-proxy --kubeconfig="$KUBECONFIG" --hostname-override=node1 --proxy-mode=nftables --cluster-cidr=$POD_NETWORK \
+start proxy urgent kube-proxy --kubeconfig="$KUBECONFIG" --hostname-override=node1 --proxy-mode=nftables --cluster-cidr=$POD_NETWORK \
   --oom-score-adj=0 --conntrack-max-per-core=0 --conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0
 await nft list chain ip kube-proxy services
 await kubectl get serviceaccount default
 echo "$nodes nodes are ready after $SECONDS s. Their logs are in $work until the end of this run."
-"$@"
+urgent "$@"

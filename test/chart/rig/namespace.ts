@@ -59,7 +59,15 @@ export class Namespace {
 
   /** Runs a command in `directory`, with this namespace as the default. Rejects if it fails. */
   run(...command: readonly string[]): Promise<string> {
-    return succeed(this.directory, "env", `KUBECONFIG=${this.directory}/kubeconfig`, ...command);
+    // It leaves the urgent cgroup of the writers.
+    const unhurried = ["sh", "-ec", 'echo $$ >/sys/fs/cgroup/cpu/cgroup.procs; exec "$@"', "sh"];
+    return succeed(
+      this.directory,
+      ...unhurried,
+      "env",
+      `KUBECONFIG=${this.directory}/kubeconfig`,
+      ...command,
+    );
   }
 
   writeFile(name: string, content: string): string {

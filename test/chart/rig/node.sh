@@ -10,6 +10,8 @@ if [ $$ != 1 ]; then
     mkdir "/sys/fs/cgroup/$controller/node$number"
     echo $$ >"/sys/fs/cgroup/$controller/node$number/cgroup.procs"
   done
+  # Real nodes do not share their CPUs with the control plane.
+  echo 8192 >"/sys/fs/cgroup/cpu/node$number/cpu.shares"
   exec unshare --mount --uts --ipc --cgroup --pid --mount-proc --kill-child "$0" "$number"
 fi
 
@@ -56,6 +58,9 @@ imageGCHighThresholdPercent: 100
 evictionHard: { memory.available: 1Mi }
 END
 
+# As on a real node, the daemons compete with the pods as one group, and not thread by thread.
+mkdir /sys/fs/cgroup/cpu/system
+echo $$ >/sys/fs/cgroup/cpu/system/cgroup.procs
 containerd --config "$home/containerd.toml" >"$home-containerd.log" 2>&1 &
 until [ -S /run/containerd/containerd.sock ]; do
   kill -0 $!

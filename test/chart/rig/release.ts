@@ -57,8 +57,8 @@ export class Release {
   }
 
   /** Installs three members, and keeps writing. A client without a user tries the same from the start, and must never succeed. */
-  async installAndWrite(values: object = {}, build: Build = "current"): Promise<Writer> {
-    await this.install(values, build);
+  async installAndWrite(values: object = {}): Promise<Writer> {
+    await this.install(values);
     await expect.poll(() => this.endpoints()).toHaveLength(3);
     const anonymous = this.startWriter({ endpoints: await this.endpoints(), auth: undefined });
     await this.settled(3);
@@ -81,10 +81,10 @@ export class Release {
     );
   }
 
-  /** Runs the block of commands in the manual that contains `words`. */
-  typeFromManual(words: string, edit = (commands: string) => commands): Promise<string> {
+  /** Runs the block of commands in the manual that matches `words`. */
+  typeFromManual(words: string | RegExp, edit = (commands: string) => commands): Promise<string> {
     const page = readFileSync(join(repositoryRoot, "docs/operate/kubernetes.md"), "utf8");
-    const blocks = page.match(/(?<=```sh\n)[^`]*/g)!.filter((block) => block.includes(words));
+    const blocks = page.match(/(?<=```sh\n)[^`]*/g)!.filter((block) => block.match(words));
     expect(blocks).toHaveLength(1);
     const commands = blocks[0]!.replaceAll(/quorate-\S+-chart\.tgz/g, chartOf("current"));
     return this.namespace.run("bash", "-ec", edit(commands));

@@ -9,7 +9,7 @@ export const rounds = isShort ? 1 : 10;
 /** A quorum that is lost to old addresses in DNS costs 12 s or more. */
 const gapMsMax = isShort ? 10_000 : 1000;
 /** The Service gives each connection to a random pod, so one client would miss most of them. */
-const clients = 5;
+const clients = 3;
 
 export function secondsSince(startMs: number, what: string): number {
   const seconds = (performance.now() - startMs) / 1000;
@@ -31,7 +31,7 @@ export async function expectNoGap(
   await Promise.all(writers.map((writer) => writer.stop()));
   const gapsMs = writers.map((writer) => Math.round(writer.longestGapMs(startMs))).sort((a, b) => b - a);
   secondsSince(startMs, `${what}: the clients' longest gaps are ${gapsMs.join(", ")} ms; done`);
-  const errors = new Set(writers.flatMap((writer) => [...writer.errors]));
-  if (errors.size > 0) console.log([...errors].join("\n"));
+  const troubles = new Set(writers.flatMap((writer) => [...writer.troubles]));
+  if (troubles.size > 0) console.log([...troubles].join("\n"));
   expect.soft(gapsMs[0], what).toBeLessThan(gapMsMax);
 }

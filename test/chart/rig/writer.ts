@@ -10,13 +10,15 @@ export interface Write {
   readonly atMs: number;
 }
 
-const pauseMs = 100;
+const slowMs = 800;
+const pauseMs = 200;
 /** A call to a pod that has vanished gets no error. */
 export const callOptions = { timeoutMs: 3000 };
 
 export class Writer {
   readonly acknowledged: Write[] = [];
-  readonly errors = new Set<string>();
+  /** Failed and slow writes, with the time by which to find them in the logs. */
+  readonly troubles = new Set<string>();
   private readonly prefix = `${randomUUID()}/`;
   private isStopped = false;
   private readonly ended: Promise<void>;
@@ -59,14 +61,21 @@ export class Writer {
     await this.ended;
   }
 
+  private note(text: string): void {
+    this.troubles.add(`${new Date().toISOString().slice(11, 19)} ${text}`);
+  }
+
   private async write(): Promise<void> {
     for (let count = 0; !this.isStopped; count++) {
       const key = `${this.prefix}${count}`;
+      const startMs = performance.now();
       try {
         const { header } = await this.client.kv.put(key, "value", callOptions);
         this.acknowledged.push({ key, revision: header!.revision, atMs: performance.now() });
+        if (performance.now() - startMs > slowMs)
+          this.note(`a write took ${Math.round(performance.now() - startMs)} ms`);
       } catch (error) {
-        if (!this.isStopped) this.errors.add(String(error));
+        if (!this.isStopped) this.note(String(error));
       }
       await delay(pauseMs);
     }
