@@ -40,7 +40,7 @@ function size(bytes: number): string {
 }
 
 const share = (name: keyof MemoryShares): string =>
-  `${size(divideMemory(256 * 2 ** 20)[name])} of 256 MiB, at most ${size(divideMemory(Number.POSITIVE_INFINITY)[name])}`;
+  `${size(divideMemory(256 * 2 ** 20)[name])} | ${size(divideMemory(Number.POSITIVE_INFINITY)[name])}`;
 const dataRoom = (containerMib: number): string =>
   `${count(Math.floor(dataRoomBytes(containerMib * 2 ** 20) / 2 ** 20))} MiB`;
 
@@ -227,25 +227,42 @@ ${limitTable(data)}
 Give all members the same memory: each must hold what another has accepted. Probes, metrics, \`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`,
 \`DeleteRange\` and \`Compact\` are never refused for memory.
 
-A member's limit is that of its container, or the memory of its host. It follows a lowered limit within a second, and a raised one after a restart. The JavaScript heap may
-take 60 % of it. On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-old-space-size=<MiB>\`: with a smaller heap, the member assumes a smaller container.
+A member's limit is that of its container, or the memory of its host. At its start, it gives the JavaScript heap up to 60 % of that. If you lower the
+limit while the member runs, it adapts within a second. It also follows a limit that rises again, but only up to the one that it started with, because
+the heap's limit is fixed. To use more memory than that, restart it.
 
-| Threshold | Of the container | Of the heap | Beyond it |
-|---|---|---|---|
-| keys, leases, users and roles, with headroom to delete them | ${dataRoom(256)} of 256 MiB, and two thirds of the rest | ${percent(pressureParts.heap[1])} | Requests that add data are refused. A connection that keeps adding leases, users or roles is refused a tenth earlier. |
-| requests and answers in transit | | ${percent(member.passingPart)}, at most ${size(member.passingBytesMax)} | Requests from ${size(member.turnBytesMin)}, long ranges and snapshots take turns. |
-| all memory: tight | ${pressureCells(0)} | The same. |
-| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call or watch. |
-| critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The largest connections are closed and logged. If clients hold little, writes are refused instead. |
-| the log in memory | ${share("lateFollowerBytesMax")} | | A lagging follower gets a snapshot. |
-| the block cache | ${share("blockCacheBytesMax")} | | Values are read from disk. |
-| the values of all reboot groups | ${share("rebootGroupBytesMax")} | | Their metrics and warnings are missing. |
+On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-old-space-size=<MiB>\`: with a smaller heap, the member assumes a smaller container.
 
-All memory means resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its three thresholds. An
-embedded member measures the whole program, and counts the data of all its members. The [metrics](metrics.md) \`quorate_client_memory_*\` show what clients hold, and count refusals.
+### Memory for data
+
+Keys, leases, users and roles may take ${dataRoom(256)} in a container of 256 MiB, ${dataRoom(1024)} in one of 1 GiB, and ${dataRoom(4096)} in one of 4 GiB. That includes
+the memory that deleting them would need. Beyond that amount, or when they fill the heap to ${percent(pressureParts.heap[1])}, the member refuses requests that add data. A
+connection that keeps adding leases, users or roles is already refused at nine tenths of it.
 
 Until a compaction drops it, each past revision takes about 32 bytes of the memory for keys. So the writes of a single key can fill that
 memory. A compaction then frees it, and no key needs to be deleted.
+
+### Memory for caches
+
+| Cache | In a container of 256 MiB | At most | When it is full |
+|---|---|---|---|
+| the log in memory | ${share("lateFollowerBytesMax")} | A lagging follower gets a snapshot. |
+| the block cache | ${share("blockCacheBytesMax")} | Values are read from disk. |
+| the values of all reboot groups | ${share("rebootGroupBytesMax")} | Their metrics and warnings are missing. |
+
+### Memory for clients
+
+Requests and answers in transit may take ${percent(member.passingPart)} of the heap, and at most ${size(member.passingBytesMax)}. Beyond that, large work waits for its turn: requests of
+${size(member.turnBytesMin)} or more, long ranges, and snapshots. The member also acts when its total use reaches one of these levels, in the container or in the heap:
+
+| Level | Of the container | Of the heap | What the member does |
+|---|---|---|---|
+| tight | ${pressureCells(0)} | Large work waits for its turn. |
+| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call or watch. |
+| critical | ${pressureCells(2)} | A connection that holds more than ${size(member.smallAccountBytes)} gets no new call or watch. The largest connections are closed and logged. If clients hold little, writes are refused instead. |
+
+The total use is resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its three thresholds. An
+embedded member measures the whole program, and counts the data of all its members. The [metrics](metrics.md) \`quorate_client_memory_*\` show what clients hold, and count refusals.
 
 Leave headroom for what a member cannot refuse:
 
