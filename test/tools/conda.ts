@@ -17,6 +17,7 @@ const packages = {
   kubectl: "kubernetes-client=1.34.3",
   kubelet: kubernetes,
   minio: "minio-server=2025.01.20.14.49.07",
+  "docker-compose": "docker-compose=2.40.1",
   weed: "seaweedfs=4.18",
 } as const;
 
