@@ -181,7 +181,9 @@ async function openAll(
   for (const instance of instances) allHooks.push(opened.add((await instance.join?.(joined)) ?? {}));
   const methods = instances.flatMap((instance) => instance.methods?.(joined) ?? []);
   await Promise.race([replayLog(member.parts.core, member.requests), failed, stopped]);
-  opened.add({ close: member.parts.reachability.start(isLoggedOneOf(config.advertisePeerUrls)) });
+  // Nobody rolls out the members of a test, and their clock may stand still.
+  if (host.holdsProcess)
+    opened.add({ close: member.parts.reachability.start(isLoggedOneOf(config.advertisePeerUrls)) });
   const opening: (readonly string[])[] = [];
   for (const { urls, options } of clientPorts(config, seen, {
     ...common,

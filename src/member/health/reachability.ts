@@ -27,8 +27,8 @@ export interface ReachabilityDeps extends PartContext<"clock" | "describeAt" | "
 
 export class MemberReachability implements Reachability {
   private isAdvertised: (url: string) => boolean = () => true;
-  /** True once this member is known to answer at a stored peer URL. */
-  private isFound = false;
+  /** False from `start` until this member is known to answer at a stored peer URL. */
+  private isFound = true;
   private urlFailure: string | undefined;
   /** On the monotonic clock. */
   private waitsUntilMs = 0;
@@ -43,6 +43,7 @@ export class MemberReachability implements Reachability {
   /** Call it when the peer port is open, and the result to stop. `isAdvertised`: true for a URL of --initial-advertise-peer-urls. */
   start(isAdvertised: (url: string) => boolean): () => void {
     this.isAdvertised = isAdvertised;
+    this.isFound = false;
     this.waitsUntilMs = this.deps.clock.monotonicMs() + linkWaitMsMax;
     // No event tells of a change in DNS.
     const look = async (): Promise<void> => (this.checkFound() ? task.stop() : this.callSelf());

@@ -133,7 +133,7 @@ test("a new cluster serves no client until authentication is on", async () => {
   const token = await logIn("secret");
   expect(await post("kv/range", read, { token })).toContain("header");
   expect(await post("auth/disable", {}, { token })).toContain("without --root-password-file");
-  expect(await statusOf("/readyz")).toBe(200);
+  await expect.poll(() => statusOf("/readyz")).toBe(200);
   expect(warnings.join()).not.toContain("root keeps");
 });
 
