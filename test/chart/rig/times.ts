@@ -1,4 +1,5 @@
 /** The times that the tests measure, and their bounds. */
+import type { ConnectOptions } from "quorate/client";
 import { expect } from "vitest";
 import type { Release } from "./release.js";
 
@@ -22,8 +23,9 @@ export async function expectNoGap(
   release: Release,
   what: string,
   change: () => Promise<void>,
+  options: Partial<ConnectOptions> = {},
 ): Promise<void> {
-  const writers = Array.from({ length: clients }, () => release.startWriter());
+  const writers = Array.from({ length: clients }, () => release.startWriter(options));
   for (const writer of writers) await writer.progress();
   const startMs = performance.now();
   await change();
