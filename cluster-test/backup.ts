@@ -11,6 +11,7 @@ import { runToEnd } from "../test/support/child-process.js";
 import {
   type ClusterPlan,
   clientEndpoint,
+  type MemberPlan,
   planCluster,
   type RunningMember,
   startMember,
@@ -161,11 +162,7 @@ class BackupRun {
     ...source: readonly string[]
   ): Promise<void> {
     const plan = this.plan.members[members]!;
-    const peerUrl = `http://127.0.0.1:${plan.peerPort}`;
-    await this.command(
-      ...["etcdutl", "snapshot", "restore", ...source, "--data-dir", plan.dataDir, "--name", plan.name],
-      ...["--initial-cluster", `${plan.name}=${peerUrl}`, "--initial-advertise-peer-urls", peerUrl],
-    );
+    await this.command("etcdutl", "snapshot", "restore", ...source, ...restoreFlagsOf(plan));
     const restored = startMember(this.binary, plan, { members: [plan], extraArgs: [] });
     try {
       await restored.healthy();
@@ -198,6 +195,17 @@ class BackupRun {
       await delay(pollMs);
     }
   }
+}
+
+/** For a cluster of this member alone. */
+export function restoreFlagsOf({ name, dataDir, peerPort }: MemberPlan): string[] {
+  const peerUrl = `http://127.0.0.1:${peerPort}`;
+  return [
+    `--name=${name}`,
+    `--data-dir=${dataDir}`,
+    `--initial-cluster=${name}=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+  ];
 }
 
 async function leasesOf({ leases }: QuorateClient): Promise<string> {

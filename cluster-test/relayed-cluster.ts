@@ -13,6 +13,7 @@ export interface RelayedCluster {
 export async function startBehindRelays(
   binary: ServerBinary,
   options: Pick<VictimOptions, "count" | "extraArgs" | "withTls">,
+  env: Readonly<Record<string, string>> = {},
 ): Promise<RelayedCluster> {
   let links: Links | undefined;
   let victims: Victims | undefined;
@@ -25,6 +26,7 @@ export async function startBehindRelays(
       endpoint: clientEndpoint,
       command: (member, path, args) => [
         "env",
+        ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
         `NODE_OPTIONS=${memberRelaysOption}`,
         `QUORATE_RELAYS=${opened.relaysOf(members.indexOf(member))}`,
         ...[path, ...args],

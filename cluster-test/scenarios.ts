@@ -6,6 +6,7 @@ import { mountRefusal } from "../test/support/small-disks.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../test/tools/go-tools.js";
 import { runAlerts } from "./alerts/run.js";
 import { runBackups } from "./backup.js";
+import { backupTimes } from "./backup-times/scenario.js";
 import { clientCrowd } from "./client-crowd.js";
 import { container } from "./container/scenario.js";
 import { runCrowdedStream } from "./crowded-stream.js";
@@ -341,6 +342,7 @@ export const scenarios: readonly Scenario[] = [
   replaceMany,
   repair,
   backup,
+  backupTimes,
   standby,
   standbyCrashes,
   standbyLine,

@@ -14,6 +14,11 @@ export interface Acknowledged {
   readonly revision: number;
 }
 
+export interface TimedPut extends Acknowledged {
+  readonly sentMs: number;
+  readonly acknowledgedMs: number;
+}
+
 const putMsDefault = 2_000;
 
 export interface WritersOptions {
@@ -26,7 +31,7 @@ export interface WritersOptions {
 }
 
 export class Writers {
-  readonly acknowledged: Acknowledged[] = [];
+  readonly acknowledged: TimedPut[] = [];
   /** Puts without an answer: they may have been applied or not. */
   unknown = 0;
   private readonly clients: readonly QuorateClient[];
@@ -87,8 +92,15 @@ export class Writers {
       const key = `writer/${writer}/${String(count).padStart(8, "0")}`;
       const value = `${key}:`.padEnd(valueBytes, "x");
       try {
+        const sentMs = Date.now();
         const answer = await client.kv.put(key, value, { timeoutMs: putMs });
-        this.note({ key, value, revision: Number(answer.header!.revision) });
+        this.note({
+          key,
+          value,
+          revision: Number(answer.header!.revision),
+          sentMs,
+          acknowledgedMs: Date.now(),
+        });
       } catch {
         this.unknown++;
       }
@@ -96,7 +108,7 @@ export class Writers {
     }
   }
 
-  private note(put: Acknowledged): void {
+  private note(put: TimedPut): void {
     this.acknowledged.push(put);
     const due = this.waiters.filter((waiter) => waiter.count <= this.acknowledged.length);
     if (due.length === 0) return;

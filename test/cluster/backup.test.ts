@@ -1,6 +1,7 @@
-/** A short form of the scenario `backup` of cluster-test/. */
+/** Short forms of the scenarios `backup` and `backup-times` of cluster-test/. */
 import { expect, test } from "vitest";
 import { runBackups } from "../../cluster-test/backup.js";
+import { runBackupTimes } from "../../cluster-test/backup-times/scenario.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 test("a cluster under writes, one of whose members is killed, can be restored to an earlier moment in each way", async () => {
@@ -14,4 +15,9 @@ test("a cluster under writes, one of whose members is killed, can be restored to
   });
   // The snapshot is shared: no other member saves one while the first is away.
   expect(report).toMatchObject({ restores: 4, snapshots: 1 });
+});
+
+test("a restore to a time near a crash has the writes that were acknowledged until then, or names them", async () => {
+  const options = { seed: 1, rounds: 1, kinds: ["outage-and-kill-all"], faultMsMax: 6_000, log: () => {} };
+  await runBackupTimes(requireOurBinary(), options);
 });
