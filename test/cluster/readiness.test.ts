@@ -52,7 +52,7 @@ test("a member waits until it is reached, and for a voter that runs, but not for
   await last.ready();
 });
 
-test("a member that only its flags move to TLS is not ready, and nobody advises force when all have moved", async () => {
+test("a member that only its flags move to TLS is not ready, and why advises no force when all have moved", async () => {
   const { withTls, restart, ready } = await started();
   const first = await restart(2, ...withTls(2));
   await logged(first, unreachable);
@@ -63,7 +63,7 @@ test("a member that only its flags move to TLS is not ready, and nobody advises 
   await logged(first, "reaches no quorum");
   const { stdout } = await quorate(first, "why");
   expect(stdout).toContain(`m3 ${unreachable}`);
-  expect(stdout + first.process.stderr.tail(1_000)).not.toContain("member force");
+  expect(stdout).not.toContain("member force");
   for (const at of all) await restart(at);
   await ready();
 });

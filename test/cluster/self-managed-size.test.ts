@@ -65,13 +65,7 @@ test("root forces a survivor with a password; without peer certificates, only ro
   await auth.enable();
   await Promise.all([1, 2].map((at) => cluster.wipe(at)));
   const waiting = cluster.start(1);
-  let advice = "";
-  const why = async () => {
-    advice = (await quorate(survivor!, "why")).stdout;
-    return advice;
-  };
-  await expect.poll(why).toContain("quorate member force");
-  const [command] = /member force \w+/.exec(advice)!;
+  const [command] = /member force \w+/.exec(await logged(survivor!, "quorate member force"))!;
   const force = (...flags: string[]) => quorate(survivor!, ...command.split(" "), ...flags);
   expect((await force()).stderr).toContain("user name is empty");
   expect((await force("--user=ann:pw")).stderr).toContain("permission denied");

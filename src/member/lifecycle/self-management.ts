@@ -130,7 +130,7 @@ export class SelfManagement implements MemberLifecycle {
     const { size, changes } = this.log.view().record;
     return {
       size,
-      problems: [...this.quorumProblems(), ...this.problems()],
+      problems: this.problems(),
       changes: changes.map((change) => ({ atMs: change.atMs, text: changeText(change) })),
     };
   }
@@ -150,6 +150,7 @@ export class SelfManagement implements MemberLifecycle {
   private problems(): MembershipProblem[] {
     const waits = [...this.joins.waiting(), ...this.upkeep.waits, this.file.problem ?? []].flat();
     return [
+      ...this.quorumProblems(),
       ...waits.map((text) => ({ text, advice: "The cluster continues by itself when that has changed" })),
       ...this.sizeProblems(),
       ...this.listProblems(),
@@ -194,12 +195,7 @@ export class SelfManagement implements MemberLifecycle {
 
   private observe(): void {
     this.log.noteReleases();
-    // Only `why` can see that the others run with their data, and that nothing needs force.
-    const askWhy = 'Start the other members. If they run, or their data are lost, run "quorate why"';
-    const problems = [
-      ...this.quorumProblems().map(({ text }) => ({ text, advice: askWhy })),
-      ...this.problems(),
-    ];
+    const problems = this.problems();
     for (const { text, advice } of problems)
       if (!this.logged.includes(text)) this.deps.logger.warn(logCaller, text, { advice });
     this.logged = problems.map(({ text }) => text);
