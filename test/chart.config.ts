@@ -1,4 +1,5 @@
 /** The tests of `npm run chart-test`. They run only inside the namespaces of chart/rig/cluster.sh. */
+import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import all from "../vitest.config.js";
 
@@ -7,8 +8,10 @@ export default defineConfig({
   test: {
     ...all.test,
     include: ["test/chart/*.check.ts"],
-    // The files share the nodes, and mostly wait for DNS and the kubelets.
-    poolOptions: { forks: { maxForks: 4 } },
+    // A file needs two cores to meet the target for pauses. The short form has a wider bound.
+    poolOptions: {
+      forks: { maxForks: process.env.QUORATE_SHORT === "true" ? 4 : Math.ceil(availableParallelism() / 2) },
+    },
     // Ten rollouts wait for DNS thirty times.
     testTimeout: 3_600_000,
     reporters: ["verbose"],

@@ -2,13 +2,16 @@
 import type { ConnectOptions } from "quorate/client";
 import { expect } from "vitest";
 import type { Release } from "./release.js";
+import type { Writer } from "./writer.js";
 
 /** The short form runs in CI, which a busy host must not fail. */
 export const isShort = process.env.QUORATE_SHORT === "true";
 export const rounds = isShort ? 1 : 10;
 
-/** A quorum that is lost to old addresses in DNS costs 12 s or more. */
-const gapMsMax = isShort ? 10_000 : 1000;
+/** The target for each client. */
+const gapMsMax = 1000;
+/** A busy host stalls single members. A quorum that is lost to old addresses in DNS stops all clients, for 12 s or more. */
+const outageMsMax = 10_000;
 /** The Service gives each connection to a random pod, so one client would miss most of them. */
 const clients = 3;
 
@@ -18,7 +21,14 @@ export function secondsSince(startMs: number, what: string): number {
   return seconds;
 }
 
-/** Checks the longest time in which any one client of the Service gets no write acknowledged, and that no write is lost. */
+/** The longest time after `startMs` in which none of these gets an acknowledgement. It includes their own pauses. */
+function longestGapMs(writers: readonly Writer[], startMs: number): number {
+  const all = writers.flatMap(({ acknowledged }) => acknowledged.map(({ atMs }) => atMs));
+  const times = all.filter((atMs) => atMs > startMs).sort((a, b) => a - b);
+  return Math.round(Math.max(...times.map((atMs, index) => atMs - (times[index - 1] ?? startMs))));
+}
+
+/** Checks the longest time without a write through the Service, and that no write is lost. */
 export async function expectNoGap(
   release: Release,
   what: string,
@@ -31,9 +41,11 @@ export async function expectNoGap(
   await change();
   expect((await Promise.all(writers.map((writer) => writer.lost()))).flat()).toEqual([]);
   await Promise.all(writers.map((writer) => writer.stop()));
-  const gapsMs = writers.map((writer) => Math.round(writer.longestGapMs(startMs))).sort((a, b) => b - a);
-  secondsSince(startMs, `${what}: the clients' longest gaps are ${gapsMs.join(", ")} ms; done`);
+  const outageMs = longestGapMs(writers, startMs);
+  const gapMs = Math.max(...writers.map((writer) => longestGapMs([writer], startMs)));
+  secondsSince(startMs, `${what}: no write for ${outageMs} ms, and for ${gapMs} ms at one client; done`);
   const troubles = new Set(writers.flatMap((writer) => [...writer.troubles]));
   if (troubles.size > 0) console.log([...troubles].join("\n"));
-  expect.soft(gapsMs[0], what).toBeLessThan(gapMsMax);
+  if (isShort) expect(outageMs, what).toBeLessThan(outageMsMax);
+  else expect.soft(gapMs, what).toBeLessThan(gapMsMax);
 }

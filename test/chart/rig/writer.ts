@@ -47,14 +47,6 @@ export class Writer {
     return expected.filter(({ key, revision }) => revisions.get(key) !== revision);
   }
 
-  /** The longest time between two acknowledgements, of which the second came after `startMs`. It includes the writer's own pause. */
-  longestGapMs(startMs: number): number {
-    const times = this.acknowledged.map(({ atMs }) => atMs);
-    return Math.max(
-      ...times.map((atMs, index) => (atMs > startMs ? atMs - (times[index - 1] ?? startMs) : 0)),
-    );
-  }
-
   async stop(): Promise<void> {
     this.isStopped = true;
     await this.client.close();
