@@ -1,6 +1,6 @@
 /** If one of these fails, a failed node or volume needs more commands than the manual says, or loses writes. */
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { asRoot, Release, wipe } from "./rig/release.js";
@@ -47,7 +47,7 @@ test("one volume is old", async () => {
   await release.expectWhole(writer);
   await release.crash([2], (data) => {
     wipe(data);
-    renameSync(copy, data);
+    execFileSync("mv", [copy, data]);
   });
   await release.expectWhole(writer);
 });
