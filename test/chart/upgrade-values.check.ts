@@ -37,7 +37,11 @@ test("a global storage class changes nothing, and peer TLS in one step stops at 
   await expect(
     namespace.run("kubectl", "wait", "--for=condition=Ready", "--timeout=75s", "pod/quorate-2"),
   ).rejects.toThrow("timed out");
-  expect(await release.podStates()).toEqual(["quorate-0 outdated", "quorate-1 outdated", "quorate-2 not ready"]);
+  expect(await release.podStates()).toEqual([
+    "quorate-0 outdated",
+    "quorate-1 outdated",
+    "quorate-2 not ready",
+  ]);
   await writer.progress();
   await namespace.run("helm", "rollback", "quorate");
   await namespace.run("kubectl", "delete", "pod", "--wait=false", "quorate-2");

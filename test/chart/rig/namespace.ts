@@ -60,7 +60,7 @@ export class Namespace {
   /** Runs a command in `directory`, with this namespace as the default. Rejects if it fails. */
   run(...command: readonly string[]): Promise<string> {
     // It leaves the urgent cgroup of the writers.
-    const unhurried = ["sh", "-ec", 'echo $$ >/sys/fs/cgroup/cpu/cgroup.procs; exec "$@"', "sh"];
+    const unhurried = ["sh", "-ec", 'echo $$ >/sys/fs/cgroup/cpu/cgroup.procs; exec "$@"', "sh"] as const;
     return succeed(
       this.directory,
       ...unhurried,
