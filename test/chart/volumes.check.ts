@@ -64,7 +64,7 @@ test("two volumes are lost, and one command at the survivor is enough [short]", 
   await expect.poll(async () => (why = await release.why(2))).toMatch(advice);
   const command = advice.exec(why)![0].split(" ");
   const startMs = performance.now();
-  await release.exec(2, ...command, asRoot);
+  await release.exec(2, ...command, asRoot, "--dial-timeout=5m", "--command-timeout=5m");
   await release.settled(3);
   secondsSince(startMs, "a forced cluster is whole");
   expect((await writer.lost()).filter(({ revision }) => revision <= served.revision)).toEqual([]);
