@@ -4,6 +4,7 @@ import { checklistAdvice } from "../../src/cli/top/checklist-advice.js";
 import type { ClusterView, MemberPace, Problem } from "../../src/cli/top/cluster-view.js";
 import { problemsOf } from "../../src/cli/top/problems.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import type { Trouble } from "../../src/gen/trouble.js";
 import { safeguardsOf } from "../../src/server/safeguards.js";
 import { configOf } from "../server/flags/loaded.js";
 import { type Outcome, run } from "./fake-host.js";
@@ -106,9 +107,9 @@ test("why says that nothing is wrong, or what is", async () => {
     ...{ cpuShare: 0.1, cpuWaitShare: 0.02, requestsPerSecond: 10_000 },
     ...{ syncP99Ms: 2, writeP50Ms: 3 },
   };
-  const found = (changes: Partial<MemberPace>): readonly Problem[] => {
+  const found = (changes: Partial<MemberPace>, troubles: Trouble[] = []): readonly Problem[] => {
     const view: ClusterView = {
-      members: [{ ...member, pace: { ...calm, ...changes } }],
+      members: [{ ...member, status: { ...member.status, troubles }, pace: { ...calm, ...changes } }],
       callers: [{ kind: "user", name: "batch", bytes: Buffer.from("batch"), requestsPerSecond: 8_000 }],
       ...{ alarms: [], revision: "9", newestIndex: 9 },
     };
@@ -128,6 +129,14 @@ test("why says that nothing is wrong, or what is", async () => {
   ]);
   const profile = "go tool pprof http://10.0.0.1:2379/debug/pprof/profile";
   expect(found({ cpuShare: 0.97 })[0]!.advice).toContain(profile);
+
+  const value = { address: "192.0.2.7:51234", user: "batch", waitMs: 500, isRefusing: true };
+  expect(found({ syncP99Ms: 240 }, [{ kind: { $case: "overload", value } }]).map(({ text }) => text)).toEqual(
+    [
+      "m1 is overloaded, most of all by the user batch at 192.0.2.7:51234: calls wait 0.5 s, and some are refused",
+      expect.stringContaining("waits for its disk"),
+    ],
+  );
 });
 
 test("why gives advice only about what it knows to be missing", async () => {

@@ -58,7 +58,12 @@ export function problemsOf(
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
-  problems.push(...apart, ...said.filter(({ kind }) => kind === "disk" || kind === "peerUrl"));
+  // Causes come before their symptoms, such as a lag or slow syncs.
+  const causes = [
+    ...apart,
+    ...said.filter(({ kind }) => kind === "disk" || kind === "peerUrl" || kind === "overload"),
+  ];
+  problems.push(...causes);
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT")
       problems.push({
@@ -91,7 +96,7 @@ export function problemsOf(
     ...paceProblems(view),
     ...spaceProblems(members, alarms),
     ...clockProblems(members),
-    ...said.filter(({ kind }) => kind !== "apart" && kind !== "disk" && kind !== "peerUrl"),
+    ...said.filter((problem) => !causes.includes(problem)),
     ...exposureProblems(members),
   );
   return problems;
