@@ -140,6 +140,19 @@ export const causes: readonly Cause[] = [
     },
   },
   {
+    name: "a learner that never starts",
+    alerts: ["RebuildBlocked warning"],
+    begin: async ({ victims }) => {
+      await using client = victims.connect();
+      // No peer answers at a client URL.
+      const { member } = await client.cluster.memberAdd([victims.urls[0]!], { learner: true });
+      return async () => {
+        await using cleaner = victims.connect();
+        await cleaner.cluster.memberRemove(member!.ID);
+      };
+    },
+  },
+  {
     name: "a store that fills",
     alerts: [
       "etcdDatabaseQuotaLowSpace critical",

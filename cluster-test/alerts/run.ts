@@ -34,7 +34,7 @@ export async function runAlerts(
   let ground: MixGround | undefined;
   const victims = await Victims.start(binary, {
     count: 3,
-    extraArgs: ["--metrics=extensive", `--quota-backend-bytes=${quotaBytes}`],
+    extraArgs: ["--initial-cluster-state=auto", "--metrics=extensive", `--quota-backend-bytes=${quotaBytes}`],
     ground: async (plan) => {
       ground = await MixGround.build(plan, { clockRates: [1, 1, 1], pidOf: undefined });
       return ground;
