@@ -283,6 +283,8 @@ export class Backups implements MemberBackups {
     }
     // The log may go to a backup that is not the latest by its name. A standby, or a restore by release 0.4, would miss its end.
     const isAstray = archiver.isActive && !following.some(({ name }) => name === archiver.backup);
+    // Until then, a new snapshot would be astray too, and each would displace an older one.
+    if (isAstray && clock.nowMs() < (newest?.earliestMs ?? 0)) return;
     if (!isAstray) await archiver.relabel(label);
     // After a change of the recipients, the new keys alone must soon be enough.
     const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;

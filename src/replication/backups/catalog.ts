@@ -133,7 +133,7 @@ export class Catalog {
     const { links } = this.knownOf(files);
     const { path } = before.segments.at(-1)!;
     if (links.has(path)) return links.get(path)!;
-    const end = await endOfLog([before], this.archive, previous.index);
+    const end = await endOfLog([before], this.archive, { sought: previous.index });
     if (end === undefined) return "none";
     const { last, found, timeMs } = end;
     const isFound = found !== undefined && isSameEntry(found, previous);

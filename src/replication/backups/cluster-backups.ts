@@ -79,7 +79,7 @@ export class ClusterBackups {
     let isFork = false;
     let gapAfter: EndOfLog | undefined;
     for (const series of [...related, ...unclaimed]) {
-      const end = await endOfLog(dated(series.backups), archive);
+      const end = await endOfLog(series.backups, archive);
       const verdict = end && (await this.compare(end.last));
       if (verdict === "unsure") return undefined;
       if (verdict === "known") return { ...this.continuing(series, own), end: end! };
@@ -180,8 +180,12 @@ export class ClusterBackups {
   /** True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back, for example. */
   private async isContinued(series: Series, own: Series): Promise<boolean> {
     if (!sharesMembers(series, own) || isSameTimeline(series, own)) return false;
-    const end = await endOfLog(series.backups, this.deps.archive);
-    if (end?.revision === undefined || end.timeMs > own.sinceMs) return false;
+    let isCertain = true;
+    const onUnreadable = (): void => {
+      isCertain = false;
+    };
+    const end = await endOfLog(series.backups, this.deps.archive, { onUnreadable });
+    if (!isCertain || end?.revision === undefined || end.timeMs > own.sinceMs) return false;
     const { revision } = this.deps.log;
     const archived = { timelines: series.timelines, revision: end.revision };
     return relationOf(archived, { timelines: own.timelines, revision }) === "ancestor";

@@ -4,7 +4,7 @@
  */
 
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
-import { branchPointOf } from "../../core/replication/timelines.js";
+import { branchPointOf, startOf as startOfTimeline } from "../../core/replication/timelines.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
@@ -13,7 +13,7 @@ import { isUnreadable } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { type Candidate, Candidates, type RestoreTarget } from "./candidates.js";
 import { Catalog } from "./catalog.js";
-import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
+import { chooseSeries, lineOf, type Restorable, restorablesOf, SeveralSeries } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { endOfLog } from "./log-end.js";
 import {
@@ -63,6 +63,9 @@ export async function findState(
   for (const candidate of candidates.newestFirst()) {
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
+      if (target.kind === "revision") refuseAbandoned(target.revision, candidate, line, archive);
+      const unreadable = target.kind === "newest" ? unreadableAfter(candidate, all) : undefined;
+      if (unreadable !== undefined && choice === undefined) throw unreadable;
       const batches: FoundState["batches"] = (from, onRough = () => {}) => {
         if (reach.rough !== undefined) onRough(reach.rough);
         const log = batchesTo(target, candidate, chainOf(candidate, from), reach);
@@ -73,7 +76,8 @@ export async function findState(
         ...reach,
         files: candidate.files,
         snapshot: candidate.snapshot,
-        warning: reach.problem ?? (await orphanedLog(rivals, candidate, reach, archive)),
+        warning:
+          reach.problem ?? unreadable?.message ?? (await orphanedLog(rivals, candidate, reach, archive)),
         batches,
       };
     }
@@ -88,6 +92,31 @@ export async function findState(
     ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
     : "";
   throw new SnapshotError(unreachable(target, best, next) + why);
+}
+
+/** After a restore, two timelines have the same revisions with other data. The earlier one must not stand in for the later one. */
+function refuseAbandoned(
+  revision: Revision,
+  { files }: Candidate,
+  line: readonly Restorable[],
+  archive: Archive,
+): void {
+  const at = line.findIndex(({ backups }) => backups.includes(files));
+  const own = line[at]!;
+  const hasRewritten = ({ timelines, revision: last }: Restorable): boolean =>
+    timelines.length > 1 &&
+    branchPointOf(timelines) !== branchPointOf(own.timelines) &&
+    startOfTimeline(timelines, timelines.length - 1) < revision &&
+    revision <= Math.min(last, own.revision);
+  const later = line.slice(at + 1).filter(hasRewritten);
+  if (later.length === 0) return;
+  const problem = `can restore revision ${revision} only from an earlier timeline, where it has other data`;
+  throw new SeveralSeries(archive.location, [own, ...later], problem);
+}
+
+/** A later backup whose heads cannot be read may continue the log. */
+function unreadableAfter({ files }: Candidate, all: readonly Series[]): Error | undefined {
+  return all.find(({ unreadable, backups }) => unreadable && backups[0]!.savedMs > files.savedMs)?.unreadable;
 }
 
 /** Describes a log that continued after `reach` in a series whose only snapshot has failed or is lost. */

@@ -2,7 +2,7 @@
 
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { Archive } from "../../storage/backups/archive.js";
-import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
+import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
 import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
 import { inLogOrder, LaterWriters } from "./log-order.js";
@@ -20,19 +20,29 @@ export interface EndOfLog {
   readonly found: EntryId | undefined;
 }
 
+interface Search {
+  readonly sought?: Index;
+  /** Called for a file that cannot be read, in which the log may go further. */
+  readonly onUnreadable?: () => void;
+}
+
 /** `backups`: of one series, the oldest first. Undefined if none has a log. */
 export async function endOfLog(
   backups: readonly BackupFiles[],
   archive: Archive,
-  sought?: Index,
+  search: Search = {},
 ): Promise<EndOfLog | undefined> {
   const later = new LaterWriters();
+  // After a correction of the clock, release 0.4 continues this one, although it has written to a later one.
+  const [latestByName] = newestFirst(backups);
+  let isSettled = false;
   let furthest: EndOfLog | undefined;
   for (const files of inLogOrder(backups).reverse()) {
-    const end = later.mayBePassedBy(files) ? await endOfBackup(files, archive, sought) : undefined;
+    if (files !== latestByName && (isSettled || !later.mayBePassedBy(files))) continue;
+    const end = await endOfBackup(files, archive, search);
     if (end === undefined) continue;
     if (furthest === undefined || end.last.index > furthest.last.index) furthest = end;
-    else if (end.revision !== undefined) break;
+    else if (end.revision !== undefined) isSettled = true;
     // Without a batch, its writer may have had no quorum.
     if (end.revision !== undefined) later.add(files);
   }
@@ -42,7 +52,7 @@ export async function endOfLog(
 async function endOfBackup(
   files: BackupFiles,
   archive: Archive,
-  sought?: Index,
+  search: Search,
 ): Promise<EndOfLog | undefined> {
   const { name, earliestMs } = files;
   const ends: SegmentEnd[] = [];
@@ -50,7 +60,7 @@ async function endOfBackup(
   const finished = new Set<string>();
   for (const segment of (await archive.logOf(files)).toReversed()) {
     const { writer } = segment;
-    const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, sought);
+    const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, search);
     if (end === undefined) continue;
     ends.push(end);
     if (end.revision > 0) finished.add(writer);
@@ -77,7 +87,7 @@ interface SegmentEnd {
 async function endOfSegment(
   stored: ArchiveSegment,
   archive: Archive,
-  sought?: Index,
+  { sought, onUnreadable }: Search,
 ): Promise<SegmentEnd | undefined> {
   if (stored.summary !== undefined) return { ...stored.summary, found: undefined };
   let end: SegmentEnd | undefined;
@@ -93,7 +103,8 @@ async function endOfSegment(
       end.timeMs = timeMs;
     }
   } catch (error) {
-    if (!isUnfinished(error) && !isUnreadable(error)) throw error;
+    if (isUnreadable(error)) onUnreadable?.();
+    else if (!isUnfinished(error)) throw error;
   }
   return end;
 }
