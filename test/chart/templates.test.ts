@@ -150,6 +150,11 @@ helmTest("global values fill in what a subchart does not set", async () => {
   ]);
 });
 
+helmTest("global values of another type, as other charts define them, change nothing", async () => {
+  const global = { imageRegistry: { url: "a" }, imagePullSecrets: "", storageClass: { name: "b" } };
+  expect(await asSubcharts({ global, etcd: { image } })).toEqual(await asSubcharts({ etcd: { image } }));
+});
+
 helmTest.each([
   [{ fsGroup: null }, undefined],
   [{ fsGroup: 7 }, 7],

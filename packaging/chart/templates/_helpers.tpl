@@ -4,15 +4,20 @@
 {{ .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $word) (contains $word .Release.Name)) }}
 {{- end }}
 
+{{/* Other charts share the global values, and some give these names another type. Such a value is not meant for this chart. */}}
+{{- define "quorate.ifString" -}}
+{{ if kindIs "string" . }}{{ . }}{{ end }}
+{{- end }}
+
 {{- define "quorate.image" -}}
 {{- $namesRegistry := regexMatch "^([^/]*[.:][^/]*|localhost)/" .Values.image.repository -}}
-{{- if not $namesRegistry }}{{ with (.Values.global).imageRegistry }}{{ trimSuffix "/" . }}/{{ end }}{{ end -}}
+{{- if not $namesRegistry }}{{ with include "quorate.ifString" (.Values.global).imageRegistry }}{{ trimSuffix "/" . }}/{{ end }}{{ end -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
 {{/* Quoted, or empty for the default class. Kubernetes refuses a change, so a global class counts only for a new StatefulSet. */}}
 {{- define "quorate.storageClass" -}}
-{{- $global := (.Values.global).storageClass | default (.Values.global).defaultStorageClass -}}
+{{- $global := (.Values.global).storageClass | default (.Values.global).defaultStorageClass | include "quorate.ifString" -}}
 {{- if .Values.persistence.storageClass -}}
 {{ quote .Values.persistence.storageClass }}
 {{- else if $global -}}

@@ -16,7 +16,8 @@ securityContext: {{- toYaml $security | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- $pullSecrets := .Values.image.pullSecrets | default list }}
-{{- range (.Values.global).imagePullSecrets }}
+{{- $global := (.Values.global).imagePullSecrets }}
+{{- range ternary $global list (kindIs "slice" $global) }}
 {{- if kindIs "map" . }}{{ $pullSecrets = append $pullSecrets .name }}{{ else }}{{ $pullSecrets = append $pullSecrets . }}{{ end }}
 {{- end }}
 {{- with uniq $pullSecrets }}
