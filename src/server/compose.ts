@@ -28,7 +28,7 @@ import { afterRemoval, decideStart, type Restart } from "./decide-start.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
-import { isLoggedOneOf, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
+import { fitsPeerFlags, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
@@ -182,8 +182,7 @@ async function openAll(
   const methods = instances.flatMap((instance) => instance.methods?.(joined) ?? []);
   await Promise.race([replayLog(member.parts.core, member.requests), failed, stopped]);
   // Nobody rolls out the members of a test, and their clock may stand still.
-  if (host.holdsProcess)
-    opened.add({ close: member.parts.reachability.start(isLoggedOneOf(config.advertisePeerUrls)) });
+  if (host.holdsProcess) opened.add({ close: member.parts.reachability.start(fitsPeerFlags(config)) });
   const opening: (readonly string[])[] = [];
   for (const { urls, options } of clientPorts(config, seen, {
     ...common,

@@ -40,7 +40,7 @@ export class MemberReachability implements Reachability {
     private readonly deps: ReachabilityDeps,
   ) {}
 
-  /** Call it when the peer port is open, and the result to stop. `isAdvertised`: true for a URL of --initial-advertise-peer-urls. */
+  /** Call it when the peer port is open, and the result to stop. `isAdvertised`: false for a URL that a given --initial-advertise-peer-urls lacks. */
   start(isAdvertised: (url: string) => boolean): () => void {
     this.isAdvertised = isAdvertised;
     this.isFound = false;

@@ -73,6 +73,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     listenClientHttpUrls: values.urls("listen-client-http-urls"),
     listenMetricsUrls,
     advertisePeerUrls,
+    hasPeerUrlFlag: values.isGiven("initial-advertise-peer-urls"),
     advertiseClientUrls,
     clientTls,
     peerTls,

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { EtcdDiscoveryService } from "../../../src/server/bootstrap/discovery-service.js";
-import { urlTexts } from "../../../src/server/flags/urls.js";
+import { fitsPeerFlags, urlTexts } from "../../../src/server/flags/urls.js";
 import { configOf, load, mistakeOf, warningsOf } from "./loaded.js";
 
 describe("defaults are etcd's", () => {
@@ -35,6 +35,13 @@ describe("defaults are etcd's", () => {
     const config = await configOf(["--name=m1", "--initial-advertise-peer-urls=http://127.0.0.1:5"]);
     expect(config.dataDir).toBe("m1.etcd");
     expect(config.bootstrap.initialCluster).toBe("m1=http://127.0.0.1:5");
+  });
+
+  test("a restart without --initial-advertise-peer-urls is no move, which could keep a member unready", async () => {
+    const fits = async (...flags: string[]) => fitsPeerFlags(await configOf(flags))("http://m1:2380");
+    expect(await fits()).toBe(true);
+    expect(await fits("--initial-advertise-peer-urls=http://m1:2380")).toBe(true);
+    expect(await fits("--initial-advertise-peer-urls=https://m1:2380")).toBe(false);
   });
 
   test("a member that listens on all interfaces advertises the machine's address", async () => {
