@@ -121,7 +121,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
   const reachability = new MemberReachability(own, { ...context, cluster, identity });
-  const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests });
+  const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests, reachability });
   const changes = new MemberChanges(own, { ...context, decisions, leaders, lifecycle });
   const versions = new ClusterVersions(own, { ...context, requests });
   const programs = new MemberPrograms(own, { ...context, requests });

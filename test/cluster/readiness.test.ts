@@ -60,7 +60,7 @@ test("a member that only its flags move to TLS is not ready, and why advises no 
   expect(await report(first)).toContain(`[-]peer_links failed: this member ${unreachable}`);
 
   for (const at of [1, 0]) await logged(await restart(at, ...withTls(at)), unreachable);
-  await logged(first, "reaches no quorum");
+  expect(await logged(first, "reaches no quorum")).not.toContain("member force");
   const { stdout } = await quorate(first, "why");
   expect(stdout).toContain(`m3 ${unreachable}`);
   expect(stdout).not.toContain("member force");

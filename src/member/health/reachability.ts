@@ -55,6 +55,13 @@ export class MemberReachability implements Reachability {
     return this.isFound ? undefined : this.urlFailure;
   }
 
+  /** True if the flags have only turned TLS on or off at the stored URL. */
+  get hasOtherScheme(): boolean {
+    if (this.isFound || !this.hasMoved) return false;
+    const other = (url: string) => url.replace(/^https?/, (scheme) => (scheme === "http" ? "https" : "http"));
+    return this.storedUrls.map(other).some(this.isAdvertised);
+  }
+
   async unready(): Promise<string | undefined> {
     // After a start of all members, a load balancer would otherwise have none, although the cluster serves.
     if (this.deps.cluster.leader === this.options.memberId && !this.hasMoved) return undefined;

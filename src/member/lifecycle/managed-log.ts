@@ -23,6 +23,7 @@ import type { Settings, Timers } from "../settings.js";
 export type LifecycleOptions = Settings<"clusterId" | "memberId" | "name" | "requestTimeoutMs"> & Timers;
 
 export interface LifecycleDeps extends PartContext<"core" | "peers" | "clock" | "logger" | "fail"> {
+  readonly reachability: { readonly hasOtherScheme: boolean };
   readonly port: LifecyclePort;
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;

@@ -167,6 +167,9 @@ export class SelfManagement implements MemberLifecycle {
     const { name, memberId } = this.options;
     const command = forceCommand(identity.origin.dataId, core.state.membership.member(memberId)?.clientUrls);
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;
+    // The others probably run with the same mistake, and force would give up their writes.
+    if (this.deps.reachability.hasOtherScheme)
+      return [{ text, advice: "Restart the members with the scheme of their stored peer URLs" }];
     const who = core.state.auth.enabled ? " (as root: --user works without a quorum)" : "";
     const advice = `Start the other members. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
     return [{ text, advice }];
