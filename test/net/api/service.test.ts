@@ -118,6 +118,7 @@ describe("a learner", () => {
       hashKv: async () => ({ hash: 1, compactRevision: 0, hashRevision: 1 }),
     } as Partial<Member["upkeep"]>,
     health: { degradation: undefined },
+    reachability: { urlProblem: undefined },
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
     identity: oneCluster,
     gate: openGate,

@@ -40,13 +40,19 @@ export function startForTest(...start: ConstructorParameters<typeof TestProcess>
 
 /** Returns the path of a new network namespace. */
 async function makeNamespace(): Promise<string> {
-  const holder = startForTest("unshare", ["--net", "sh", "-ec", "ip link set lo up; echo up; exec sleep infinity"]);
+  const holder = startForTest("unshare", [
+    "--net",
+    "sh",
+    "-ec",
+    "ip link set lo up; echo up; exec sleep infinity",
+  ]);
   await holder.stdout.waitFor("its namespace", (line) => line === "up");
   return `/proc/${holder.pid}/ns/net`;
 }
 
 async function ip(namespace: string, ...commands: readonly string[]): Promise<void> {
-  for (const command of commands) await succeed("/", "nsenter", `--net=${namespace}`, "ip", ...command.split(" "));
+  for (const command of commands)
+    await succeed("/", "nsenter", `--net=${namespace}`, "ip", ...command.split(" "));
 }
 
 export const bridgeAddress = "10.0.0.254";
@@ -69,12 +75,23 @@ export interface Host {
 }
 
 /** The files of all hosts are in `folder`, which each of them sees as /hosts. */
-export async function startHost(template: string, folder: string, network: string, address: string): Promise<Host> {
+export async function startHost(
+  template: string,
+  folder: string,
+  network: string,
+  address: string,
+): Promise<Host> {
   const bundle = join(folder, address);
   const root = join(bundle, "files");
   mkdirSync(bundle, { recursive: true });
   // Nothing changes a file of /usr in place, so the hosts share those.
-  await succeed(bundle, "sh", "-ec", 'cp -al "$0" files; cd files; rm -r etc var; cp -a "$0/etc" "$0/var" .', template);
+  await succeed(
+    bundle,
+    "sh",
+    "-ec",
+    'cp -al "$0" files; cd files; rm -r etc var; cp -a "$0/etc" "$0/var" .',
+    template,
+  );
   const namespace = await makeNamespace();
   await ip(network, `link add name to${address} master hosts up type veth peer name eth0 netns ${namespace}`);
   await ip(namespace, `address add ${address}/24 dev eth0`, "link set eth0 up");
@@ -88,18 +105,30 @@ export async function startHost(template: string, folder: string, network: strin
   });
   const type = (script: string): Promise<FinishedProcess> => {
     const remember = `trap '{ export -p; echo "cd $PWD"; } >/terminal' EXIT`;
-    return runToEnd("runc", [state, "exec", id, "bash", "-ec", `exec 2>&1; source /terminal; ${remember}\n${script}`]);
+    return runToEnd("runc", [
+      state,
+      "exec",
+      id,
+      "bash",
+      "-ec",
+      `exec 2>&1; source /terminal; ${remember}\n${script}`,
+    ]);
   };
-  await expect.poll(async () => !runc.running || (await type("systemctl is-active basic.target")).code === 0, { interval: 500 }).toBe(true);
+  await expect
+    .poll(async () => !runc.running || (await type("systemctl is-active basic.target")).code === 0, {
+      interval: 500,
+    })
+    .toBe(true);
   expect(runc.running, runc.stderr.text).toBe(true);
   return { root, type };
 }
 
 /** Those of a container of Docker, and what systemd and Docker themselves need. */
-const capabilities = `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID
+const capabilities =
+  `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID
   SYS_CHROOT NET_ADMIN SYS_ADMIN SYS_PTRACE`
-  .split(/\s+/)
-  .map((name) => `CAP_${name}`);
+    .split(/\s+/)
+    .map((name) => `CAP_${name}`);
 
 function runtimeSpec(root: string, folder: string, network: string) {
   return {
@@ -121,7 +150,10 @@ function runtimeSpec(root: string, folder: string, network: string) {
       { destination: "/hosts", type: "bind", source: folder, options: ["bind"] },
     ],
     linux: {
-      namespaces: [{ type: "network", path: network }, ...["pid", "ipc", "uts", "mount", "cgroup"].map((type) => ({ type }))],
+      namespaces: [
+        { type: "network", path: network },
+        ...["pid", "ipc", "uts", "mount", "cgroup"].map((type) => ({ type })),
+      ],
       // Docker puts /dev/console on the device list of each container, which must be within that of its host.
       resources: { devices: [{ allow: true, type: "c", major: 5, minor: 1, access: "rwm" }] },
       readonlyPaths: ["/proc/sys/fs", "/proc/sys/kernel", "/proc/sys/vm"],

@@ -33,7 +33,13 @@ async function startSite(name: string, addresses: readonly string[]) {
   mkdirSync(join(folder, "s3/backups"), { recursive: true });
   const minio = [await condaTool("minio"), "server", `--address=${bucketAddress}`, join(folder, "s3")];
   startForTest("nsenter", [`--net=${network}`, ...minio], {
-    env: { HOME: folder, MINIO_ROOT_USER: "your-access-key", MINIO_ROOT_PASSWORD: "your-secret-key", MINIO_UPDATE: "off", MINIO_BROWSER: "off" },
+    env: {
+      HOME: folder,
+      MINIO_ROOT_USER: "your-access-key",
+      MINIO_ROOT_PASSWORD: "your-secret-key",
+      MINIO_UPDATE: "off",
+      MINIO_BROWSER: "off",
+    },
   });
   const start = (address: string) => startHost(join(directory.path, "template"), folder, network, address);
   const admin = await start("10.0.0.100");
@@ -73,7 +79,10 @@ async function typePage(name: string, hostsOf: (firstLine: string) => readonly H
         return { code, lines: comparable(stdout) };
       };
       if (shown === undefined) expect((await type()).code, `${script}${printed}`).toBe(0);
-      else await expect.poll(type, { message: script, interval: 2_000 }).toEqual({ code: 0, lines: comparable(shown) });
+      else
+        await expect
+          .poll(type, { message: script, interval: 2_000 })
+          .toEqual({ code: 0, lines: comparable(shown) });
     }
   }
 }
@@ -88,7 +97,13 @@ if (refusal !== undefined) leaveOut(Object.values(titles), refusal);
 else {
   beforeAll(async () => {
     directory = await makeTempDir("production");
-    const build = [join(repositoryRoot, "packaging/main.mjs"), "--large", "--output=packages", "deb", "image"];
+    const build = [
+      join(repositoryRoot, "packaging/main.mjs"),
+      "--large",
+      "--output=packages",
+      "deb",
+      "image",
+    ];
     await succeed(directory.path, process.execPath, ...build);
     await makeHostTemplate(join(directory.path, "template"));
   });
@@ -108,7 +123,8 @@ else {
     const { admin } = await startSite("compose", []);
     const plugin = join(admin.root, "usr/lib/docker/cli-plugins/docker-compose");
     cpSync(await condaTool("docker-compose"), plugin, { dereference: true });
-    const engine = "systemd-run --service-type=notify -p Delegate=yes dockerd --exec-opt native.cgroupdriver=cgroupfs";
+    const engine =
+      "systemd-run --service-type=notify -p Delegate=yes dockerd --exec-opt native.cgroupdriver=cgroupfs";
     const { code, stdout } = await admin.type(`${engine} || { journalctl -n 50; false; }`);
     expect(code, stdout).toBe(0);
     await typePage("compose.md", () => [admin]);
