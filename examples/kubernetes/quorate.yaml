@@ -148,6 +148,10 @@ spec:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 10
             failureThreshold: 6
+          # The Service must drop the pod before the member sends its clients away, or they come back to it. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              sleep: { seconds: 3 }
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
             # For commands in kubectl exec. With an emptyDir, kubectl drain would need another flag.

@@ -47,7 +47,7 @@ helmTest(
 helmTest("each render is the same, at an upgrade too, and has no hook or script", async () => {
   const first = await render(everything);
   expect(await render(everything, "--is-upgrade")).toBe(first);
-  expect(first).not.toMatch(/helm\.sh\/hook|lifecycle:|initContainers:|exec:/);
+  expect(first).not.toMatch(/helm\.sh\/hook|postStart:|initContainers:|exec:/);
 });
 
 helmTest("a change of replicas restarts no pod, and one of recipients does", async () => {
@@ -193,4 +193,12 @@ helmTest.each([
   ["backup.url=s3://b,backup.recipients={age1a},backup.verify.schedule=@daily", "needs a private key"],
 ])("%s is refused", async (setting, reason) => {
   await expect(render("--set", setting)).rejects.toThrow(new RegExp(`Error: .*${reason}`, "s"));
+});
+
+helmTest.each([
+  ["1.29.9", undefined],
+  ["1.30.2-eks-1", { preStop: { sleep: { seconds: 3 } } }],
+])("a pod delays its stop only where the kubelet can sleep: Kubernetes %s", async (version, lifecycle) => {
+  const [set] = await objectsOf("StatefulSet", `--kube-version=${version}`);
+  expect(set.spec.template.spec.containers[0].lifecycle).toEqual(lifecycle);
 });

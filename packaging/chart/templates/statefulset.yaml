@@ -89,6 +89,12 @@ spec:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 10
             failureThreshold: 6
+          {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
+          # The Service must drop the pod before the member sends its clients away, or they come back to it. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              sleep: { seconds: 3 }
+          {{- end }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
             {{- $mounted := list }}
