@@ -69,7 +69,7 @@ test("list shows the ranges on both sides of a gap", async () => {
   const { out } = await backup("list", directory.path);
   // No quorum has confirmed the times of this member.
   expect(out).toMatch(
-    /Z +2 +\S+Z +3 +then a gap: .*\n.*Z +2 +\S+Z +3 +times .* rough.*\n.*Z +5 +\S+Z +6 +restored by default/,
+    /Z +2 +\S+Z +3 +times .* rough.*\n.*Z +2 +\S+Z +3 +then a gap: (?:.*\n)+.*Z +5 +\S+Z +6 +restored by default\s*$/,
   );
   const { series } = JSON.parse((await backup("list", directory.path, "-w", "json")).out);
   expect(series).toMatchObject([{ clusterId: "7", snapshots: [{ revision: 2 }, { revision: 5 }] }]);

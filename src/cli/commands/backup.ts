@@ -112,14 +112,15 @@ function rowsOf({ location, isDefault, ranges }: SeriesRanges): Rows["rows"] {
       ...(isDefault && at === ranges.length - 1 ? ["restored by default"] : []),
       ...(gap === undefined ? [] : [`then a gap: ${gap}`]),
     ];
+    // The last row is the newest state.
     return [
-      [location, ...cellsOf(from), ...cellsOf(to), notes.join("; ")],
       ...rough.map((part) => [
         location,
         ...cellsOf(part.from),
         ...cellsOf(part.to),
         "times in this part are rough",
       ]),
+      [location, ...cellsOf(from), ...cellsOf(to), notes.join("; ")],
     ];
   });
 }

@@ -87,6 +87,18 @@ describe("an unreadable segment", () => {
     expect(chosen).toMatchObject({ revision: 3, warning: expect.stringContaining("permission denied") });
   });
 
+  test("is listed as a gap", async () => {
+    const cluster = await running(plain);
+    await (await cluster.start(plain)).write(1);
+    await denyLastSegment(cluster);
+    await cluster.pass(hourMs);
+    const [series] = await listRestorable(cluster.log.directory, Date.now());
+    expect(series!.ranges).toMatchObject([
+      { to: { revision: 3 }, gap: expect.stringContaining("permission denied") },
+      { from: { revision: 4 } },
+    ]);
+  });
+
   test("stays, because it may have writes that a forced cluster has lost", async () => {
     const cluster = await running(plain);
     await (await cluster.start(plain)).write(1);
