@@ -30,6 +30,20 @@ async function slowLinks({ victims, ground }: Field): Promise<() => unknown> {
 
 export const causes: readonly Cause[] = [
   {
+    // First, because no member can be added soon after a restart.
+    name: "a learner that never starts",
+    alerts: ["RebuildBlocked warning"],
+    begin: async ({ victims }) => {
+      await using client = victims.connect();
+      // No peer answers at a client URL.
+      const { member } = await client.cluster.memberAdd([victims.urls[0]!], { learner: true });
+      return async () => {
+        await using cleaner = victims.connect();
+        await cleaner.cluster.memberRemove(member!.ID);
+      };
+    },
+  },
+  {
     name: "slow links",
     alerts: ["etcdMemberCommunicationSlow warning"],
     begin: slowLinks,
@@ -137,19 +151,6 @@ export const causes: readonly Cause[] = [
     begin: async ({ victims }) => {
       await Promise.all([victims.kill(0), victims.kill(1)]);
       return () => victims.restartAll();
-    },
-  },
-  {
-    name: "a learner that never starts",
-    alerts: ["RebuildBlocked warning"],
-    begin: async ({ victims }) => {
-      await using client = victims.connect();
-      // No peer answers at a client URL.
-      const { member } = await client.cluster.memberAdd([victims.urls[0]!], { learner: true });
-      return async () => {
-        await using cleaner = victims.connect();
-        await cleaner.cluster.memberRemove(member!.ID);
-      };
     },
   },
   {
