@@ -39,7 +39,9 @@ test("the page keeps a confirmed write that only the standby has", async () => {
   const [first, ...others] = primary.map((member) => start(member));
   start(standby, "--standby-of", primary.map(clientUrl).join());
   await succeeds(() => atSurvivor.kv.put("a", "1"));
-  await succeeds(() => atSurvivor.standby.wait());
+  // Only the member from which the standby reads can answer, and it may be any of them.
+  await using atAny = clientOf(primary);
+  await succeeds(() => atAny.standby.wait());
   await first!.process.kill();
   await succeeds(() => atOthers.kv.put("payment", "done"));
   await succeeds(() => atOthers.standby.wait());
