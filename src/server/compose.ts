@@ -28,7 +28,7 @@ import { afterRemoval, decideStart, type Restart } from "./decide-start.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
-import { fitsPeerFlags, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
+import { isLoggedOneOf, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
@@ -278,6 +278,11 @@ function diskOf(directory: string): ExtensionContext["disk"] {
 
 function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
+}
+
+/** Returns a test whether the flags agree with a stored peer URL. A restart may leave the flag out, and its default is no move. */
+export function fitsPeerFlags(config: ServerConfig): (url: string) => boolean {
+  return config.hasPeerUrlFlag ? isLoggedOneOf(config.advertisePeerUrls) : () => true;
 }
 
 /** The client URLs that this member publishes. Port 0 is replaced by the port that the system chose. */

@@ -111,14 +111,6 @@ export function isLoggedOneOf(urls: readonly ServerUrl[]): (text: string) => boo
   return (text) => loggedUrls([text]).some(isOneOf(urls));
 }
 
-/** Returns a test whether the flags agree with a stored peer URL. A restart may leave the flag out, and its default is no move. */
-export function fitsPeerFlags(config: {
-  readonly advertisePeerUrls: readonly ServerUrl[];
-  readonly hasPeerUrlFlag: boolean;
-}): (text: string) => boolean {
-  return config.hasPeerUrlFlag ? isLoggedOneOf(config.advertisePeerUrls) : () => true;
-}
-
 /** Returns the texts of the URLs, for log lines and other members. */
 export function urlTexts(urls: readonly ServerUrl[]): readonly string[] {
   return urls.map((url) => url.text);
