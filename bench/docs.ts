@@ -1,4 +1,4 @@
-/** Writes the published figures of bench/results/table.json into docs/reference/performance.md, between the marks that stand there. */
+/** Writes the published figures of bench/results into docs/reference/performance.md, between the marks that stand there. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { repositoryRoot } from "../test/support/server-binary.js";
@@ -24,6 +24,7 @@ export function replaceSection(document: string, name: string, text: string): st
 /** Metrics of which a row has several. */
 const titled: ReadonlyMap<Metric, string> = new Map([
   ["serverCpu", "CPU time per request"],
+  ["cpu", "CPU time"],
   ["p50", "p50"],
   ["p99", "p99"],
 ]);
@@ -52,9 +53,13 @@ export function tableText(result: TableResult): string {
   ].join("\n\n");
 }
 
+async function keptText(name: string): Promise<string> {
+  const result = await readResult(join(resultsDirectory, name));
+  return result?.kind === "table" ? tableText(result) : missingText;
+}
+
 export async function writeDocs(): Promise<void> {
   const document = await readFile(documentPath, "utf8");
-  const result = await readResult(join(resultsDirectory, "table.json"));
-  const text = result?.kind === "table" ? tableText(result) : missingText;
-  await writeFile(documentPath, replaceSection(document, "table", text));
+  const parts = [await keptText("table.json"), "### After ten minutes", await keptText("warm.json")];
+  await writeFile(documentPath, replaceSection(document, "table", parts.join("\n\n")));
 }

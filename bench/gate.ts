@@ -1,10 +1,11 @@
 /**
- * `npm run bench -- --gate`: is this tree as fast as an earlier release, in the rows that users feel most? Takes five minutes. What looks
+ * `npm run bench -- --gate`: is this tree as fast as an earlier release, in the rows that users feel most? Takes 12 minutes. What looks
  * slower is measured again, because other work on the machine can hit one of two servers.
  */
 import { type RowResult, type Samples, sides } from "./results.js";
 import { type Row, rows } from "./rows.js";
-import { median, metrics } from "./statistics.js";
+import { type Metric, median, metrics } from "./statistics.js";
+import { steadyRows } from "./steady-rows.js";
 
 /** Below this part of the other release's speed, the gate is closed. */
 export const speedMin = 0.95;
@@ -14,14 +15,25 @@ const felt: readonly string[] = [
   ...["put-4kb", "put-100kb", "list-4kb", "watch-10x100", "keep-alive-1000c"],
 ];
 
-export const gateRows: readonly Row[] = rows.filter(({ id }) => felt.includes(id));
+export function gateRows(only: RegExp): readonly Row[] {
+  const chosen = [...steadyRows, ...rows.filter(({ id }) => felt.includes(id))].filter(({ id }) =>
+    only.test(id),
+  );
+  if (chosen.length === 0) throw new Error(`no row of the gate matches ${only.source}`);
+  return chosen;
+}
+
+/** A fixed rate has no throughput to compare, and its p99 is too noisy. */
+export function judgedMetrics({ samples }: RowResult): readonly Metric[] {
+  const found = (["cpu", "p50"] as const).filter((metric) => samples.ours?.[metric] !== undefined);
+  return samples.ours?.throughput === undefined && found.length > 0 ? found : ["throughput"];
+}
 
 /**
  * How fast we are beside the other release: 1 if equally fast, less if slower. Undefined if one of both was not measured. Each run is
  * compared with the one beside it, because the machine itself can be twice as fast a minute later.
  */
-export function speedOf({ samples }: Pick<RowResult, "samples">): number | undefined {
-  const metric = samples.ours?.throughput === undefined ? "p50" : "throughput";
+export function speedOf({ samples }: RowResult, metric: Metric): number | undefined {
   const [ours = [], theirs = []] = sides.map((side) => samples[side]?.[metric]);
   const pairs = Math.min(ours.length, theirs.length);
   if (pairs === 0) return undefined;
@@ -29,7 +41,8 @@ export function speedOf({ samples }: Pick<RowResult, "samples">): number | undef
   return median(metrics[metric].better === "more" ? speeds : speeds.map((speed) => 1 / speed));
 }
 
-export const isSlower = (row: RowResult): boolean => (speedOf(row) ?? 0) < speedMin;
+export const isSlower = (row: RowResult): boolean =>
+  judgedMetrics(row).some((metric) => (speedOf(row, metric) ?? 0) < speedMin);
 
 /** All runs of a row that was measured twice. */
 export function joined(first: RowResult, second: RowResult): RowResult {

@@ -40,6 +40,8 @@ export interface Load {
   readonly requests: number;
   readonly durationMs: number;
   readonly keys: number;
+  /** Of the workload `kubernetes`. */
+  readonly nodes: number;
   readonly from: number;
   readonly valueBytes: number;
   readonly limit: number;
@@ -80,6 +82,7 @@ function argsOf(endpoints: readonly string[], load: Load): readonly string[] {
     ...["-keys", String(load.keys), "-from", String(load.from), "-value-bytes", String(load.valueBytes)],
     ...["-limit", String(load.limit), "-background-puts", String(load.backgroundPuts)],
     ...["-streams", String(load.streams), "-watches", String(load.watches), "-rate", String(load.rate)],
+    ...["-nodes", String(load.nodes)],
     ...["-token", load.token, ...(load.reconnect ? ["-reconnect"] : [])],
     ...(load.tls === undefined ? [] : ["-ca", load.tls.ca]),
     ...(load.tls === undefined ? [] : ["-cert", load.tls.client.cert, "-key", load.tls.client.key]),
@@ -88,8 +91,8 @@ function argsOf(endpoints: readonly string[], load: Load): readonly string[] {
 }
 
 /**
- * Calls `started` when all connections and streams are open and the measurement starts; `stop` ends a run of single requests early. Throws
- * if a request failed, because the figures would then be wrong.
+ * Calls `started` when all connections and streams are open and the measurement starts; `stop` ends a run of single requests early, or an
+ * open loop. Throws if a request failed, because the figures would then be wrong.
  */
 export async function runLoad(
   binary: string,

@@ -6,7 +6,7 @@ import { quorateVersion } from "../src/base/etcd/version.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/server-binary.js";
 import { measureBackups } from "./backups.js";
 import { writeDocs } from "./docs.js";
-import { gateRows, isSlower, joined, speedMin, speedOf } from "./gate.js";
+import { gateRows, isSlower, joined, judgedMetrics, speedMin, speedOf } from "./gate.js";
 import { buildGenerator } from "./generator.js";
 import { measureGrowth } from "./growth.js";
 import type { Bench } from "./measure.js";
@@ -63,6 +63,7 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
   const chosen = rows.filter(
     (row) =>
       options.only.test(row.id) &&
+      (!options.warm || row.kind === "steady") &&
       // A large store takes minutes to write.
       ((row.kind !== "large" && row.kind !== "phase") || options.only.source !== /(?:)/.source) &&
       !(options.quick && row.kind !== "heavy" && "keys" in row && row.keys > 200_000),
@@ -75,7 +76,7 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
     ...{ kind: "table", startedAt: new Date().toISOString(), client: options.client, runs: options.runs },
     ...{ quick: options.quick, versions: versionsOf(servers), machine, rows: [] },
   };
-  const table = options.against === undefined ? "table" : "against";
+  const table = options.against !== undefined ? "against" : options.warm ? "warm" : "table";
   const path = resultPath(options, options.client === "lean" ? `${table}-lean` : table);
   const finished = (row: RowResult): void => {
     result.rows.push(row);
@@ -95,28 +96,28 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
 }
 
 async function runGate(bench: Bench, launches: Launches): Promise<void> {
-  const measure = async (chosen: typeof gateRows): Promise<readonly RowResult[]> => {
+  const all = gateRows(bench.options.only);
+  const speeds = (row: RowResult): string =>
+    judgedMetrics(row)
+      .map((metric) => `${metric} ${speedOf(row, metric)?.toFixed(2) ?? "-"}`)
+      .join(", ");
+  const measure = async (chosen: typeof all): Promise<readonly RowResult[]> => {
     const results: RowResult[] = [];
     await measureRows(bench, launches, chosen, (row) => {
       results.push(row);
-      bench.say(`${row.title}: ${speedOf(row)?.toFixed(2)}`);
+      bench.say(`${row.id}: ${speeds(row)}`);
     });
     return results;
   };
-  const first = await measure(gateRows);
+  const first = await measure(all);
   const doubtful = first.filter(isSlower).map(({ id }) => id);
   if (doubtful.length > 0) bench.say("again, what looks slower");
-  const second =
-    doubtful.length === 0 ? [] : await measure(gateRows.filter(({ id }) => doubtful.includes(id)));
+  const second = doubtful.length === 0 ? [] : await measure(all.filter(({ id }) => doubtful.includes(id)));
   const results = first.map((row) => {
     const again = second.find(({ id }) => id === row.id);
     return again === undefined ? row : joined(row, again);
   });
-  const lines = results.map((row) => [
-    row.title,
-    speedOf(row)?.toFixed(2) ?? "-",
-    isSlower(row) ? "slower" : "ok",
-  ]);
+  const lines = results.map((row) => [row.title, speeds(row), isSlower(row) ? "slower" : "ok"]);
   console.log(plainTable([["row", `speed of ${bench.options.against}`, `≥ ${speedMin}`], ...lines]));
   if (results.some(isSlower)) process.exitCode = 1;
 }

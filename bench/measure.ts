@@ -3,6 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Load, type LoadSummary, runLoad } from "./generator.js";
 import type { BenchOptions } from "./options.js";
 import type { RowResult, Samples, Side } from "./results.js";
+import type { FillPlan } from "./row.js";
 import { loadKeys, valueBytes } from "./rows.js";
 import { BenchCluster, type ClusterSettings, type Launch, type Launches } from "./servers.js";
 import { type Metric, percentile } from "./statistics.js";
@@ -15,6 +16,7 @@ const fillClients = 300;
 const fillBytesMax = 32e6;
 const fillClientsPerConnection = 10;
 /** These give the time limit for filling a store. */
+const fillStartMs = 10_000;
 const fillKeysPerSecondMin = 1_000;
 const fillBytesPerSecondMin = 10e6;
 
@@ -39,6 +41,7 @@ export function loadOf(options: BenchOptions, more: Partial<Load>): Load {
     },
     ...{
       keys: loadKeys,
+      nodes: 1,
       from: 0,
       valueBytes,
       limit: 0,
@@ -53,12 +56,6 @@ export function loadOf(options: BenchOptions, more: Partial<Load>): Load {
     },
     ...more,
   };
-}
-
-export interface FillPlan {
-  readonly keys: number;
-  readonly from?: number;
-  readonly valueBytes?: number;
 }
 
 /** Writes the keys numbered from `from` to below `keys` once each, in mixed order. */
@@ -78,7 +75,7 @@ export async function fill(
       ...{ client: "lean", workload: "fill", keys, from, clients, valueBytes: bytes },
       connections: Math.ceil(clients / fillClientsPerConnection),
       tls: cluster.tls,
-      ...{ requests, durationMs: ((keys - from) / perSecondMin) * 1000 },
+      ...{ requests, durationMs: fillStartMs + ((keys - from) / perSecondMin) * 1000 },
     }),
   );
   if (filled.requests < requests)
@@ -107,6 +104,13 @@ export interface LoadFigures {
   readonly written: number | undefined;
 }
 
+export function latenciesOf({ latencyBuckets }: LoadSummary): Pick<LoadFigures, "p50" | "p99"> {
+  return {
+    p50: percentile(latencyBuckets, 0.5) / tenthsPerMs,
+    p99: percentile(latencyBuckets, 0.99) / tenthsPerMs,
+  };
+}
+
 /** `started`: as for `runLoad`. */
 export async function measureLoad(
   bench: Bench,
@@ -129,8 +133,7 @@ export async function measureLoad(
   const written = cluster.writtenBytes - before.written;
   return {
     throughput: summary.requests / summary.seconds,
-    p50: percentile(summary.latencyBuckets, 0.5) / tenthsPerMs,
-    p99: percentile(summary.latencyBuckets, 0.99) / tenthsPerMs,
+    ...latenciesOf(summary),
     serverCpu: (used * 1e6) / summary.requests,
     generatorCpu: (summary.cpuSeconds * 1e6) / summary.requests,
     written: load.workload === "put" ? written / (summary.requests * load.valueBytes) : undefined,

@@ -22,6 +22,8 @@ export interface BenchOptions {
   readonly runs: number;
   /** Short runs and no row with a million keys: shows that everything works, not figures to publish. */
   readonly quick: boolean;
+  /** Only the rows of steady-rows.ts, on clusters that have run for ten minutes. */
+  readonly warm: boolean;
   /** Selects rows by their ids, or files of bench/micro by their names. */
   readonly only: RegExp;
   readonly client: LoadClient;
@@ -41,15 +43,17 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --runs N           interleaved runs of each row (5; 1 with --quick)
   --quick            short runs, nothing with a million keys
   --only PATTERN     rows whose id matches (a regular expression); --list shows the ids
-  --published        the rows of docs/reference/performance.md, in about ten minutes with --runs 3
+  --published        the rows of docs/reference/performance.md, in about 15 minutes with --runs 3
+  --warm             only the first rows, on clusters that have run for ten minutes; about 20 minutes with --runs 3
   --client NAME      grpc-go, or lean (HTTP/2 with nothing around it)
   --dir DIRECTORY    where the servers keep their data while they run (the system's temporary directory)
   --server FILE      our server, where it is not bin/etcd of this tree
   --against [COMMIT] beside an older commit of this repository in place of etcd; the last release if none is named
   --out FILE         where the figures go as JSON (bench/results/<kind>.tmp.json)
-  --write-docs       put the figures of bench/results/table.json into docs/reference/performance.md; alone: measure nothing
+  --write-docs       put the figures of bench/results/table.json and warm.json into docs/reference/performance.md; alone: measure nothing
 Instead of the table:
-  --gate             ten rows beside the last release or --against COMMIT, in five minutes; status 1 if one is slower than 0.95
+  --gate             16 rows beside the last release or --against COMMIT, in about 12 minutes; status 1 if one is slower than 0.95;
+                     --only selects among them
   --growth           how cost grows with clients, value size, keys and members
   --profile          where the CPU time of a put and of a get goes, by file
   --pauses           how late the event loop is while requests of all kinds arrive at once
@@ -78,6 +82,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     options: {
       runs: { type: "string" },
       quick: { type: "boolean", default: false },
+      warm: { type: "boolean", default: false },
       only: { type: "string" },
       published: { type: "boolean", default: false },
       client: { type: "string", default: "grpc-go" },
@@ -109,10 +114,12 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     ["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
   ).filter((mode) => values[mode]);
   if (modes.length > 1) throw new Error(`choose one: ${modes.map((mode) => `--${mode}`).join(", ")}`);
+  if (values.warm && values.gate) throw new Error("choose one: --gate, --warm");
   return {
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),
     runs,
     quick: values.quick,
+    warm: values.warm,
     only: values.published ? publishedRows : new RegExp(values.only ?? positionals[0] ?? ""),
     client: values.client,
     directory: values.dir,

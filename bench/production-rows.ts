@@ -1,4 +1,4 @@
-/** Rows of servers as people run them: with TLS, with distance between members, with mixed work, without work, and without a leader. */
+/** Rows of servers as people run them: with TLS, with distance between members, with mixed work, and without a leader. */
 import { commitRows } from "./commit-rows.js";
 import type { Load } from "./generator.js";
 import type { LoadRow, RowBase } from "./row.js";
@@ -24,12 +24,6 @@ export interface LeaderlessRow extends RowBase {
   readonly signal: "SIGTERM" | "SIGKILL";
 }
 
-/** CPU time of members without any request. */
-export interface RestRow extends RowBase {
-  readonly kind: "rest";
-  readonly members: 1 | 3;
-}
-
 /** One client that sends few requests, as in most clusters. */
 export interface OrdinaryRow extends RowBase {
   readonly kind: "ordinary";
@@ -39,7 +33,7 @@ export interface OrdinaryRow extends RowBase {
   readonly state: "new" | "warm" | "busy";
 }
 
-export type ProductionRow = MixRow | LeaderlessRow | RestRow | OrdinaryRow;
+export type ProductionRow = MixRow | LeaderlessRow | OrdinaryRow;
 
 const notBehind: readonly Target[] = [
   { metric: "p50", bound: 1 },
@@ -74,6 +68,16 @@ function secureRows(security: "tls" | "mutual-tls"): readonly LoadRow[] {
   };
   return [...requests, connecting];
 }
+
+const secureClusterRows = (["put", "get"] as const).map(
+  (workload): LoadRow => ({
+    ...{ ...common, members: 3, security: "mutual-tls", workload, clients: 100, connections: 10 },
+    requests: workload === "put" ? 40_000 : 0,
+    id: `${workload}-tls-3m-100c`,
+    title: `${workload === "put" ? "put 256 B" : "linearizable get"}, 3 members with TLS, 100 clients`,
+    targets: [{ metric: "throughput", bound: 2 }],
+  }),
+);
 
 const commitTargets: readonly Target[] = [
   { metric: "p50", bound: 0.8 },
@@ -156,14 +160,6 @@ const leaderlessRows = (["SIGTERM", "SIGKILL"] as const).map(
   }),
 );
 
-const restRows = ([1, 3] as const).map(
-  (members): RestRow => ({
-    ...{ kind: "rest", members, targets: [{ metric: "atRest", bound: 1 }] },
-    id: `rest-${members}m`,
-    title: `CPU time at rest, ${members} member${members === 1 ? "" : "s"}`,
-  }),
-);
-
 const states = { new: "first 15 s", warm: "warm", busy: "on a busy machine" } as const;
 
 const ordinaryRows = ([1, 3] as const).flatMap((members) =>
@@ -188,13 +184,9 @@ const ordinaryRows = ([1, 3] as const).flatMap((members) =>
 export const productionLoadRows: readonly LoadRow[] = [
   ...secureRows("tls"),
   ...secureRows("mutual-tls"),
+  ...secureClusterRows,
   ...distantRows,
   ...commitRows,
 ];
 
-export const productionRows: readonly ProductionRow[] = [
-  ...mixRows,
-  ...leaderlessRows,
-  ...restRows,
-  ...ordinaryRows,
-];
+export const productionRows: readonly ProductionRow[] = [...mixRows, ...leaderlessRows, ...ordinaryRows];

@@ -1,4 +1,4 @@
-/** Measures mixed loads, the time without a leader, and the CPU time at rest. */
+/** Measures mixed loads, the time without a leader, and single clients with few requests. */
 import { spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../src/client/index.js";
@@ -29,16 +29,13 @@ const newKeys = 50;
 const warmingRequests = 5_000;
 const warmingMsMax = 60_000;
 const busyLoops = 8;
-/** Background work after the puts has ended then. */
-const peaceMs = 12_000;
-const restMs = { full: 20_000, quick: 5_000 } as const;
 /** A put begins this often. It is the precision of the time without a leader. */
 const putEveryMs = 5;
 const beforeSignalMs = 500;
 /** etcd needs up to two seconds for an election, and more if nobody wins the first. */
 const observedMs = 6_000;
 
-/** Starts new clusters for the row, because some rows end members or need them idle. */
+/** Starts new clusters for the row, because some rows end members or need them new. */
 export async function measureProductionRow(
   bench: Bench,
   launches: Launches,
@@ -75,9 +72,6 @@ async function measureOnce(
       await interleave(clusters, bench.options.runs, async (cluster) => {
         addFigures(samplesOf(result, cluster), { leaderless: await leaderlessMs(cluster, row.signal) });
       });
-      break;
-    case "rest":
-      await measureRest(bench, clusters, result);
       break;
     case "ordinary":
       await measureOrdinary(bench, clusters, row, result);
@@ -155,25 +149,6 @@ async function leaderlessMs(cluster: BenchCluster, signal: LeaderlessRow["signal
 /** Enough of these requests to warm a member that will get few. */
 function asFastAsPossible(load: Load): Load {
   return { ...load, rate: 0, requests: warmingRequests, durationMs: warmingMsMax };
-}
-
-/** Measures both servers at the same time, because idle servers do not disturb each other. */
-async function measureRest(bench: Bench, clusters: Clusters, result: RowResult): Promise<void> {
-  const spanMs = bench.options.quick ? restMs.quick : restMs.full;
-  await delay(peaceMs);
-  for (let run = 0; run < bench.options.runs; run++) {
-    const before = Object.values(clusters).map((cluster) => ({
-      cluster,
-      seconds: cluster.threadsCpuSeconds,
-    }));
-    const startedMs = performance.now();
-    await delay(spanMs);
-    const seconds = (performance.now() - startedMs) / 1000;
-    for (const { cluster, seconds: used } of before)
-      addFigures(samplesOf(result, cluster), {
-        atRest: (100 * (cluster.threadsCpuSeconds - used)) / seconds,
-      });
-  }
 }
 
 /** Measures the servers in turns. */

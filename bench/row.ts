@@ -9,6 +9,13 @@ export interface RowBase {
   readonly targets: readonly Target[];
 }
 
+/** The keys that `fill` writes. */
+export interface FillPlan {
+  readonly keys: number;
+  readonly from?: number;
+  readonly valueBytes?: number;
+}
+
 /** Requests by closed-loop clients. */
 export interface LoadRow extends RowBase, Network {
   readonly kind: "load";

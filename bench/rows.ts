@@ -5,6 +5,7 @@ import { type LargeRow, largeRows, type PhaseRow, phaseRows } from "./large-rows
 import { type ProductionRow, productionLoadRows, productionRows } from "./production-rows.js";
 import type { LoadRow, RowBase } from "./row.js";
 import type { Target } from "./statistics.js";
+import { restRow, type SteadyRow, steadyRows } from "./steady-rows.js";
 import { type HoldRow, holdRows, type StreamRow, streamRows } from "./stream-rows.js";
 
 /** A measurement of one member that stores many keys. */
@@ -36,6 +37,7 @@ export interface OperationRow extends RowBase {
 }
 
 export type Row =
+  | SteadyRow
   | LoadRow
   | TokenRow
   | StreamRow
@@ -250,6 +252,8 @@ const operationRows: readonly OperationRow[] = [
 ];
 
 export const rows: readonly Row[] = [
+  ...steadyRows,
+  restRow(1),
   ...loadRows(),
   ...tokenRows,
   ...productionLoadRows,

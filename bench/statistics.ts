@@ -52,8 +52,8 @@ export const metrics = {
   withToken: { unit: "%", better: "more" },
   /** The longest time without a successful put while the leader ends. */
   leaderless: { unit: "ms", better: "less" },
-  /** CPU time of all members without requests, in percent of one core. */
-  atRest: { unit: "%", better: "less" },
+  /** CPU time of all members, in percent of one core. */
+  cpu: { unit: "%", better: "less" },
 } as const;
 export type Metric = keyof typeof metrics;
 

@@ -25,6 +25,7 @@ import { newResult, type RowResult } from "./results.js";
 import type { LoadRow } from "./row.js";
 import type { OperationRow, Row, StoreRow, TokenRow } from "./rows.js";
 import type { Launches } from "./servers.js";
+import { measureColdRows, measureWarmRows } from "./steady-suite.js";
 import type { StreamRow } from "./stream-rows.js";
 import { measureHoldRow, measureStreamRow } from "./stream-suites.js";
 import { measureTokens } from "./token-suite.js";
@@ -51,6 +52,8 @@ export async function measureRows(
   rows: readonly Row[],
   finished: (row: RowResult) => void,
 ): Promise<void> {
+  const steady = rows.filter((row) => row.kind === "steady");
+  await (bench.options.warm ? measureWarmRows : measureColdRows)(bench, launches, steady, finished);
   // Rows that need the same store share it.
   const groups = new Map<string, LoadRow[]>();
   for (const row of rows) {
@@ -92,7 +95,7 @@ export async function measureRows(
 }
 
 function isProductionRow(row: Row): row is ProductionRow {
-  return ["mix", "leaderless", "rest", "ordinary"].includes(row.kind);
+  return ["mix", "leaderless", "ordinary"].includes(row.kind);
 }
 
 /** Rows on a store of many keys. */

@@ -42,7 +42,7 @@ export const metricNames: Readonly<Record<Metric, string>> = {
   written: "written for each byte",
   withToken: "rate with a token",
   leaderless: "time",
-  atRest: "CPU time",
+  cpu: "CPU time",
 };
 
 /**

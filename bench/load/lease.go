@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"sync"
 	"time"
-
-	"google.golang.org/protobuf/encoding/protowire"
 )
 
 const (
@@ -85,12 +83,7 @@ func (j *keepAliveJob) prepare(client streamClient) error {
 		if err != nil {
 			return err
 		}
-		visit(message, func(field protowire.Number, number uint64, _ []byte) bool {
-			if field == 2 {
-				c.lease = number
-			}
-			return true
-		})
+		c.lease = varintOf(message, 2)
 		c.request = appendVarint(nil, 1, c.lease)
 		// The first request of a client is never measured.
 		if err := c.stream.send(c.request); err != nil {
@@ -102,14 +95,7 @@ func (j *keepAliveJob) prepare(client streamClient) error {
 }
 
 func (c *keepAliveClient) receive(message []byte) []byte {
-	seconds := uint64(0)
-	visit(message, func(field protowire.Number, number uint64, _ []byte) bool {
-		if field == 3 {
-			seconds = number
-		}
-		return true
-	})
-	if seconds != leaseSeconds {
+	if seconds := varintOf(message, 3); seconds != leaseSeconds {
 		c.worker.fail(fmt.Errorf("a lease was kept alive for %d seconds", seconds))
 	}
 	if !c.job.plan.measuring.Load() {

@@ -1,5 +1,5 @@
-// The load generator of the benchmark. Each client sends one request, waits for the answer and sends the next. The same
-// program measures every etcd v3 server.
+// The load generator of the benchmark. Each client sends one request, waits for the answer and sends the next, except in the
+// open loops of steady.go. The same program measures every etcd v3 server.
 //
 // Protobuf messages are written and read by hand, so the CPU time of a client is mostly that of its gRPC library:
 // "grpc-go", which most programs use, or "lean", plain HTTP/2 frames for servers that are faster than grpc-go.
@@ -12,7 +12,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"strings"
 	"syscall"
 	"time"
@@ -28,6 +27,7 @@ type options struct {
 	requests       int64
 	duration       time.Duration
 	keys           int
+	nodes          int
 	from           int
 	valueBytes     int
 	limit          int
@@ -58,12 +58,13 @@ func parseOptions() (options, error) {
 	var endpoints, caFile, certFile, keyFile string
 	flag.StringVar(&endpoints, "endpoints", "127.0.0.1:2379", "comma separated host:port, the first takes the first connection")
 	flag.StringVar(&o.client, "client", "grpc-go", "grpc-go or lean")
-	flag.StringVar(&o.workload, "workload", "put", "what is asked, see workloads.go, watch.go, lease.go; or probe")
+	flag.StringVar(&o.workload, "workload", "put", "what is asked, see workloads.go, steady_workloads.go, watch.go, lease.go; or probe")
 	flag.IntVar(&o.clients, "clients", 1, "requests in flight at most")
 	flag.IntVar(&o.connections, "connections", 1, "TCP connections, shared by the clients")
 	flag.Int64Var(&o.requests, "requests", 0, "ends after this many, 0: not by count")
 	flag.DurationVar(&o.duration, "duration", 10*time.Second, "ends after this time at the latest")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys in the store, or to be written")
+	flag.IntVar(&o.nodes, "nodes", 1, "nodes of the workload kubernetes")
 	flag.IntVar(&o.from, "from", 0, "number of the first key that fill writes")
 	flag.IntVar(&o.valueBytes, "value-bytes", 256, "size of a value")
 	flag.IntVar(&o.limit, "limit", 0, "keys in a page")
@@ -128,12 +129,7 @@ func run(o options) error {
 		return err
 	}
 	plan.job = job
-	terminated := make(chan os.Signal, 1)
-	signal.Notify(terminated, syscall.SIGTERM)
-	go func() {
-		<-terminated
-		plan.stopped.Store(true)
-	}()
+	plan.stopOnSignal()
 	stopBackground := startBackgroundPuts(o)
 	defer stopBackground()
 	switch o.client {

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"math/bits"
 	"os"
+	"os/signal"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -104,6 +106,15 @@ func (p *plan) release() {
 func (p *plan) fail(err error) {
 	fmt.Fprintln(os.Stderr, "load:", err)
 	os.Exit(1)
+}
+
+func (p *plan) stopOnSignal() {
+	terminated := make(chan os.Signal, 1)
+	signal.Notify(terminated, syscall.SIGTERM)
+	go func() {
+		<-terminated
+		p.stopped.Store(true)
+	}()
 }
 
 func (p *plan) finish() {

@@ -34,6 +34,9 @@ type streamJob interface {
 
 // newStreamJob returns nil for workloads of single requests.
 func newStreamJob(o options, p *plan) streamJob {
+	if begin, ok := steadyWorkloads[o.workload]; ok {
+		return &steadyJob{o: o, plan: p, begin: begin}
+	}
 	switch o.workload {
 	case "watch", "watch-all", "watch-latency", "watch-bursts", "hold-watches", "hold-resource", "hold-store":
 		return newWatchJob(o, p)

@@ -50,6 +50,16 @@ func appendCompareAndPut(buffer []byte, key string, revision int64, value []byte
 	return appendBytes(appendBytes(buffer, 1, compare), 2, operation)
 }
 
+// appendUpdate is the transaction of an API server: compare the mod revision, then put, else get. Any revision above 0 passes,
+// so that overlapping updates of a key all write.
+func appendUpdate(buffer []byte, key string, value []byte) []byte {
+	const greater, modTarget = 1, 2
+	compare := appendText(appendVarint(appendVarint(nil, 1, greater), 2, modTarget), 3, key)
+	compare = protowire.AppendVarint(protowire.AppendTag(compare, 6, protowire.VarintType), 0)
+	buffer = appendBytes(appendBytes(buffer, 1, compare), 2, appendBytes(nil, 2, appendPut(nil, key, value)))
+	return appendBytes(buffer, 3, appendBytes(nil, 1, appendRange(nil, rangeRequest{key: key})))
+}
+
 // visit calls each for the fields of a message until it returns false. Varints are passed as a number, other fields as bytes.
 func visit(message []byte, each func(field protowire.Number, number uint64, content []byte) bool) {
 	for len(message) > 0 {
@@ -91,23 +101,20 @@ func revisionOf(message []byte) (revision int64) {
 	return revision
 }
 
-func succeeded(message []byte) (yes bool) {
+// varintOf returns a field of a message, or 0 if it is absent.
+func varintOf(message []byte, wanted protowire.Number) (value uint64) {
 	visit(message, func(field protowire.Number, number uint64, _ []byte) bool {
-		yes = yes || (field == 2 && number == 1)
-		return true
-	})
-	return yes
-}
-
-func countOf(message []byte) (count int64) {
-	visit(message, func(field protowire.Number, number uint64, _ []byte) bool {
-		if field == 4 {
-			count = int64(number)
+		if field == wanted {
+			value = number
 		}
 		return true
 	})
-	return count
+	return value
 }
+
+func succeeded(message []byte) bool { return varintOf(message, 2) == 1 }
+
+func countOf(message []byte) int64 { return int64(varintOf(message, 4)) }
 
 // lastKeyOf returns the last key of a RangeResponse, and whether more keys follow.
 func lastKeyOf(message []byte) (key string, more bool) {

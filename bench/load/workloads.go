@@ -198,12 +198,17 @@ const (
 	streamPath = "/etcdserverpb.KV/RangeStream"
 )
 
-func newWorkload(o options) (workload, error) {
-	value := make([]byte, o.valueBytes)
+func randomValue(bytes int) []byte {
+	value := make([]byte, bytes)
 	random := rand.New(rand.NewPCG(1, 2))
 	for at := range value {
 		value[at] = byte(random.Uint32())
 	}
+	return value
+}
+
+func newWorkload(o options) (workload, error) {
+	value := randomValue(o.valueBytes)
 	ranged := span{base: newBase(rangePath, o.clients), keys: o.keys, valueBytes: o.valueBytes, received: make([]int, o.clients)}
 	switch o.workload {
 	case "put":

@@ -64,6 +64,7 @@ describe("options", () => {
     [["--runs", "0"], "--runs 0"],
     [["--client", "curl"], "no client curl"],
     [["--growth", "--profile"], "choose one"],
+    [["--gate", "--warm"], "choose one"],
     [["put"], "not understood: put"],
     [["--rnus", "3"], "--rnus"],
   ])("%s is refused", (args, message) => {
@@ -125,7 +126,23 @@ describe("the gate", () => {
     expect(parseOptions(["--gate"], "/tmp")).toMatchObject({ mode: "gate", against: release, runs: 3 });
     expect(parseOptions(["--against", "--quick"], "/tmp")).toMatchObject({ against: release, quick: true });
     expect(parseOptions(["--gate", "--against", "HEAD~1"], "/tmp")).toMatchObject({ against: "HEAD~1" });
-    expect(gateRows).toHaveLength(10);
+  });
+
+  test("--only selects among its rows, and a typo does not open it", () => {
+    expect(gateRows(/(?:)/)).toHaveLength(16);
+    expect(gateRows(/^commit/).map(({ id }) => id)).toEqual(["commit-tls-3m", "commit-tls-5m"]);
+    expect(() => gateRows(/comit/)).toThrow("no row of the gate");
+  });
+
+  test.each([
+    [{ cpu: [11], p50: [5], p99: [5] }, true],
+    [{ cpu: [5], p50: [11], p99: [5] }, true],
+    [{ cpu: [10], p50: [10], p99: [50] }, false],
+    [{ cpu: [10] }, false],
+    [{}, true],
+  ])("judges a fixed rate by CPU time and by p50: %j", (ours, slower) => {
+    const samples = { ours, etcd: { cpu: [10], p50: [10], p99: [10] } };
+    expect(isSlower({ id: "hosts", title: "hosts", targets: [], samples })).toBe(slower);
   });
 
   test("is closed for a row that is slower, also after it was measured again", () => {

@@ -171,11 +171,11 @@ describe("the document", () => {
         hold: "perItem",
         token: "withToken",
         leaderless: "leaderless",
-        rest: "atRest",
       } as const;
       const only = row!.kind in single ? single[row!.kind as keyof typeof single] : undefined;
       if (row!.kind === "operation")
         expect(row!.operation === "defrag" ? ["longest"] : ["duration", "peak"]).toContain(metric);
+      else if (row!.kind === "steady") expect(row!.targets.map((target) => target.metric)).toContain(metric);
       else if (only === undefined) expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);
       else expect(metric).toBe(only);
     }
@@ -232,7 +232,8 @@ describe("rows", () => {
           expect(["p99", row.phase === "steady" ? "serverCpu" : "duration"]).toContain(metric);
         else if (row.kind === "operation") expect([row.operation, metric]).toEqual(["defrag", "longest"]);
         else if (row.kind === "leaderless") expect(metric).toBe("leaderless");
-        else if (row.kind === "rest") expect(metric).toBe("atRest");
+        else if (row.kind === "steady")
+          expect(row.load === undefined ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
         else if (row.kind === "heavy") expect(["longestGet", "longestKeepAlive"]).toContain(metric);
         else if (metric === "written") expect(row).toMatchObject({ kind: "load", workload: "put" });
         else expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);
