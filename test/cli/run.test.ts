@@ -394,6 +394,13 @@ describe("the environment", () => {
     });
   });
 
+  test("yields to a flag of quorate, so that an advised command works in each shell", async () => {
+    const environment = { ETCDCTL_ENDPOINTS: "127.0.0.1:2", ETCDCTL_COMMAND_TIMEOUT: "40ms" };
+    const { error } = await run(["endpoint", "hashkv", dead], { environment, program: "quorate" });
+    expect(error).toContain("Failed to get the hash of endpoint 127.0.0.1:1 ");
+    expect(error).not.toContain("127.0.0.1:2");
+  });
+
   test("logs a warning for a variable without a flag", async () => {
     const environment = { ETCDCTL_ENDPIONTS: "1", HOME: "/" };
     const { error } = await run(["get", "a", dead, "--command-timeout=20ms"], { environment });
