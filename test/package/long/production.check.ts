@@ -89,7 +89,7 @@ async function typePage(name: string, hostsOf: (firstLine: string) => readonly H
 
 const titles = {
   systemd: "three hosts with systemd form a cluster, which returns after the loss of one, two and all disks",
-  compose: "Compose starts a cluster, which returns after the loss of one and all volumes",
+  compose: "Compose starts a cluster, which returns after the loss of one, two and all volumes",
 };
 
 const refusal = await rootRefusal();
@@ -117,6 +117,9 @@ else {
       const isEach = line === "# on each member's host";
       return [...members].flatMap(([address, host]) => (isEach || line.includes(address) ? host : []));
     });
+    // With a timeout, systemd would restart a member in the middle of a long restore, again and again.
+    const { stdout } = await admin.type("systemctl show --value --property=TimeoutStartUSec quorate");
+    expect(stdout.trim()).toBe("infinity");
   });
 
   test(titles.compose, async () => {
