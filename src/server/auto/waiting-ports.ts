@@ -17,6 +17,11 @@ import type { ServerConfig } from "../flags/server-config.js";
 import type { Listeners } from "../network/listeners.js";
 
 const noMember = new RpcStatus(StatusCode.Unavailable, "its process runs, and waits to become a member");
+/**
+ * A load balancer moves no open connection, and this process may wait for ever. So a refused client connects again, at most this often:
+ * each time may cost a TLS handshake.
+ */
+const reconnectMs = 1_000;
 
 /** Rejects as `Listeners.open` does. */
 export async function openWaitingPorts(
@@ -25,6 +30,7 @@ export async function openWaitingPorts(
   { listeners, logger }: { readonly listeners: Listeners; readonly logger: Logger },
 ): Promise<void> {
   const refusal = (call: CallContext): RpcStatus => {
+    call.sendAway({ ageMsMin: reconnectMs, awayMs: 0 });
     if (repeatsUnaryCalls(call)) return noConnection;
     const { message, details } = waitingStatus(loop.waiting);
     return new RpcStatus(StatusCode.Unavailable, message, details);
@@ -51,6 +57,8 @@ function probes(loop: StartLoop): HttpHandler {
   return (request, response) => {
     const [, endpoint] = targetOf(request).path.split("/");
     const reason = waitingStatus(loop.waiting).message;
+    // HTTP/2 forbids this header.
+    if (response.socket) response.setHeader("Connection", "close");
     if (endpoint === "metrics") waitingMetrics(loop.waiting.code, response);
     else if (endpoint === "livez") respondText(response, 200, "ok\n");
     else if (endpoint === "health") respondError(response, 503, JSON.stringify({ health: "false", reason }));
