@@ -97,6 +97,9 @@ test("verify warns of old backups and fails by --max-age, but not for an idle cl
   expect(await verifyAfter(4, "--max-age=5m")).toMatchObject(outcome(0, `"revision":4,"time":"${time}"`));
   expect(await verifyAfter(6, "--max-age=5m")).toMatchObject(outcome(1, `revision 4 of ${time}`));
   expect(await verifyAfter(61)).toMatchObject(outcome(0, "more than an hour ago"));
+  expect(await verifyAfter(-0.5, "--max-age=5m")).toMatchObject({ exitCode: 0 });
+  expect(await verifyAfter(-2, "--max-age=5m")).toMatchObject(outcome(1, "in the future"));
+  expect(await verifyAfter(-2)).toMatchObject(outcome(0, "in the future"));
 });
 
 test.each<[string, () => Promise<unknown>, RegExp]>([

@@ -13,6 +13,7 @@ import {
   type Restored,
 } from "../../replication/backups/restore.js";
 import type { RestorePoint, RoughInterval } from "../../replication/backups/rough-times.js";
+import { isDatedAhead } from "../../storage/backups/backup-files.js";
 import { backupThread } from "../../storage/backups/thread/backup-thread.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
@@ -22,6 +23,16 @@ import { loadPrinter } from "../printers/printer.js";
 
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
 const usualAgeMsMax = 3_600_000;
+const ageTexts = {
+  old: {
+    error: "that is older than --max-age",
+    warning: "the backups end more than an hour ago, so later writes are missing",
+  },
+  ahead: {
+    error: "that is in the future, so its age is unknown; check the clocks of this host and of the members",
+    warning: "the backups end in the future, so their age is unknown",
+  },
+};
 
 const listCommand: Subcommand = {
   use: "list <directory or URL>",
@@ -72,10 +83,12 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);
     if (verified === undefined)
       throw failure(`${restored}, but the cluster has recorded no hash since its last snapshot`);
-    const ageMs = startedMs - state.timeMs;
-    if (ageMsMax > 0 && ageMs > ageMsMax) throw failure(`${restored}, but that is older than --max-age`);
-    if (ageMsMax === 0 && ageMs > usualAgeMsMax)
-      log(host, "warn", "the backups end more than an hour ago, so later writes are missing", pointOf(state));
+    const isAhead = isDatedAhead(state.timeMs, Date.now());
+    if (isAhead || startedMs - state.timeMs > (ageMsMax || usualAgeMsMax)) {
+      const { error, warning } = ageTexts[isAhead ? "ahead" : "old"];
+      if (ageMsMax > 0) throw failure(`${restored}, but ${error}`);
+      log(host, "warn", warning, pointOf(state));
+    }
     const header = ["restored to", "revision", "verified hash", "at revision"];
     const row = [...cellsOf(state), String(verified.hash), String(verified.hashRevision)];
     print({ header, rows: [row] }, { ...pointOf(state), ...verified });
