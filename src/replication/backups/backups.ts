@@ -84,6 +84,7 @@ export class Backups implements MemberBackups {
   private readonly looks: RepeatedTask;
   private saves = false;
   private stopped = false;
+  private hadQuorum = true;
   private answers: readonly Heard<"describe">[] = [];
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
@@ -316,8 +317,7 @@ export class Backups implements MemberBackups {
 
   private async save(series: OwnSeries, isScheduled: boolean): Promise<void> {
     const { archiver, attempts, options, deps } = this;
-    // Without a quorum, this member's state may be older than the archive.
-    if (!(await archiver.quorum.confirm()) || !attempts.tryToBegin({ isScheduled })) return;
+    if (!(await this.hasQuorum()) || !attempts.tryToBegin({ isScheduled })) return;
     const startedMs = deps.clock.monotonicMs();
     await this.own.removeUnfinished(series, options.name);
     const saver = {
@@ -344,7 +344,16 @@ export class Backups implements MemberBackups {
   /** A disk may have held this member up since `sinceMs`. If another one has taken over, or may have, its files must stay. */
   private async savesStill(sinceMs: number): Promise<boolean> {
     if (this.deps.clock.monotonicMs() - sinceMs > stalledMsMax) await this.decide();
-    return this.saves && (await this.archiver.quorum.confirm());
+    return this.saves && (await this.hasQuorum());
+  }
+
+  /** Without one, this member's state may be older than the archive. That is no `failure`, which would last beyond the outage. */
+  private async hasQuorum(): Promise<boolean> {
+    const isConfirmed = await this.archiver.quorum.confirm();
+    if (!isConfirmed && this.hadQuorum && !this.stopped)
+      this.deps.logger.warn(caller, "no backup is saved or deleted until this member reaches a quorum");
+    this.hadQuorum = isConfirmed;
+    return isConfirmed;
   }
 
   /** Logs a failure once, and again while it lasts. */

@@ -18,12 +18,14 @@ async function running(options?: Parameters<BucketCluster["start"]>[0]): Promise
 }
 
 describe("a saver without a quorum", () => {
-  test("saves nothing until it has one again", async () => {
+  test("saves nothing until it has one again, and says so once", async () => {
     const cluster = await running({ kept: 1 });
     const before = await cluster.paths(/./);
     cluster.log.catchUp = noQuorum;
     await cluster.pass(hourMs);
     expect(await cluster.paths(/./)).toEqual(before);
+    await cluster.pass(5_000);
+    expect(cluster.warnings).toEqual([expect.stringContaining("quorum")]);
     cluster.log.catchUp = async () => {};
     await cluster.pass(5_000);
     expect(await cluster.ranges()).toEqual(["5-5"]);
