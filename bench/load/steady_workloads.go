@@ -7,6 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 var steadyWorkloads = map[string]func(*steadyJob){"commits": beginCommits, "kubernetes": beginKubernetes, "hosts": beginHosts}
@@ -102,9 +105,15 @@ func beginHosts(j *steadyJob) {
 		j.owed.Add(hostsPerService)
 		j.write(number%len(j.o.endpoints), putPath, appendPut(nil, serviceOf(number)+"/config", value), due)
 	})
-	// The leases would otherwise expire during the next run.
+	// The leases would otherwise expire during the next run. On a slow host, some expire before their revoke.
 	j.cleanUp = func() {
-		j.eachHost(func(at int) { j.call(at, revokePath, appendVarint(nil, 1, hosts[at].lease.Load())) })
+		j.eachHost(func(at int) {
+			request := appendVarint(nil, 1, hosts[at].lease.Load())
+			err := j.client.connections[at].Invoke(j.client.context, revokePath, &request, new([]byte))
+			if status.Code(err) != codes.NotFound {
+				j.check(err)
+			}
+		})
 	}
 }
 
