@@ -7,8 +7,8 @@ import type { Metric, Target } from "./statistics.js";
 /** With `--warm`, the rows that have the same setup share a cluster. */
 export interface Setup extends Network {
   readonly members: number;
-  /** While the cluster ages, these loads run in turn. Together they would saturate a small host. */
-  readonly ageing: readonly Work[];
+  /** The load while the cluster ages. It is light, because all clusters share the host. */
+  readonly ageing: Work;
 }
 
 export interface Work {
@@ -46,13 +46,13 @@ const hosts: Work = { store: [], load: { workload: "hosts", connections: 1_000, 
 const three: Setup = {
   members: 3,
   security: "mutual-tls",
-  ageing: [hosts, smallKubernetes, hosts, smallKubernetes],
+  ageing: smallKubernetes,
 };
-const five: Setup = { members: 5, security: "mutual-tls", ageing: [commits(5)] };
+const five: Setup = { members: 5, security: "mutual-tls", ageing: commits(5) };
 
 export function restRow(members: number): SteadyRow {
   return {
-    ...{ kind: "steady", setup: { members, ageing: [] }, store: [{ keys: 10_000 }] },
+    ...{ kind: "steady", setup: { members, ageing: { store: [] } }, store: [{ keys: 10_000 }] },
     id: `rest-${members}m`,
     title: `at rest, ${members} member${members === 1 ? "" : "s"} without TLS`,
     targets: atMost(1, "cpu"),

@@ -57,7 +57,7 @@ export async function measureWarmRows(
     for (const setup of new Set(rows.map((row) => row.setup))) {
       const clusters = await startClusters(bench, launches, setup.members, setup);
       started.set(setup, clusters);
-      await fillStores(bench, clusters, [...setup.ageing, ...rowsOf(setup)]);
+      await fillStores(bench, clusters, [setup.ageing, ...rowsOf(setup)]);
     }
     await age(bench, started);
     // The first setup has most rows. It comes last, when the other clusters are gone.
@@ -80,11 +80,9 @@ async function age(bench: Bench, started: ReadonlyMap<Setup, Clusters>): Promise
   const spanMs = bench.options.quick ? ageMs.quick : ageMs.full;
   bench.say(`the clusters age for ${spanMs / 1_000} s`);
   const loads = [...started].flatMap(([{ ageing }, clusters]) =>
-    Object.values(clusters).map(async (cluster) => {
-      for (const { load } of ageing) await run(bench, cluster, load, spanMs / ageing.length);
-    }),
+    Object.values(clusters).map((cluster) => run(bench, cluster, ageing.load, spanMs)),
   );
-  await Promise.all([delay(spanMs), ...loads]);
+  await Promise.all(loads);
 }
 
 async function fillStores(bench: Bench, clusters: Clusters, works: readonly Work[]): Promise<void> {
