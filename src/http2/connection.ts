@@ -155,10 +155,6 @@ export class Connection implements ReceivingEnd {
     if (!this.windowPing.hold(payloadHigh, payloadLow)) this.writePing(payloadHigh, payloadLow, Flag.Ack);
   }
 
-  private answerWindowPing(): void {
-    if (this.windowPing.release()) this.writePing(windowPingHigh, windowPingLow, Flag.Ack);
-  }
-
   private writePing(payloadHigh: number, payloadLow: number, flags: number): void {
     this.output.frameHeader(8, FrameType.Ping, flags, 0);
     this.output.uint32(payloadHigh);
@@ -242,7 +238,6 @@ export class Connection implements ReceivingEnd {
       );
       return;
     }
-    this.answerWindowPing();
     this.receiving.sweep(nowMs);
     this.sender.sweep();
     const action = this.keepalive.sweep(nowMs);
@@ -305,7 +300,8 @@ export class Connection implements ReceivingEnd {
       return;
     }
     const more = this.sender.pump();
-    if (this.windowPing.isDueAfter(output.queuedBytes)) this.answerWindowPing();
+    if (this.windowPing.isDueAfter(output.queuedBytes))
+      this.writePing(windowPingHigh, windowPingLow, Flag.Ack);
     output.flush();
     if (more && !output.congested) {
       output.flushRequested = true;

@@ -5,7 +5,7 @@
  * or more, it makes the window larger. It has one such ping on its way at a time, and no time limit for it.
  *
  * With prompt answers, each small response or event is followed by a ping, and wakes both ends once more. So the answer waits until the
- * count can matter, or until the next sweep of the connection. Large transfers get their answers at once, and their windows grow as before.
+ * count can matter, which takes hours on a connection with only keep-alives. Large transfers get their answers at once, and their windows grow as before.
  */
 import { http2Limits } from "./limits.js";
 
@@ -26,15 +26,10 @@ export class WindowPing {
     return this.isHeld;
   }
 
-  /** Counts bytes that are about to leave. Returns true if an answer that waits should follow them. */
+  /** Counts bytes that are about to leave. Returns true if the caller must send the waiting answer after them. */
   isDueAfter(bytes: number): boolean {
     this.sentBytes += bytes;
-    return this.sentBytes >= http2Limits.windowPingBytes;
-  }
-
-  /** Returns true if an answer was waiting. The caller sends it. */
-  release(): boolean {
-    if (!this.isHeld) return false;
+    if (!this.isHeld || this.sentBytes < http2Limits.windowPingBytes) return false;
     this.isHeld = false;
     this.sentBytes = 0;
     return true;

@@ -46,14 +46,14 @@ describe("grpc-go's ping for its window", () => {
   }
 
   // Otherwise each response and each event wakes both ends once more. With a connection for each client, a put costs a third more.
-  test("is not answered with a small response, but in the end", async () => {
+  test("is not answered with a small response, but when the window can matter", async () => {
     const peer = await RawPeer.open(server.port);
     await peer.settle();
     await echo(peer, 1, 100, windowPing);
-    const answer = await peer.frame(isItsAnswer);
-    expect(peer.frames.indexOf(answer)).toBeGreaterThan(
-      peer.frames.findLastIndex(({ streamId }) => streamId === 1),
-    );
+    await peer.settle();
+    expect(peer.frames.filter(isItsAnswer)).toEqual([]);
+    for (const id of [3, 5, 7]) await echo(peer, id, 12_000);
+    await peer.frame(isItsAnswer);
     peer.destroy();
   });
 
@@ -73,7 +73,7 @@ describe("grpc-go's ping for its window", () => {
     for (let round = 0; round < 2; round++) {
       expect([held.hold(...words), held.hold(...words), held.hold(0, 0)]).toEqual([true, false, false]);
       expect([held.isDueAfter(half), held.isDueAfter(half)]).toEqual([false, true]);
-      expect([held.release(), held.release()]).toEqual([true, false]);
+      expect(held.isDueAfter(0)).toBe(false);
     }
   });
 });
