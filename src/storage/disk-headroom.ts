@@ -60,7 +60,7 @@ const slackBytes = 2 * limits.walFillBytes;
 const marginPart = 1 / 16;
 /** More than a reserve and a margin can need together. */
 const plentyBytes = limits.diskReserveBytesMin + limits.diskMergeBytesMax + 2 * limits.diskMarginBytesMax;
-/** A check of an idle member looks at its files only if other programs changed the free space by this part of what is left. */
+/** Between two flushes, a check looks at the files only if the free space has changed by this part of what is left. */
 const changedPart = 1 / 8;
 /** Checks for which requests wait in the margin: 3 s. A flush and a log compaction begin within 2 s, and a request times out after 7 s. */
 const settleChecksMax = 6;
@@ -88,7 +88,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   private readonly waits: DiskWaits;
   private checksInMargin = 0;
   private readonly shortageListeners = new Set<() => void>();
-  /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
+  /** The free space at the last check; undefined if the store has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
   /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
   private readonly tasks = new InOrder();
@@ -130,12 +130,11 @@ export class ReservedHeadroom implements DiskHeadroom {
       await this.look();
       if (this.loans.runningBytes > 0) return;
       if ((await this.refillReserve()) || (await this.resizeReserve())) await this.look();
-      else if (this.reason === undefined && this.acceptedBytes === 0)
-        this.settledBytes = this.space.freeBytes;
+      else if (this.reason === undefined) this.settledBytes = this.space.freeBytes;
     });
   }
 
-  /** True if the member has written nothing since the last check, and other programs little. */
+  /** True if the store has written nothing since the last check, and the log and other programs little. */
   private async isAsBefore(): Promise<boolean> {
     if (this.settledBytes === undefined) return false;
     await this.measureSpace();
@@ -144,7 +143,6 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   shortage(bytes: number): string | undefined {
-    this.settledBytes = undefined;
     const diskBytes = copiesWritten * bytes;
     if (this.reason === undefined && diskBytes > this.roomBytes) this.judge(diskBytes);
     return this.refusal;
@@ -179,7 +177,6 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   admitEntries(bytes: number, reserve: "kept" | "used"): boolean {
-    this.settledBytes = undefined;
     const isInMargin = this.roomBytes - this.acceptedBytes >= marginOf(this.space.totalBytes) / 2;
     const fits = (isInMargin || reserve === "used") && copiesWritten * bytes <= this.deleteRoomBytes;
     if (fits) this.acceptedBytes += copiesWritten * bytes;
@@ -198,7 +195,6 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   countDelete(bytes: number): void {
-    this.settledBytes = undefined;
     this.acceptedBytes += bytes;
   }
 

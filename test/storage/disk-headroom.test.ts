@@ -103,7 +103,7 @@ describe("requests that add data", () => {
     expect(headroom.fits(flushBytes(), "used")).toBe(true);
   });
 
-  test("cause a look at the files again after an idle member had left them alone", async () => {
+  test("cause a look at the files only with their flush, or when much space has gone", async () => {
     await checks(3);
     const merge = vi.spyOn(disk, "storeSizes");
     await checks(10);
@@ -117,6 +117,9 @@ describe("requests that add data", () => {
     await checks(2);
     merge.mockClear();
     expect(headroom.shortage(100)).toBeUndefined();
+    await checks(1);
+    expect(merge).not.toHaveBeenCalled();
+    await headroom.lend(100, async () => {});
     await checks(1);
     expect(merge).toHaveBeenCalled();
   });
