@@ -49,11 +49,11 @@ function countWork(port: number): () => Readonly<Record<string, number>> {
 test.each([
   {
     asked: "the leader",
-    work: { turns: 7, messages: 7, writes: 9, writesBeforeAnswer: 7, syncs: 3, timers: 0 },
+    work: { turns: 7, messages: 6, writes: 8, writesBeforeAnswer: 7, syncs: 3, timers: 0 },
   },
   {
     asked: "a follower",
-    work: { turns: 8, messages: 8, writes: 10, writesBeforeAnswer: 7, syncs: 3, timers: 0 },
+    work: { turns: 8, messages: 7, writes: 9, writesBeforeAnswer: 7, syncs: 3, timers: 0 },
   },
 ])("one put in a quiet cluster that asks $asked", async ({ asked, work }) => {
   // Otherwise the speed of the disk decides what happens in one turn.

@@ -3,7 +3,7 @@
 import { announceDurable } from "./early-commit.js";
 import { answerConfirmedReads, releasePostponedReads } from "./leader-reads.js";
 import { type AppendResponse, type HeartbeatResponse, noMember, type PlainMessage } from "./message.js";
-import { broadcastAppend, sendAppend, tryCommit, trySendAppend } from "./replication.js";
+import { broadcastAppend, sendAppend, tryCommit, trySendAppend, withdrawNotices } from "./replication.js";
 import type { RaftState } from "./state.js";
 import type { Progress } from "./tracker/progress.js";
 
@@ -45,6 +45,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, message: Ap
     announceDurable(state, index);
     return;
   }
+  withdrawNotices(state, from, progress);
   // The window may now have room for several messages.
   while (trySendAppend(state, from, { ifEmpty: "skip" }));
   if (from === state.leadership.transferee && progress.match === state.log.lastIndex()) {

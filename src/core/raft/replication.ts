@@ -79,6 +79,15 @@ function commitsByItself({ log }: RaftState, { commitsEarly, sentAnnounced, matc
   return commitsEarly && Math.min(sentAnnounced, match) >= Math.max(log.committed, log.decided);
 }
 
+/** Takes back the notices that have not left yet, if an acknowledgement in the same turn has made them needless. */
+export function withdrawNotices(state: RaftState, to: MemberId, progress: Progress): void {
+  const { outbox } = state;
+  if (outbox.messages.length === 0 || !commitsByItself(state, progress)) return;
+  outbox.messages = outbox.messages.filter(
+    (sent) => !(sent.type === "MsgApp" && sent.to === to && sent.isNotice && sent.announced === undefined),
+  );
+}
+
 function offerSnapshot(state: RaftState, to: MemberId, progress: Progress): boolean {
   // Do not send a snapshot to a member that does not respond.
   if (!progress.recentActive) return false;

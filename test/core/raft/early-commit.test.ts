@@ -235,6 +235,31 @@ test("an announcement replaces the notice of the commit for a follower that has 
   for (const notice of notices) expect(decodeMessage(encodeMessage(notice))).toEqual(notice);
 });
 
+test.each([
+  { acknowledging: [2, 3], notified: [] },
+  { acknowledging: [2], notified: [3n] },
+])(
+  "acknowledgements of $acknowledging in one turn leave notices for $notified",
+  ({ acknowledging, notified }) => {
+    const net = network(3, early);
+    net.elect(1);
+    const held: Message[] = [];
+    net.passes = (message) => {
+      if (message.type === "MsgAppResp") held.push(message);
+      return message.type !== "MsgAppResp";
+    };
+    net.propose(1, "a");
+    for (const message of held) if (acknowledging.includes(Number(message.from))) net.node(1).step(message);
+    expect(
+      net
+        .peer(1)
+        .drain()
+        .map(({ to }) => to),
+    ).toEqual(notified);
+    expect([1, 2, 3].map((id) => net.peer(id).appliedTexts)).toEqual([["a"], ["a"], ["a"]]);
+  },
+);
+
 /** A follower in term 1 whose disk has entries of these terms, and an append message of the leader of term 2 to it. */
 function follower(terms: readonly number[], more: Partial<Message>): RaftNode {
   const log = logOf(confState([1n, 2n, 3n]), terms, { term: 1, vote: 0n, commit: 0 });
