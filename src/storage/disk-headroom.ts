@@ -88,8 +88,10 @@ export class ReservedHeadroom implements DiskHeadroom {
   private readonly waits: DiskWaits;
   private checksInMargin = 0;
   private readonly shortageListeners = new Set<() => void>();
-  /** The free space at the last check; undefined if the store has written since, or the reserve may still grow. */
+  /** The free space at the last check; undefined if the reserve may still grow. */
   private settledBytes: number | undefined;
+  /** A write of the store has ended since a check last began to measure its files. */
+  private hasWritten = false;
   /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
   private readonly tasks = new InOrder();
 
@@ -125,6 +127,8 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   private async measureAndGrow(): Promise<void> {
+    this.settledBytes = undefined;
+    this.hasWritten = false;
     await this.measureFiles();
     await this.tasks.run(async () => {
       await this.look();
@@ -136,7 +140,7 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   /** True if the store has written nothing since the last check, and the log and other programs little. */
   private async isAsBefore(): Promise<boolean> {
-    if (this.settledBytes === undefined) return false;
+    if (this.hasWritten || this.settledBytes === undefined) return false;
     await this.measureSpace();
     const changedBytes = Math.abs(this.space.freeBytes - (this.settledBytes ?? Number.NaN));
     return changedBytes < (this.roomBytes - marginOf(this.space.totalBytes)) * changedPart;
@@ -206,8 +210,11 @@ export class ReservedHeadroom implements DiskHeadroom {
     await this.measureSpace();
   }
 
-  async lend<Result>(bytes: number | "merge", work: () => Promise<Result>): Promise<Result> {
-    this.settledBytes = undefined;
+  async lend<Result>(bytes: number | "merge", write: () => Promise<Result>): Promise<Result> {
+    const work = () =>
+      write().finally(() => {
+        this.hasWritten = true;
+      });
     if (this.space.storeFreeBytes >= plentyBytes + (bytes === "merge" ? 0 : bytes)) return work();
     await (bytes === "merge" ? this.measure() : this.measureSpace());
     // Of a merge, only the table for the log is certain. A batch adds its size to the share of the next start.

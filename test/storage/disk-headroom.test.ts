@@ -119,7 +119,9 @@ describe("requests that add data", () => {
     expect(headroom.shortage(100)).toBeUndefined();
     await checks(1);
     expect(merge).not.toHaveBeenCalled();
-    await headroom.lend(100, async () => {});
+    // A check during the write sees too little.
+    await headroom.lend(100, () => checks(1));
+    merge.mockClear();
     await checks(1);
     expect(merge).toHaveBeenCalled();
   });
