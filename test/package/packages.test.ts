@@ -253,11 +253,15 @@ async function resourcesOf({ stderr }: TestProcess): Promise<unknown> {
   return JSON.parse(lines[0]!);
 }
 
-/** Puts a `systemctl` into the root that only notes its arguments. Returns a function that reads them. */
+/** Puts a `systemctl` into the root for which the member waits. Returns a function that reads its calls. */
 function pretendSystemd(root: string): () => readonly string[] {
   mkdirSync(join(root, "run/systemd/system"), { recursive: true });
   const program = join(root, "usr/bin/systemctl");
-  writeFileSync(program, '#!/bin/sh\necho "$*" >>/systemctl-calls\n', { mode: 0o755 });
+  writeFileSync(
+    program,
+    '#!/bin/sh\necho "$*" >>/systemctl-calls\n[ "$1" != is-active ] || echo activating\n',
+    { mode: 0o755 },
+  );
   return () => readFileSync(join(root, "systemctl-calls"), "utf8").split("\n");
 }
 
