@@ -111,7 +111,7 @@ export class ManagedLog {
 /** Why a step has failed, for an operator. Throws an error that is no StoreError. */
 export function failureReason(error: unknown): string {
   if (!(error instanceof StoreError)) throw error;
-  const text = error.message.replace(/^etcdserver: /, "");
+  const text = error.shown[1].replace(/^etcdserver: /, "");
   if (isStoreError(error, "Unhealthy")) return "too few voters have been connected to each other for 5 s";
   return isStoreError(error, "TooManyLearners")
     ? "there would be too many learners; see --max-learners"
