@@ -4,6 +4,7 @@ import { renewCertificate, replaceAuthority, shortCertificate } from "./certific
 import { clockJump } from "./clocks.js";
 import { cutOff, stalledDisk, starved } from "./degraded.js";
 import { emptyDisk, failedWrites, fullDisk, powerLoss, powerLossAll, slowDisk } from "./disks.js";
+import { flood } from "./flood.js";
 import type { FaultKind } from "./kind.js";
 import { cut, slowNetwork } from "./network.js";
 import { oneMoreMember } from "./one-more-member.js";
@@ -63,6 +64,8 @@ export const otherKinds: readonly FaultKind[] = [
   changePasswords,
   restore,
   oneMoreMember,
+  flood,
+  flood,
 ];
 
 /** The same two lists for a standby of one member. */
