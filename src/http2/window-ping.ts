@@ -5,7 +5,8 @@
  * or more, it makes the window larger. It has one such ping on its way at a time, and no time limit for it.
  *
  * With prompt answers, each small response or event is followed by a ping, and wakes both ends once more. So the answer waits until the
- * count can matter, which takes hours on a connection with only keep-alives. Large transfers get their answers at once, and their windows grow as before.
+ * count can matter, which takes hours on a connection with only keep-alives. Large transfers get their answers at once.
+ * The peer counts the wait as round-trip time, so after a long one its window may grow a few pings later.
  */
 import { http2Limits } from "./limits.js";
 
