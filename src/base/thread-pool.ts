@@ -52,11 +52,6 @@ export function threadIds(): readonly number[] {
   }
 }
 
-/** True for a thread in which V8 compiles and marks. Node.js 20 does not name them. */
-export function isV8Thread(thread: number): boolean {
-  return nameOf(thread) === "V8Worker";
-}
-
 function nameOf(thread: number): string {
   try {
     return readFileSync(`/proc/self/task/${thread}/comm`, "utf8").trimEnd();

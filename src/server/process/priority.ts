@@ -1,5 +1,5 @@
 import { getPriority, setPriority } from "node:os";
-import { isV8Thread, threadIds } from "../../base/thread-pool.js";
+import { threadIds } from "../../base/thread-pool.js";
 
 /** As "nice" counts: a thread at -5 gets three times the CPU time of one at 0. */
 const raisedPriority = -5;
@@ -8,14 +8,13 @@ const raisedPriority = -5;
  * Raises the priority of this process. A member answers in one thread, and beside programs that compute, this thread would wait for a
  * CPU with every message, because it uses more time than its share; etcd spreads the same work over many threads. The threads
  * that hash passwords need it too: a login on a full machine took 2.5 s without it, and takes 1.1 s.
- * V8's threads keep theirs, because they compile for minutes after a start, and requests would wait for that.
  * Nothing changes without the right to do so, or if the process was started with another priority (`nice`).
  */
 export function raisePriority(): void {
   if (getPriority() !== 0) return;
   // Linux has a priority for each thread. Those that start later begin with that of this thread.
   // 0 needs no /proc: it is this thread on Linux, and the whole process elsewhere.
-  for (const thread of [0, ...threadIds().filter((id) => !isV8Thread(id))]) {
+  for (const thread of [0, ...threadIds()]) {
     try {
       setPriority(thread, raisedPriority);
     } catch {
