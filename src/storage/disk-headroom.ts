@@ -20,35 +20,9 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
 import { copiesWritten, type DiskHeadroom, type FlushNeeds } from "../core/ports/disk-headroom.js";
-import type { Space } from "./disk-space.js";
+import type { ReserveDisk } from "./disk-space.js";
 import { DiskWaits } from "./disk-waits.js";
 import { isDiskFull } from "./write-with-reserve.js";
-
-/** Of the fuller disk, if the Raft log is on another one than the store. */
-export interface MemberSpace extends Space {
-  /** Of the store's disk. */
-  readonly storeFreeBytes: number;
-}
-
-/** Sizes above limits.diskMergeBytesMax need not be exact. */
-export interface StoreSizes {
-  readonly levelLogBytes: number;
-  readonly tableBytes: number;
-  /** The largest file of blocks. Its live blocks move before it is removed. */
-  readonly blockFileBytes: number;
-}
-
-/** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
-export interface ReserveDisk {
-  space(): Promise<MemberSpace>;
-  readonly reservedBytes: number;
-  /** Adds to the reserve. Rejects if the system refuses. */
-  reserve(bytes: number): Promise<void>;
-  /** Frees so much of the reserve, from its end. */
-  release(bytes: number): Promise<void>;
-  storeSizes(): Promise<StoreSizes>;
-  logBytes(): Promise<number>;
-}
 
 const caller = "storage/disk-headroom";
 const mib = 1024 * 1024;

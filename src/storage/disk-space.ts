@@ -62,3 +62,29 @@ function questionFor(directory: string): string[] {
 function note(key: string, answer: string): void {
   known.set(key, Number.parseInt(answer, 10) || 0);
 }
+
+/** Of the fuller disk, if the Raft log is on another one than the store. */
+export interface MemberSpace extends Space {
+  /** Of the store's disk. */
+  readonly storeFreeBytes: number;
+}
+
+/** Sizes above limits.diskMergeBytesMax need not be exact. */
+export interface StoreSizes {
+  readonly levelLogBytes: number;
+  readonly tableBytes: number;
+  /** The largest file of blocks. Its live blocks move before it is removed. */
+  readonly blockFileBytes: number;
+}
+
+/** The files that matter for the headroom (reserve-file.ts). Tests use a simulated disk. */
+export interface ReserveDisk {
+  space(): Promise<MemberSpace>;
+  readonly reservedBytes: number;
+  /** Adds to the reserve. Rejects if the system refuses. */
+  reserve(bytes: number): Promise<void>;
+  /** Frees so much of the reserve, from its end. */
+  release(bytes: number): Promise<void>;
+  storeSizes(): Promise<StoreSizes>;
+  logBytes(): Promise<number>;
+}

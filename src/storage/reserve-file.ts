@@ -5,8 +5,7 @@ import { appendFile, readdir, rm, stat, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import type { MemberSpace, ReserveDisk, StoreSizes } from "./disk-headroom.js";
-import { type Space, spaceOf } from "./disk-space.js";
+import { type MemberSpace, type ReserveDisk, type Space, type StoreSizes, spaceOf } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
 export interface ReservePaths {

@@ -1,7 +1,8 @@
 /** The real headroom, over a disk that another program fills (full-quorum.ts). */
 import { silentLogger } from "../../src/base/logger.js";
 import type { Clock } from "../../src/core/ports/clock.js";
-import { type ReserveDisk, ReservedHeadroom } from "../../src/storage/disk-headroom.js";
+import { ReservedHeadroom } from "../../src/storage/disk-headroom.js";
+import type { ReserveDisk } from "../../src/storage/disk-space.js";
 import type { Machine } from "./process.js";
 
 const totalBytes = 4 * 1024 ** 3;

@@ -3,7 +3,8 @@ import { beforeEach, describe, expect, test, vi } from "vitest";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
-import { type ReserveDisk, ReservedHeadroom } from "../../src/storage/disk-headroom.js";
+import { ReservedHeadroom } from "../../src/storage/disk-headroom.js";
+import type { ReserveDisk } from "../../src/storage/disk-space.js";
 import { writeWithReserve } from "../../src/storage/write-with-reserve.js";
 
 const mib = 1024 * 1024;
