@@ -166,7 +166,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   },
   "promoted-too-early": { seeds: 10, foundBy: ["promoted in time"], overrides: manyChanges },
   "removed-member-votes": { seeds: 20, first: 7, foundBy: ["removed for ever"], overrides: manyChanges },
-  "two-changes-at-once": { seeds: 10, foundBy: ["one change at a time"], overrides: manyChanges },
+  "two-changes-at-once": {
+    seeds: 10,
+    foundBy: ["one change at a time", "committed is durable"],
+    overrides: manyChanges,
+  },
   "election-in-old-configuration": {
     seeds: 20,
     first: 6,
