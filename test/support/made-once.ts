@@ -45,25 +45,29 @@ async function isOlder(path: string, ageMs: number): Promise<boolean> {
 export async function makeOnce(ready: string, make: () => Promise<void>): Promise<void> {
   await mkdir(cacheDirectory, { recursive: true });
   const lock = `${ready}.lock`;
-  while (!existsSync(ready)) {
-    const mine = await mkdir(lock).then(
-      () => true,
-      () => false,
-    );
-    if (!mine) {
-      if (await isOlder(lock, lockStaleMs)) await rm(lock, { recursive: true, force: true });
-      await new Promise((resolve) => setTimeout(resolve, lockPollMs));
-      continue;
-    }
-    try {
-      if (!existsSync(ready)) await make();
-    } finally {
-      await rm(lock, { recursive: true, force: true });
-    }
-    await removeUnused();
+  const isNew = !existsSync(ready);
+  if (isNew) await takeLock(lock);
+  try {
+    if (!existsSync(ready)) await make();
+    // Before anything is removed: what was unpacked has the old date of its archive.
+    const now = new Date();
+    await utimes(ready, now, now);
+  } finally {
+    if (isNew) await rm(lock, { recursive: true, force: true });
   }
-  const now = new Date();
-  await utimes(ready, now, now);
+  if (isNew) await removeUnused();
+}
+
+async function takeLock(lock: string): Promise<void> {
+  for (;;) {
+    try {
+      return await mkdir(lock);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    }
+    if (await isOlder(lock, lockStaleMs)) await rm(lock, { recursive: true, force: true });
+    await new Promise((resolve) => setTimeout(resolve, lockPollMs));
+  }
 }
 
 async function removeUnused(): Promise<void> {
