@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { type PeerState, withoutLink } from "../../../src/core/ports/peer-transport.js";
 import { MemberReachability } from "../../../src/member/health/reachability.js";
+import { advanceAlone } from "../../support/advance-alone.js";
 
 const linked: PeerState = { isActive: true, activeMs: 1, isCalled: true };
 const waits = "waiting for direct connections to and from m3";
