@@ -74,11 +74,11 @@ test("a member that advertises another URL is not ready until it answers at the 
   const { member, cluster, describeAt } = setUp(linked, false);
   cluster.leader = 1n;
   describeAt.mockResolvedValue({ origin: { dataId: "other" } });
-  await vi.advanceTimersByTimeAsync(90_000);
+  await advanceAlone(90_000);
   expect(await member.unready()).toMatch(/stored peer URL u1, .*another member answers/);
   expect(member.hasOtherScheme, "a survivor on a new host needs the advice to force it").toBe(false);
   describeAt.mockResolvedValue({ origin: { dataId: "own" } });
-  await vi.advanceTimersByTimeAsync(2_000);
+  await advanceAlone(2_000);
   expect([await member.unready(), member.urlProblem, vi.getTimerCount()]).toEqual([undefined, undefined, 0]);
 });
 
