@@ -63,10 +63,7 @@ export const limits = {
   waitingRequestsMax: 100_000,
   /** Bytes of the writes among them. */
   waitingWriteBytesMax: 256 * mib,
-  /**
-   * Requests that may arrive while the oldest one still waits. At 100,000 requests a second the oldest one times out
-   * earlier. The slots take 8 MB.
-   */
+  /** Requests that may arrive while the oldest one waits. At 100,000 a second, that times out earlier. The slots take 8 MB. */
   waitPlacesMax: 1_048_576,
   /** Logged-in users with a simple token. Above this, the session that was unused for longest ends. They take 20 MB. */
   sessionsMax: 100_000,
@@ -86,6 +83,8 @@ export const limits = {
   appendMessageBytesMax: 512 * kib,
   /** Append messages in flight to one follower; etcd's maxInflightMsgs. */
   inflightMessagesMax: 512,
+  /** Bytes in flight that a follower has not reported as received. For one that catches up, the leader encodes so much in one turn. */
+  unreceivedBytesMax: 4 * mib,
   /** What an entry that waits for the disk takes beside its data: the objects of the entry, its append and its responses. */
   unsyncedEntryOverheadBytes: 512,
   /** Above this many appends that wait for the disk, neighbours without entries are merged. A healthy disk leaves a few waiting. */

@@ -38,6 +38,8 @@ export interface RaftConfig {
   readonly shares: RaftShares;
   /** Append messages in flight to one member. */
   readonly inflightMessagesMax: number;
+  /** Bytes of those among them that the member is not known to have received. Default: no limit, as in etcd-raft. */
+  readonly unreceivedBytesMax?: number;
   /**
    * Only the leader of the follower's term appends a forwarded proposal. So its entry, if there is one, has this term, and
    * stands before every committed entry of a later term. In etcd-raft, any later leader may append it.

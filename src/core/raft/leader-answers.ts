@@ -101,6 +101,8 @@ export function handleHeartbeatResponse(
   // In state probe, this is the next probe. With a full window, the message is empty: its response reveals whether
   // all messages in the window were lost.
   if (progress.match < state.log.lastIndex() || progress.state === "probe") sendAppend(state, message.from);
+  // What it has received makes room in the window, as an acknowledgement does.
+  if (received !== undefined) while (trySendAppend(state, message.from, { ifEmpty: "skip" }));
   if (state.config.readOnlyOption !== "safe" || message.context.length === 0) return;
   state.reads.acknowledge(message.from, message.context, message.durable);
   answerConfirmedReads(state);

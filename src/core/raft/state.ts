@@ -124,6 +124,7 @@ export class RaftState {
     this.log = new RaftLog(config.log, config.committedBytesMax, config.shares);
     this.tracker = new ProgressTracker({
       messagesMax: config.inflightMessagesMax,
+      unreceivedBytesMax: config.unreceivedBytesMax,
       shares: config.shares,
     });
   }

@@ -30,6 +30,7 @@ export function makeCore(
     committedBytesMax: limits.applyBatchBytesMax,
     shares,
     inflightMessagesMax: limits.inflightMessagesMax,
+    unreceivedBytesMax: limits.unreceivedBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,

@@ -213,6 +213,19 @@ describe("flow control for a follower", () => {
     expect(pages(peer.drain())).toEqual([1, 1]);
   });
 
+  it("sends a backlog only as fast as the follower receives it, also without acknowledgements", () => {
+    const peer = leader({ unreceivedBytesMax: 80, appendMessageBytesMax: 50 });
+    for (let count = 0; count < 9; count++) peer.node.propose([new Uint8Array(40)]);
+    expect(pages(peer.drain())).toEqual([1, 1]);
+    acknowledge(peer, 3);
+    expect(pages(peer.drain())).toEqual([1, 1]);
+    const context = new Uint8Array();
+    peer.node.step({ type: "MsgHeartbeatResp", to: 1n, from: 2n, term: 1, context, received: 5 });
+    expect(pages(peer.drain())).toEqual([1, 1]);
+    acknowledge(peer, 5);
+    expect(pages(peer.drain()), "received bytes are freed once").not.toContain(1);
+  });
+
   it("with a full window, sends an empty message per heartbeat response, to detect that all were lost", () => {
     const peer = leader({ inflightMessagesMax: 2 });
     for (let count = 0; count < 4; count++) peer.node.propose(payload("x"));

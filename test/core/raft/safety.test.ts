@@ -213,7 +213,13 @@ const variants = [
   { name: "pre-vote and checked quorum", options: { preVote: true, checkQuorum: true } },
   {
     name: "small windows and pages",
-    options: { inflightMessagesMax: 2, appendMessageBytesMax: 10, committedBytesMax: 12, preVote: true },
+    options: {
+      inflightMessagesMax: 2,
+      unreceivedBytesMax: 8,
+      appendMessageBytesMax: 10,
+      committedBytesMax: 12,
+      preVote: true,
+    },
   },
 ];
 

@@ -186,16 +186,17 @@ export class Progress {
 
 export interface InflightLimits {
   readonly messagesMax: number;
+  readonly unreceivedBytesMax?: number | undefined;
   /** Infinity for no limit. */
   readonly shares: { readonly inflightBytesMax: number };
 }
 
 /**
- * The window of append messages that were sent to a follower but not acknowledged yet. The limit on messages is strict. The limit on
- * bytes is soft: the last message may exceed it.
+ * The window of append messages that were sent to a follower but not acknowledged yet. The limit on messages is strict. The limits on
+ * bytes are soft: the last message may exceed them.
  *
  * Example with at most 3 messages: after add 5, add 9 and add 12 the window is full. An acknowledgement of 9 frees the
- * first two. A message that the follower has received and not yet synced counts only with its bytes.
+ * first two. A message that the follower has received and not yet synced counts only toward `inflightBytesMax`.
  */
 export class Inflights {
   /** In ascending order. */
@@ -203,6 +204,7 @@ export class Inflights {
   private usedBytes = 0;
   /** How many of the first messages the follower has received. */
   private receivedCount = 0;
+  private unreceivedBytes = 0;
 
   constructor(private readonly limits: InflightLimits) {}
 
@@ -217,6 +219,7 @@ export class Inflights {
   get full(): boolean {
     return (
       this.sent.length - this.receivedCount >= this.limits.messagesMax ||
+      this.unreceivedBytes >= (this.limits.unreceivedBytesMax ?? Number.POSITIVE_INFINITY) ||
       this.usedBytes >= this.limits.shares.inflightBytesMax
     );
   }
@@ -226,14 +229,16 @@ export class Inflights {
     assert(!this.full, "no message is added to a full window");
     this.sent.push({ index, bytes });
     this.usedBytes += bytes;
+    this.unreceivedBytes += bytes;
   }
 
   /** Removes the messages up to `index`, because their entries were acknowledged. */
   freeUpTo(index: Index): void {
     const { sent } = this;
+    this.noteReceived(index);
     let count = 0;
     while (count < sent.length && sent[count]!.index <= index) this.usedBytes -= sent[count++]!.bytes;
-    this.receivedCount = Math.max(0, this.receivedCount - count);
+    this.receivedCount -= count;
     sent.copyWithin(0, count);
     sent.length -= count;
   }
@@ -241,12 +246,14 @@ export class Inflights {
   /** The follower has the entries up to `index` in memory. */
   noteReceived(index: Index): void {
     const { sent } = this;
-    while (this.receivedCount < sent.length && sent[this.receivedCount]!.index <= index) this.receivedCount++;
+    while (this.receivedCount < sent.length && sent[this.receivedCount]!.index <= index)
+      this.unreceivedBytes -= sent[this.receivedCount++]!.bytes;
   }
 
   reset(): void {
     this.sent = [];
     this.usedBytes = 0;
     this.receivedCount = 0;
+    this.unreceivedBytes = 0;
   }
 }
