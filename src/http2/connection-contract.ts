@@ -14,7 +14,7 @@ export interface ConnectionOptions {
   readonly role: "server" | "client";
   readonly concurrentStreamsMax: number;
   readonly keepalive: KeepaliveOptions;
-  /** True for the connections of clients (read-turns.ts). They bring new work, and all others bring work that is under way. */
+  /** True for the connections of clients (read-turns.ts). They bring new work, as forwarded calls do. Other work is under way. */
   readonly takesTurns?: boolean;
 }
 

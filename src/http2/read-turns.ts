@@ -24,8 +24,8 @@ export class ReadTurns {
     private readonly socket: Socket,
     /** Handles received bytes. Returns those that are left after `readMsMax`. Returns nothing once the connection is closed. */
     private readonly handle: (bytes: Buffer) => Buffer | undefined,
-    /** False: all data is handled as it arrives. */
-    private readonly takesTurns: boolean,
+    /** False: all data is handled as it arrives. It can become true at any time. */
+    public takesTurns: boolean,
   ) {}
 
   take(bytes: Buffer): void {

@@ -96,6 +96,8 @@ interface MethodBase<Request, Response> extends MethodCodec<Request, Response> {
   readonly path: string;
   /** True: it is never refused for lack of memory, because it frees some, keeps a lease alive, or tells how the member is. */
   readonly essential?: true;
+  /** Another member passes on the calls of its clients. Its connection takes turns as theirs do (read-turns.ts). */
+  readonly isForwarded?: boolean;
 }
 
 export interface UnaryMethod<Request, Response> extends MethodBase<Request, Response> {

@@ -71,7 +71,7 @@ export class Router {
   forwarded(path: string, admit: AdmitForwarded, requestBytesMax: number): RpcMethod | undefined {
     const entry = this.entries.get(originalPath(path) ?? "");
     if (entry === undefined) return undefined;
-    const front = { ...this.front(entry), path, requestBytesMax };
+    const front = { ...this.front(entry), path, requestBytesMax, isForwarded: true };
     switch (front.kind) {
       case "unary":
         return {

@@ -8,6 +8,7 @@ import { type ServerFlags, startCluster, type TestMember } from "../../../../src
 import * as pb from "../../../../src/gen/etcdserver.js";
 import { HealthCheckResponse, HealthCheckResponse_ServingStatus } from "../../../../src/gen/health.js";
 import type { CallMetadata } from "../../../../src/http2/client.js";
+import { ReadTurns } from "../../../../src/http2/read-turns.js";
 import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
@@ -82,6 +83,19 @@ describe("a member that reaches a healthy one", () => {
 
     setHealth(undefined);
     expect(pb.PutResponse.decode(await call(putPath, putOf("b"))).header?.memberId).toBe(ids.sick);
+  });
+
+  test("forwards on a connection that takes turns at the target, so that a flood cannot hold up Raft there", async () => {
+    const { lag, call } = await start();
+    const take = vi.spyOn(ReadTurns.prototype, "take");
+    onTestFinished(() => take.mockRestore());
+    const takingTurns = () =>
+      new Set((take.mock.contexts as ReadTurns[]).filter((reads) => reads.takesTurns)).size;
+    await call(putPath, putOf("a"));
+    expect(takingTurns()).toBe(1);
+    lag();
+    await call(putPath, putOf("b"));
+    expect(takingTurns()).toBe(2);
   });
 
   test("forwards no call twice, also if two members take each other for the healthy one", async () => {
