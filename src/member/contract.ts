@@ -70,6 +70,8 @@ export interface MemberStatus {
   readonly backup: BackupStatus | undefined;
   /** Why this member serves no data; undefined if it does. */
   readonly apart: string | undefined;
+  /** True while a snapshot replaces its store. */
+  readonly isInstalling?: boolean;
   /** Set while its disk is full, or nearly so. Where deleting keys does not help, "; " and what does follow. */
   readonly diskProblem?: string | undefined;
   /** What writes wait for, if none has completed for as long as a request may take. */

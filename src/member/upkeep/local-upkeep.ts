@@ -58,6 +58,7 @@ export class LocalUpkeep implements Upkeep {
       downgradeTarget: membership.downgradeTarget,
       backup: backups.status(),
       apart: keeper.apart,
+      isInstalling: keeper.busy,
       diskProblem: intake.problem,
       stall: this.deps.stall.reason,
     };

@@ -70,9 +70,10 @@ async function overallHealth(
   return options.serializable ? undefined : refusal();
 }
 
-/** A member that waits for its peers refuses reads on purpose, and a restart would not help it. */
+/** A member that waits for its peers or installs a snapshot refuses reads on purpose, and a restart would not help it. */
 async function livenessFailure(member: Member): Promise<string | undefined> {
-  return member.upkeep.status().apart === undefined ? readFailure(member, "serializable") : undefined;
+  const { apart, isInstalling } = member.upkeep.status();
+  return apart === undefined && !isInstalling ? readFailure(member, "serializable") : undefined;
 }
 
 async function readFailure(

@@ -194,6 +194,14 @@ describe("/livez and /readyz, as Kubernetes sees them", () => {
     );
   });
 
+  test("a member that installs a snapshot is alive but not ready", async () => {
+    state.rangeFailure = new Error("applying a snapshot");
+    await start();
+    expect((await call("/livez")).status).toBe(503);
+    state.status = { ...state.status, isInstalling: true };
+    expect([(await call("/livez")).status, (await call("/readyz")).status]).toEqual([200, 503]);
+  });
+
   test("a member without quorum is alive but not ready", async () => {
     state.linearizeFailure = timeout;
     await start();
