@@ -68,15 +68,18 @@ export function hasDividedQuorum(members: readonly MemberView[]): boolean {
   return isDivided && running.length >= quorumOf(voters.length);
 }
 
-export function noLeaderProblem(members: readonly MemberView[]): Problem {
+/** `waiting`: those whose process runs, but not as a member. */
+export function noLeaderProblem(members: readonly MemberView[], waiting: readonly MemberView[]): Problem {
   const text = "No leader answers: writes wait";
   const unknown = members.filter((member) => isLost(member, members) && !isKnownToRun(member, members));
   if (unknown.length === 0)
     return { text, advice: "A majority must reach each other. An election takes some seconds" };
+  if (unknown.every((member) => waiting.includes(member)))
+    return { text, advice: "A majority must run with its data. A process that waits does not count" };
   const answering = members.filter(({ status }) => status !== undefined).map(shownName);
   const otherwise =
     answering.length === 0 ? "" : `. If they run, ${answering.join(" and ")} cannot reach them`;
-  return { text, advice: `Start the members that are down. A majority must run${otherwise}` };
+  return { text, advice: `Start the members that are down. A majority must run with its data${otherwise}` };
 }
 
 /** Only a running program can fail a TLS handshake in these ways. */

@@ -78,10 +78,12 @@ export function problemsOf(
         page: "space",
       });
   }
-  if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited)) problems.push(noLeaderProblem(members));
-  problems.push(...membershipProblems(members));
   // A waiting process has said itself why it does not answer as a member.
-  const unexplained = silent.filter((member) => !waiting.some(({ name }) => name === member.name));
+  const explained = silent.filter((member) => waiting.some(({ name }) => name === member.name));
+  const unexplained = silent.filter((member) => !explained.includes(member));
+  if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited))
+    problems.push(noLeaderProblem(members, explained));
+  problems.push(...membershipProblems(members));
   problems.push(...unexplained.map((member) => silentProblem(member, members)), ...linkProblems(members));
   problems.push(...toleranceProblems(members));
   for (const { name, status } of members) {

@@ -171,7 +171,7 @@ export class SelfManagement implements MemberLifecycle {
     if (this.deps.reachability.hasOtherScheme)
       return [{ text, advice: "Restart the members with the scheme of their stored peer URLs" }];
     const who = core.state.auth.enabled ? " (add --user root; that login needs no quorum)" : "";
-    const advice = `Start the other members. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
+    const advice = `Start the other members that have data. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
     return [{ text, advice }];
   }
 
