@@ -76,7 +76,17 @@ export function openRouting(
     },
   );
   const refusesCalls = (): boolean => member.cluster.isLearner || member.parts.keeper.apart !== undefined;
-  const degraded = new DegradedPolicy(config.member, { health, gate, refusesCalls, clock, forwarder });
+  const isJoining = (): boolean =>
+    health.mitigates && !gate.admits("stored") && urlsOf(memberId).length === 0;
+  const degraded = new DegradedPolicy(config.member, {
+    health,
+    gate,
+    refusesCalls,
+    isJoining,
+    clock,
+    forwarder,
+  });
+  gate.onChange(() => degraded.joined());
   const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingPolicy(health);
   return {

@@ -23,6 +23,7 @@ import {
 } from "../support/cluster.js";
 import { fleetLock } from "../support/fleet-lock-client.js";
 import { jsonLines, openPost, postJson } from "../support/http-post.js";
+import { openChannel } from "../support/open-channel.js";
 import { freePorts } from "../support/ports.js";
 import { requireOurBinary } from "../support/server-binary.js";
 import { logMessage, savesSnapshotAfter } from "../support/server-log.js";
@@ -297,4 +298,19 @@ test("a new standby of a directory admits no administrator between its snapshot 
     heard = await call("cluster/member/update", { ID: "1", peerURLs: ["no URL"] });
     expect(heard).toMatch(/still taking over|has not received its users|user name is empty/);
   }
+});
+
+test("a joining member sends Go's client to its next endpoint until it has its data", async () => {
+  const { root, third, startThird } = await cluster();
+  await root.cluster.memberAdd([advertisedPeerUrl(third)]);
+  const member = await startThird(slowApply, [existing]);
+  const channel = await openChannel(new URL(clientUrl(third)).host);
+  onTestFinished(() => channel.close());
+  const path = "/etcdserverpb.KV/Put";
+  const options = { timeoutMs: undefined, metadata: { "client-api-version": "3.7" } };
+  const put = () => channel.unary(path, encodedRequest(path), options);
+  await expect(put()).rejects.toThrow("there is no connection available");
+  member.process.signal("SIGUSR2");
+  await member.healthy();
+  await expect(put()).resolves.toBeDefined();
 });

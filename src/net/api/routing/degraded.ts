@@ -1,6 +1,6 @@
 /**
  * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls. While it is cut off, it redirects what a
- * client repeats by itself. Everything else waits, as in etcd.
+ * client repeats by itself. Everything else waits, as in etcd. A new member redirects in the same way until it has its data.
  *
  * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and another member takes calls: the
  * new one is forwarded, or goes to another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
@@ -35,6 +35,8 @@ export interface DegradedDeps {
   readonly gate: Pick<Gate, "admits">;
   /** True if this member refuses calls for a reason of its own, which its clients must read. */
   readonly refusesCalls: () => boolean;
+  /** True until a new member is in its own member list. Call `joined` afterwards. */
+  readonly isJoining?: () => boolean;
   readonly clock: Clock;
   /** Its endpoints are member ids in decimal. */
   readonly forwarder: Forwarder;
@@ -44,6 +46,7 @@ export class DegradedPolicy implements RoutingPolicy {
   readonly reason = "degraded";
   readonly forwarder: Forwarder;
   isActive = false;
+  private isDegraded = false;
   /** True if this member has been unable to serve for `stalledMs`. A shorter fault touches no watch. */
   private isStalled = false;
   private stopTimer: (() => void) | undefined;
@@ -66,6 +69,9 @@ export class DegradedPolicy implements RoutingPolicy {
   routes(routed: RoutedCall): Routes | undefined {
     const { need } = routed;
     if (!this.isActive || need === "member" || need === "copy" || this.deps.refusesCalls()) return undefined;
+    if (this.deps.isJoining?.() && followsRedirects(routed))
+      return { serve: true, forward: false, redirect: true };
+    if (!this.isDegraded) return undefined;
     return {
       serve: true,
       forward: this.mayForward(routed) && this.forwarder.isReachable(),
@@ -126,6 +132,10 @@ export class DegradedPolicy implements RoutingPolicy {
     this.listener = listener;
   }
 
+  joined(): void {
+    if (this.isActive && !this.isDegraded) this.update();
+  }
+
   close(): void {
     this.stopListening();
     this.isActive = false;
@@ -148,7 +158,7 @@ export class DegradedPolicy implements RoutingPolicy {
     this.isStalled = false;
     this.stopTimer?.();
     this.stopTimer = undefined;
-    if (!this.isActive) return;
+    if (!this.isDegraded) return;
     this.stopTimer = this.deps.clock.every(this.forwarder.stalledMs, () => {
       this.isStalled = true;
       const review = () => this.listener?.();
@@ -158,10 +168,11 @@ export class DegradedPolicy implements RoutingPolicy {
 
   private update(): void {
     const { health } = this.deps;
-    const begins = !health.canServe && !this.isActive;
-    this.isActive = !health.canServe;
-    if (begins || !this.isActive) this.timeStall();
-    this.forwarder.setEndpoints(this.isActive ? health.healthyPeers.map(String) : []);
+    const begins = !health.canServe && !this.isDegraded;
+    this.isDegraded = !health.canServe;
+    this.isActive = this.isDegraded || this.deps.isJoining?.() === true;
+    if (begins || !this.isDegraded) this.timeStall();
+    this.forwarder.setEndpoints(this.isDegraded ? health.healthyPeers.map(String) : []);
     this.listener?.();
     this.waits.release();
     // Waiting calls get a new decision: their clients send them again, and for the JSON API the router does.
