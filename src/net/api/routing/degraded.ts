@@ -1,6 +1,6 @@
 /**
  * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls. While it is cut off, it redirects what a
- * client repeats by itself. Everything else waits, as in etcd. A new member redirects in the same way until it has its data.
+ * client repeats by itself. Everything else waits, as in etcd. A new member redirects in the same way until its data name it as a member.
  *
  * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and another member takes calls: the
  * new one is forwarded, or goes to another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
@@ -69,14 +69,13 @@ export class DegradedPolicy implements RoutingPolicy {
   routes(routed: RoutedCall): Routes | undefined {
     const { need } = routed;
     if (!this.isActive || need === "member" || need === "copy" || this.deps.refusesCalls()) return undefined;
-    if (this.deps.isJoining?.() && followsRedirects(routed))
-      return { serve: true, forward: false, redirect: true };
-    if (!this.isDegraded) return undefined;
+    const isJoining = this.deps.isJoining?.() === true;
+    if (!this.isDegraded && !isJoining) return undefined;
     return {
       serve: true,
       forward: this.mayForward(routed) && this.forwarder.isReachable(),
       // A member that only lags still answers, late.
-      redirect: this.deps.health.degradation === "cutOff" && followsRedirects(routed),
+      redirect: (isJoining || this.deps.health.degradation === "cutOff") && followsRedirects(routed),
     };
   }
 
