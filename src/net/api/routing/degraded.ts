@@ -51,6 +51,8 @@ export class DegradedPolicy implements RoutingPolicy {
   private isStalled = false;
   private stopTimer: (() => void) | undefined;
   private readonly retries: Retries;
+  /** Calls whose clients seem to have no other endpoint. */
+  private readonly returned = new WeakSet<RoutedCall>();
   private readonly waits: Waits;
   private listener: (() => void) | undefined;
   private readonly stopListening: () => void;
@@ -71,9 +73,12 @@ export class DegradedPolicy implements RoutingPolicy {
     if (!this.isActive || need === "member" || need === "copy" || this.deps.refusesCalls()) return undefined;
     const isJoining = this.deps.isJoining?.() === true;
     if (!this.isDegraded && !isJoining) return undefined;
+    // A redirect leaves a new member the CPU time to catch up, and spreads the calls over all others.
+    const triesRedirect =
+      isJoining && followsRedirects(routed) && !isKeepAlive(routed) && !this.returned.has(routed);
     return {
       serve: true,
-      forward: this.mayForward(routed) && this.forwarder.isReachable(),
+      forward: !triesRedirect && this.mayForward(routed) && this.forwarder.isReachable(),
       // A member that only lags still answers, late.
       redirect: (isJoining || this.deps.health.degradation === "cutOff") && followsRedirects(routed),
     };
@@ -87,6 +92,10 @@ export class DegradedPolicy implements RoutingPolicy {
     if (mayWait && isUntraceable(routed.call)) await this.waits.atMost(requestTimeoutMs / 100);
     const attempts = this.retries.note(routed);
     if (!attempts.keepsComingBack) throw noConnection;
+    // Only once: a call whose forwarding has failed comes here again, and must wait.
+    const isNew = !this.returned.has(routed);
+    this.returned.add(routed);
+    if (isNew && this.deps.isJoining?.() && this.routes(routed)?.forward) return "again";
     // It has asked not to wait.
     if (wantsLeader(routed.call)) return "serve";
     const { ageMs } = attempts;

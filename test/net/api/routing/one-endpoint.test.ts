@@ -12,8 +12,9 @@ import type { RoutedCall } from "../../../../src/net/api/routing/policy.js";
 import { patientCall } from "../../../support/callers.js";
 
 /** A member that is cut off. Each wait moves its time. nginx opens a connection for each attempt. */
-function cutOff({ isBehindNginx = false, hasLeader = "" } = {}) {
+function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {}) {
   let port = 40_000;
+  let last: RoutedCall;
   const time = { nowMs: 0 };
   const clock: Clock = {
     nowMs: () => time.nowMs,
@@ -34,10 +35,17 @@ function cutOff({ isBehindNginx = false, hasLeader = "" } = {}) {
     onChange: () => () => {},
     withdraw: () => {},
   } as unknown as Health;
-  const forwarder = { setEndpoints: () => {}, isReachable: () => false } as unknown as Forwarder;
+  const forwarder = { setEndpoints: () => {}, isReachable: () => isJoining } as unknown as Forwarder;
   const policy = new DegradedPolicy(
     { requestTimeoutMs: 7_000 },
-    { health, gate: { admits: () => true }, refusesCalls: () => false, clock, forwarder },
+    {
+      health,
+      gate: { admits: () => true },
+      refusesCalls: () => false,
+      isJoining: () => isJoining,
+      clock,
+      forwarder,
+    },
   );
   /** One attempt of clientv3. Resolves with its error. */
   const attempt = (
@@ -56,9 +64,14 @@ function cutOff({ isBehindNginx = false, hasLeader = "" } = {}) {
       request: utf8Bytes("k"),
       isForwarded: false,
     };
-    return policy.redirect(routed).catch((error: unknown) => policy.finalError(routed, error));
+    last = routed;
+    if (policy.routes(routed)?.forward) return Promise.resolve("forward");
+    return policy.redirect(routed).then(
+      (next) => (policy.routes(routed)?.forward ? "forward" : next),
+      (error: unknown) => policy.finalError(routed, error),
+    );
   };
-  return { time, attempt };
+  return { time, attempt, failForward: () => policy.redirect(last) };
 }
 
 test.each([undefined, 60_000])(
@@ -161,3 +174,17 @@ test.each([
     expect(time.nowMs).toBe(0);
   },
 );
+
+test("a joining member that can forward redirects first, and forwards a call that keeps coming back", async () => {
+  const { time, attempt, failForward } = cutOff({ isJoining: true });
+  let outcome = await attempt(2_000);
+  expect(outcome).toBe(noConnection);
+  while (outcome === noConnection && time.nowMs < 500) {
+    time.nowMs += 25;
+    outcome = await attempt(2_000 - time.nowMs);
+  }
+  expect(outcome).toBe("forward");
+  const failedMs = time.nowMs;
+  await failForward();
+  expect(time.nowMs, "without a wait, the router would spin").toBeGreaterThan(failedMs);
+});
