@@ -254,6 +254,20 @@ int rmdir(const char *path) {
   return result;
 }
 
+/* rmSync of Node.js 24 calls these two. In the C library, they would pass by the functions above. */
+int remove(const char *path) {
+  return unlink(path) == 0 ? 0 : errno == EISDIR ? rmdir(path) : -1;
+}
+
+int unlinkat(int directory, const char *name, int flags) {
+  REAL(unlinkat);
+  struct stat parent;
+  if (directory == AT_FDCWD) return flags & AT_REMOVEDIR ? rmdir(name) : unlink(name);
+  int result = real(directory, name, flags);
+  if (result == 0 && journal >= 0 && fstat(directory, &parent) == 0) note((struct note){'B', 0, 0, parent.st_ino, 0}, NULL);
+  return result;
+}
+
 int mkdir(const char *path, mode_t mode) {
   REAL(mkdir);
   int result = real(path, mode);

@@ -65,6 +65,18 @@ test("a power failure takes only what was not synced, in part or as a whole", as
   if (!isPossible) skip(isLeftOut("needs Linux and cc"));
 });
 
+test("a file that rmSync has removed can come back", async ({ skip }) => {
+  const isPossible = await onFaultyDisk(async (disks, member) => {
+    const script =
+      'const path = process.argv[1] + "/gone"; fs.fsyncSync(fs.openSync(path, "w")); fs.rmSync(path);';
+    await runOn(disks, member, script);
+    const losesAll = Object.assign(new Dice(1), { pick: <Item>(items: readonly Item[]) => items[0]! });
+    await disks.losePower(member, member.dataDir, losesAll);
+    expect(await readFile(join(member.dataDir, "gone"), "latin1")).toBe("");
+  });
+  if (!isPossible) skip(isLeftOut("needs Linux and cc"));
+});
+
 test("writes and syncs fail when they should", async ({ skip }) => {
   const isPossible = await onFaultyDisk(async (disks, member) => {
     const script = `
