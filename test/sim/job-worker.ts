@@ -24,7 +24,7 @@ export class JobWorker<Job extends object, Outcome> {
   #send(job: Job): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       const ended = (code: number | null): void =>
-        reject(new Error(`a worker ended (${code}) in ${JSON.stringify(job)}`));
+        reject(new Error(`a worker ended (${code}) in ${JSON.stringify(job).slice(0, 500)}`));
       this.#child.once("exit", ended);
       this.#child.once("message", (outcome: Outcome) => {
         this.#child.off("exit", ended);
