@@ -3,11 +3,12 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { get } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import { bypassesProxy } from "../../../src/storage/backups/s3/https-proxy.js";
+import { bypassesProxy, proxyAgent } from "../../../src/storage/backups/s3/https-proxy.js";
 import { makeAuthority } from "../../support/certificates.js";
 import { describeInOwnNetwork } from "../../support/own-network.js";
 import { type Handler, startS3Proxy } from "../../support/s3-proxy.js";
@@ -105,6 +106,15 @@ function testTunnels(): void {
     await expect(putTwice({ ...keys, HTTPS_PROXY: `"${HTTPS_PROXY}"` })).rejects.toThrow(
       "HTTPS_PROXY must be a URL",
     );
+  });
+
+  test("is named when its tunnel stays silent", async () => {
+    const proxy = createServer().on("connect", (_, socket) => socket.write("HTTP/1.1 200 OK\r\n\r\n"));
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void proxy.close());
+    const HTTPS_PROXY = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const request = get("https://s3.test", { agent: proxyAgent({ HTTPS_PROXY }, { timeout: 500 }) });
+    await expect(once(request, "response")).rejects.toThrow(/^HTTPS_PROXY opened no tunnel.* timed out$/);
   });
 
   test("is not asked for loopback, or for a host in NO_PROXY", async () => {

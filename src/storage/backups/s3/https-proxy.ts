@@ -1,4 +1,5 @@
 /** `HTTPS_PROXY` and `NO_PROXY`, with the meaning that they have for Go programs such as etcd and Kubernetes. */
+import { once } from "node:events";
 import type { ClientRequest } from "node:http";
 import { BlockList, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
@@ -55,7 +56,10 @@ class ProxyAgent extends HttpsProxyAgent<string> {
     });
     // The SDK retries by these codes.
     if (status !== 200) throw failure(`HTTP ${status}`, status >= 500 ? "EHOSTUNREACH" : undefined);
-    return socket;
+    // Node.js 24 drops a socket that has unread bytes when a request gets it, also those of a handshake.
+    const onTimeout = () => socket.destroy(failure("the TLS handshake timed out", "ETIMEDOUT"));
+    await once(socket.once("timeout", onTimeout), "secureConnect");
+    return socket.off("timeout", onTimeout);
   }
 }
 
