@@ -154,7 +154,7 @@ test("a process that says what it waits for is not also called down", () => {
   expect(said.join()).not.toContain("m3 does not answer");
 });
 
-test("after two lost disks, nobody is told to start the members that run and wait", () => {
+test("after two lost disks, the advice does not start members that are already waiting", () => {
   const waiting = { isSilent: true, isWaiting: true };
   const survivor = { hasLeader: false, brokenLinks: { 2: "x", 3: "x" } };
   expect(problems(survivor, waiting, waiting)[0]).toContain("A process that waits does not count");
