@@ -15,7 +15,7 @@ import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
 import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
 import { clientPrograms, libraryIn } from "./libraries.js";
-import { describeSuspects } from "./report.js";
+import { describeDifference } from "./report.js";
 import { Workload } from "./workload.js";
 
 export interface Comparison {
@@ -70,7 +70,11 @@ export async function* compare(
     for (const disturbance of disturbances) {
       const verdict = await judge((name) => measure(name, disturbance), {
         onRepeat: (suspects) =>
-          log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`),
+          log(
+            [`${describeDisturbance(disturbance)} again, for`, ...suspects.map(describeDifference)].join(
+              "\n    ",
+            ),
+          ),
         isDistant: linkDelayMs > 0,
         disturbance,
       });

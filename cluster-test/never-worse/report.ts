@@ -4,10 +4,6 @@ import { controls, type Difference, type Outcome, type Run } from "./judge.js";
 
 const detailCharsMax = 160;
 
-export function describeSuspects(suspects: readonly Difference[]): string {
-  return [...new Set(suspects.map(({ client, subject }) => `${client} (${subject})`))].join(", ");
-}
-
 export function describeDifference({ client, subject, control, detail }: Difference): string {
   return `${client}, ${subject}, worse than ${control}: ${detail.replace(/\s+/g, " ").slice(0, detailCharsMax)}`;
 }
