@@ -108,7 +108,7 @@ function testTunnels(): void {
     );
   });
 
-  test("is named when its tunnel stays silent", async () => {
+  test("has an agent that gives up a silent tunnel", async () => {
     const proxy = createServer().on("connect", (_, socket) => socket.write("HTTP/1.1 200 OK\r\n\r\n"));
     await once(proxy.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void proxy.close());
