@@ -202,6 +202,7 @@ function channelSettings(options: ConnectOptions): Omit<GrpcChannelSettings, "tl
     authority: tls?.serverName,
     receiveBytesMax: options.receiveBytesMax ?? clientLimits.clientReceiveBytesMax,
     connectTimeoutMs: clientLimits.clientConnectMsMax,
+    redialMs: clientLimits.clientConnectStaggerMs,
     keepaliveIntervalMs: Math.max(timeouts?.keepaliveMs ?? keepaliveMsMin, keepaliveMsMin),
     keepaliveTimeoutMs: timeouts?.keepaliveTimeoutMs ?? 6_000,
     pingsOnlyInCalls: true,

@@ -29,7 +29,7 @@ export const clientLimits = {
   clientProbingMsMax: 3_000,
   /** Interval, in ms, at which the client checks the member of a call that waits for other clients. */
   clientWaitCheckMs: 10_000,
-  /** Pause between dialing two endpoints, in ms. RFC 8305 section 8 recommends 250. */
+  /** Pause between dialing two endpoints, or a silent one for the second time, in ms. RFC 8305 section 8 recommends 250. */
   clientConnectStaggerMs: 250,
   /** Longest attempt to connect to an endpoint, in ms. A packet that was lost is sent again after 1, 3 and 7 s. */
   clientConnectMsMax: 10_000,

@@ -1,9 +1,11 @@
 /** The way to a connection that can take calls: TCP, TLS, and the SETTINGS with which the server begins. */
 import { connect as connectNet, type Socket } from "node:net";
 import { whenConnected } from "../base/dial.js";
+import { onAbort } from "../base/on-abort.js";
 import { sharedReads } from "../base/runtime/shared-reads.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
 import { type ClientTls, secureSocket } from "./client-tls.js";
+import { fairTimeout } from "./fair-timer.js";
 import { frameHeaderBytes } from "./protocol.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
 import type { SocketAddress } from "./server-contract.js";
@@ -25,21 +27,25 @@ export interface SocketOptions {
   readonly tls: ClientTls | undefined;
   readonly localAddress?: string | undefined;
   readonly holdsProcess?: boolean;
+  readonly redialMs?: number;
   readonly onReached?: () => void;
 }
 
 /** Opens TCP, or the unix socket, and TLS. Errors: those of the socket, HandshakeError. */
 export async function openSocket(
   to: SocketAddress,
-  { tls, localAddress, holdsProcess, onReached }: SocketOptions,
+  { tls, localAddress, holdsProcess, redialMs, onReached }: SocketOptions,
   { address, signal }: { readonly address: string; readonly signal: AbortSignal },
 ): Promise<Socket> {
   const target = "path" in to ? to : { host: address, port: to.port, localAddress };
-  // TLS reads by itself.
-  const reads = tls === undefined ? { onread: sharedReads(() => socket) } : {};
-  const socket: Socket = connectNet({ ...target, ...reads });
-  if (holdsProcess === false) socket.unref();
-  await whenConnected(socket, signal);
+  const open = (until: AbortSignal): Promise<Socket> => {
+    // TLS reads by itself.
+    const reads = tls === undefined ? { onread: sharedReads(() => socket) } : {};
+    const socket: Socket = connectNet({ ...target, ...reads });
+    if (holdsProcess === false) socket.unref();
+    return whenConnected(socket, until);
+  };
+  const socket = await (redialMs === undefined ? open(signal) : firstAnswer(open, redialMs, signal));
   onReached?.();
   if (tls === undefined) return socket;
   // Without the name, the certificate of a host that is an IP address would be checked for "localhost".
@@ -52,6 +58,33 @@ export async function openSocket(
   if (secure.alpnProtocol === "h2") return secure;
   secure.destroy();
   throw new HandshakeError("the server does not speak HTTP/2", "http2");
+}
+
+/**
+ * Opens more sockets, at doubling intervals, until one of them connects or fails.
+ *
+ * A load balancer, such as a Service of Kubernetes, chooses a backend for each source port. If that backend is gone, the kernel's
+ * retransmissions go there too, and only a new socket can reach another. The earlier sockets stay, because the link may just be slow.
+ */
+function firstAnswer(
+  open: (signal: AbortSignal) => Promise<Socket>,
+  redialMs: number,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const over = new AbortController();
+  const stopListening = onAbort(signal, () => over.abort(signal.reason));
+  let cancelRedial = (): void => {};
+  return new Promise<Socket>((resolve, reject) => {
+    const attempt = (waitMs: number): void => {
+      open(over.signal).then(resolve, reject);
+      cancelRedial = fairTimeout(waitMs, () => attempt(2 * waitMs), false);
+    };
+    attempt(redialMs);
+  }).finally(() => {
+    cancelRedial();
+    stopListening();
+    over.abort();
+  });
 }
 
 /** Says why the connection ended before the server's SETTINGS. `tlsError` is that of the socket, if it had one. */

@@ -44,6 +44,8 @@ export interface GrpcChannelSettings {
    * program may need longer for the rest. Default: the whole limit.
    */
   readonly reachTimeoutMs?: number;
+  /** An address that has neither taken nor refused the TCP connection after this time is also dialed from another port, ms. Default: never. */
+  readonly redialMs?: number;
   /**
    * A ping is sent after this much silence, ms. The connection is closed if nothing arrives within
    * `keepaliveTimeoutMs`.

@@ -1,0 +1,59 @@
+/** If these fail, a client whose load balancer has chosen a backend that is gone waits for its connect timeout. */
+import "../support/own-modules.js";
+import type { NetConnectOpts, Socket } from "node:net";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { newMessage } from "../../src/base/new-message.js";
+import { connect } from "../../src/client/index.js";
+import { RangeResponse } from "../../src/gen/etcdserver.js";
+import { openSocket } from "../../src/http2/client-connect.js";
+import { startFakeServer } from "./fake-server.js";
+
+/** A socket gets no answer until the test lets it through. */
+const dialed = vi.hoisted(() => [] as { socket: Socket; letThrough(): void }[]);
+vi.mock("node:net", async (original) => {
+  const net = await original<typeof import("node:net")>();
+  const connect = (options: NetConnectOpts): Socket => {
+    const socket = new net.Socket(options);
+    dialed.push({ socket, letThrough: () => socket.connect(options) });
+    return socket;
+  };
+  return { ...net, connect };
+});
+beforeEach(() => {
+  dialed.length = 0;
+});
+
+const stillOpen = () => dialed.flatMap(({ socket }, index) => (socket.destroyed ? [] : index));
+
+test.each([
+  ["the first two backends are gone", 2],
+  ["the link is slow", 0],
+])("a call succeeds, and one socket stays, if %s", async (_, answering) => {
+  const server = await startFakeServer({ range: () => newMessage(RangeResponse, { count: 1n }) });
+  onTestFinished(() => server.stop());
+  await using client = connect({ endpoints: [server.endpoint] });
+  const read = client.kv.get("key", { timeoutMs: 60_000 });
+  await expect.poll(stillOpen, { timeout: 9_000 }).toEqual(expect.arrayContaining([0, 1, 2]));
+  dialed[answering]!.letThrough();
+  expect((await read).count).toBe(1n);
+  expect(stillOpen()).toEqual([answering]);
+});
+
+test.each(["a refusal", "the caller"])("the intervals double until %s ends all attempts", async (cause) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const [address, caller] = ["127.0.0.1", new AbortController()];
+  const opening = openSocket(
+    { host: address, port: 1 },
+    { tls: undefined, redialMs: 100 },
+    { address, signal: caller.signal },
+  );
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(stillOpen()).toEqual([0, 1, 2, 3]);
+  if (cause === "a refusal") dialed[1]!.socket.destroy(new Error(cause));
+  else caller.abort(new Error(cause));
+  await expect(opening).rejects.toThrow(cause);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(dialed).toHaveLength(4);
+  expect(stillOpen()).toEqual([]);
+});
