@@ -31,7 +31,7 @@ export class EndpointChannel {
   private startedMs = 0;
   /** The server took the connection of the latest attempt. */
   private wasReached = false;
-  private isClosed = false;
+  private readonly closing = new AbortController();
 
   constructor(
     readonly endpoint: ParsedEndpoint,
@@ -63,16 +63,17 @@ export class EndpointChannel {
     return this.attempt;
   }
 
-  /** Calls that are running continue. */
+  /** Ends an attempt to connect. Calls that are running continue. */
   close(): void {
-    this.isClosed = true;
+    this.closing.abort();
     this.grpc?.drain();
   }
 
   private async tryOnce(): Promise<void> {
     const leftMs = this.startedMs + pauseMs(this.failures) - performance.now();
     if (leftMs > 0) await pause(leftMs, undefined, false);
-    if (this.isClosed) return;
+    const { signal } = this.closing;
+    if (signal.aborted) return;
     this.startedMs = performance.now();
     this.wasReached = false;
     const { address, name } = this.endpoint;
@@ -82,6 +83,7 @@ export class EndpointChannel {
         ...this.settings,
         ...address,
         tls: tls && connectOptions(tls, "path" in address ? "localhost" : address.host),
+        signal,
         onReached: () => {
           this.wasReached = true;
         },
@@ -89,8 +91,9 @@ export class EndpointChannel {
       // A server that is stopping may say so at once.
       this.failures = this.isReady ? 0 : this.failures + 1;
       this.failure = undefined;
-      if (this.isClosed) this.grpc.drain();
+      if (signal.aborted) this.grpc.drain();
     } catch (error) {
+      if (signal.aborted) return;
       this.failures++;
       const isLate = error instanceof RpcStatus && !(error instanceof HandshakeError);
       const hasCertificate = tls?.options.certPem !== undefined;

@@ -61,10 +61,11 @@ export async function openSocket(
 }
 
 /**
- * Opens more sockets, at doubling intervals, until one of them connects or fails.
+ * Opens more sockets, at doubling intervals, until one of them connects or the first one fails.
  *
  * A load balancer, such as a Service of Kubernetes, chooses a backend for each source port. If that backend is gone, the kernel's
  * retransmissions go there too, and only a new socket can reach another. The earlier sockets stay, because the link may just be slow.
+ * A later one may fail only because it is one too many, for a firewall or for the limit of open files.
  */
 function firstAnswer(
   open: (signal: AbortSignal) => Promise<Socket>,
@@ -75,11 +76,11 @@ function firstAnswer(
   const stopListening = onAbort(signal, () => over.abort(signal.reason));
   let cancelRedial = (): void => {};
   return new Promise<Socket>((resolve, reject) => {
-    const attempt = (waitMs: number): void => {
-      open(over.signal).then(resolve, reject);
-      cancelRedial = fairTimeout(waitMs, () => attempt(2 * waitMs), false);
+    const attempt = (waitMs: number, onFailure: (error: Error) => void): void => {
+      open(over.signal).then(resolve, onFailure);
+      cancelRedial = fairTimeout(waitMs, () => attempt(2 * waitMs, () => {}), false);
     };
-    attempt(redialMs);
+    attempt(redialMs, reject);
   }).finally(() => {
     cancelRedial();
     stopListening();

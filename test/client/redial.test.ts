@@ -5,7 +5,6 @@ import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
 import { connect } from "../../src/client/index.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
-import { openSocket } from "../../src/http2/client-connect.js";
 import { startFakeServer } from "./fake-server.js";
 
 /** A socket gets no answer until the test lets it through. */
@@ -34,26 +33,22 @@ test.each([
   await using client = connect({ endpoints: [server.endpoint] });
   const read = client.kv.get("key", { timeoutMs: 60_000 });
   await expect.poll(stillOpen, { timeout: 9_000 }).toEqual(expect.arrayContaining([0, 1, 2]));
+  dialed[1]!.socket.destroy(new Error("one socket too many"));
   dialed[answering]!.letThrough();
   expect((await read).count).toBe(1n);
   expect(stillOpen()).toEqual([answering]);
 });
 
-test.each(["a refusal", "the caller"])("the intervals double until %s ends all attempts", async (cause) => {
+test("the intervals double from 0.25 s, until the client is closed", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const [address, caller] = ["127.0.0.1", new AbortController()];
-  const opening = openSocket(
-    { host: address, port: 1 },
-    { tls: undefined, redialMs: 100 },
-    { address, signal: caller.signal },
-  );
-  await vi.advanceTimersByTimeAsync(1_000);
+  const client = connect({ endpoints: ["127.0.0.1:1"] });
+  const failure = client.kv.get("key").catch((error) => error);
+  await vi.advanceTimersByTimeAsync(1_800);
   expect(stillOpen()).toEqual([0, 1, 2, 3]);
-  if (cause === "a refusal") dialed[1]!.socket.destroy(new Error(cause));
-  else caller.abort(new Error(cause));
-  await expect(opening).rejects.toThrow(cause);
+  await client.close();
+  expect(await failure).toMatchObject({ message: "the client is closed" });
+  expect(stillOpen()).toEqual([]);
   await vi.advanceTimersByTimeAsync(60_000);
   expect(dialed).toHaveLength(4);
-  expect(stillOpen()).toEqual([]);
 });
