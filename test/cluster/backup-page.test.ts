@@ -6,6 +6,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
+import { nameResolutionMs } from "../../src/storage/backups/backup-files.js";
 import { runToEnd, TestProcess } from "../support/child-process.js";
 import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/cluster.js";
 import { commandsOf, onPlan, type PageCommand } from "../support/page-commands.js";
@@ -131,7 +132,8 @@ test("the page restores a snapshot, recovers a deleted key, and recovers a point
   const good = await client.kv.put("app/config", "only in the log");
   const toRevision = `--to-revision ${good.header!.revision}`;
   await archived(toRevision);
-  const time = new Date().toISOString();
+  // The time of that snapshot is rounded up, and nothing earlier can be restored on its timeline.
+  const time = new Date(Date.now() + nameResolutionMs).toISOString();
   await archived(`--to-time ${time}`);
   const mistake = await client.kv.delete("app/config");
   await archived(`--to-revision ${mistake.header!.revision}`);
