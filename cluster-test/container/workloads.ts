@@ -198,8 +198,9 @@ async function deleteRoles(user: User): Promise<void> {
   await inParallel(await roleNames(user), (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
 }
 
+/** The strings have over ten characters: `JSON.parse` shares shorter ones, and real records are not all equal. */
 function dnsRecords(textBytes: number, perStep: number): Workload {
-  const value = utf8Bytes(JSON.stringify({ host: "10.0.0.1", text: "t".repeat(textBytes) }));
+  const value = utf8Bytes(JSON.stringify({ host: "10.100.100.1", text: "t".repeat(textBytes) }));
   return { ...keys(8, perStep, value, "/skydns/local/skydns/"), hasDns: true };
 }
 
@@ -220,7 +221,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "half-page-names": names(130_500, 8),
   "longest-names": names(longestBytes, 8),
   "long-permissions": longPermissions,
-  "dns-records": dnsRecords(10, putsPerTxn),
+  "dns-records": dnsRecords(12, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),
 };
 

@@ -20,11 +20,21 @@ export type Entry = StoredRecord | BadRecord;
 /** Entries in a block after it was split; it has at most twice as many. Moving that many takes about a microsecond. */
 const blockEntries = 512;
 
-/** About its memory: its objects, its key, and its texts. */
+/** In V8's heap, an entry takes 48 bytes, its record 104, its lease 24, and its slot in a block with the unused ones about 20. */
+const entryBytes = 196;
+
+/** About its memory. A member refuses keys by this count, so one that is too low lets the container overflow. */
 function bytesOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const { host = "", text = "", group = "" } = "record" in entry ? entry.record : {};
-  return 165 + entry.key.length + host.length + text.length + group.length;
+  return entryBytes + stringBytes(entry.key) + stringBytes(host) + stringBytes(text) + stringBytes(group);
+}
+
+/** A string has a header of 16 bytes, and is padded to words of 8. One character beyond Latin-1 makes each take two bytes. */
+function stringBytes(text: string): number {
+  if (text === "") return 0;
+  const characterBytes = /[\u0100-\uffff]/.test(text) ? 2 : 1;
+  return 16 + 8 * Math.ceil((characterBytes * text.length) / 8);
 }
 
 /** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */
