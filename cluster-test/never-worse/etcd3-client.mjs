@@ -21,7 +21,12 @@ function clientOf({ endpoints, credentials: { caPem, certPem, keyPem, user, pass
   return clients.get(name);
 }
 
-const deadline = ({ timeoutMs }) => ({ deadline: Date.now() + timeoutMs });
+/**
+ * The library's circuit breaker stays open for 5 s. A call that times out just after that opens it again, so with a timeout of 5 s
+ * a few milliseconds would decide whether the calls of another 5 s fail.
+ */
+const timeoutMsMax = 4_500;
+const deadline = ({ timeoutMs }) => ({ deadline: Date.now() + Math.min(timeoutMs, timeoutMsMax) });
 
 async function untilLost(lease) {
   const [error] = await once(lease, "lost");

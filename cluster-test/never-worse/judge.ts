@@ -20,7 +20,7 @@ export interface Outcome {
   readonly failures: readonly string[];
   /** What the client lost, with the reason. */
   readonly losses: ReadonlyMap<Subject, string>;
-  /** A balancer chooses the member for each of its streams, so a fault hits them in one cluster and misses them in another. */
+  /** A balancer chooses the member for each of its streams and calls, so a fault hits them in one cluster and misses them in another. */
   readonly isBalanced: boolean;
 }
 
@@ -53,7 +53,7 @@ export interface Difference {
 const moreFailuresMin = 3;
 const failureRatioMin = 1.25;
 /** A busy host causes a difference once, but hardly the same one three times. */
-const runsNeeded = 3;
+const plainRunsNeeded = 3;
 /** A fault hits a balanced stream here and misses it in a control with a chance of 1/3 × 2/3. Seven times in a row: 1 in 37,000. */
 const chanceRunsNeeded = 7;
 
@@ -68,13 +68,14 @@ function differences(ours: Outcomes, control: Control, theirs?: Outcomes): reado
 }
 
 function compare(ours: Outcome, theirs: Outcome): readonly Omit<Difference, "client" | "control">[] {
+  const runsNeeded = ours.isBalanced ? chanceRunsNeeded : plainRunsNeeded;
   const lost = [...ours.losses]
     .filter(([subject]) => !theirs.losses.has(subject))
     .map(([subject, detail]) => ({
       subject,
       detail,
       isExpiry: (subject === "lease" || subject === "lock") && ours.losses.has("lease"),
-      runsNeeded: ours.isBalanced ? chanceRunsNeeded : runsNeeded,
+      runsNeeded,
     }));
   const [here, there] = [ours.failures.length, theirs.failures.length];
   if (here < there + moreFailuresMin || here <= there * failureRatioMin) return lost;

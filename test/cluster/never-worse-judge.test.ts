@@ -88,6 +88,7 @@ describe("one run", () => {
 describe("repetition", () => {
   const worse = runOf(lostLease, lostLease, fine);
   const balanced = runOf(outcome(0, ["lease"], true), lostLease, fine);
+  const balancedCalls = runOf(outcome(6, [], true), outcome(6), fine);
   const equal = runOf(fine, fine);
 
   test.each<[string, Run[], number]>([
@@ -98,6 +99,8 @@ describe("repetition", () => {
     ["another control does not confirm it", [worse, runOf(lostLease, fine, lostLease)], 0],
     ["a balanced stream may be unlucky six times", [...Array(6).fill(balanced), equal], 0],
     ["but not seven times", Array(7).fill(balanced), 1],
+    ["balanced calls may be unlucky six times", [...Array(6).fill(balancedCalls), equal], 0],
+    ["they count after seven times", Array(7).fill(balancedCalls), 1],
   ])("%s", async (_, runs, counted) => {
     const verdict = await judged(runs);
     expect([verdict.differences.length, verdict.runs.length]).toEqual([counted, runs.length]);
