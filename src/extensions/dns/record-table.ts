@@ -26,7 +26,7 @@ const entryBytes = 196;
 /** About its memory. A member refuses keys by this count, so one that is too low lets the container overflow. */
 function bytesOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
-  const { host = "", text = "", group = "" } = "record" in entry ? entry.record : {};
+  const { host = "", text = "", group = "" } = "record" in entry ? entry.record : { text: entry.problem };
   return entryBytes + stringBytes(entry.key) + stringBytes(host) + stringBytes(text) + stringBytes(group);
 }
 

@@ -14,6 +14,7 @@ const shapes: Readonly<Record<string, (at: number) => object>> = {
     group: `availability-zone-${at}`,
   }),
   "a text beyond Latin-1": (at) => ({ text: `${at} €`.padEnd(200, ".") }),
+  "a wrong port": () => ({ host: "10.0.0.1", port: -2 }),
 };
 
 function liveBytes(): number {
@@ -23,9 +24,7 @@ function liveBytes(): number {
 
 /** The changes are cloned, as on their way to the thread. They are garbage when this returns. */
 function recordsOf(shape: (at: number) => object): Records {
-  const records = new Records({ prefix: "/skydns", zones: ["skydns.local"] }, (key, problem) =>
-    expect.unreachable(`${key}: ${problem}`),
-  );
+  const records = new Records({ prefix: "/skydns", zones: ["skydns.local"] }, () => {});
   const change = (_: unknown, at: number): RecordChange => ({
     key: `/skydns/local/skydns/web/${at}`,
     value: JSON.stringify(shape(at)),
