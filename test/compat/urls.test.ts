@@ -81,6 +81,7 @@ const parts = {
     ":2380",
     " :2380",
     ":2380 ",
+    ":65535",
     ":65536",
     ":02380",
     ":",
@@ -151,10 +152,17 @@ else {
     const given = fc.sample(url, runs(20_000));
     const theirs = etcdStores(program, given);
     const refusedByUs = given.filter((text, at) => theirs[at] !== undefined && !isReadable(text));
-    // Nobody can connect to these.
-    const useless = /:\d{6,}|:6553[6-9]|@|[?#]|%|[^\p{L}\p{M}\p{N} \]./_:-]|^unix(?:.*:){3}/u;
-    expect(refusedByUs.filter((text) => !useless.test(text))).toEqual([]);
+    expect(refusedByUs.filter((text) => !mayBeRefused(text))).toEqual([]);
   });
+}
+
+/** Whether we may be stricter than etcd about this URL. */
+function mayBeRefused(text: string): boolean {
+  const hasUnusualCharacter = /[^\p{L}\p{M}\p{N} [\]./_:-]/u.test(text);
+  const [, port = "0"] = /:(\d+)$/.exec(text.trim()) ?? [];
+  // Only a host name and a port may follow "unix://". A socket with another name is written without the slashes.
+  const [, socket = ""] = /^unixs?:\/\/([^/]*)/i.exec(text.trim()) ?? [];
+  return hasUnusualCharacter || Number(port) > 65_535 || /[[\]]|:.*:/.test(socket);
 }
 
 function isReadable(text: string): boolean {
