@@ -3,7 +3,8 @@
  *
  * It is the one check of such URLs, wherever they come from. Members of etcd trust the list of members: a URL that Go cannot read ends
  * each of them, again at each start. So every release of Go reads `text`. Some URLs that etcd accepts are refused, because nobody
- * could connect to them: those with a port above 65,535, a user, a query, or characters that no name of a host has.
+ * could connect to them: those with a port above 65,535, a user, a query, or characters that no name of a host has. The rules for a
+ * host also apply to the name of a socket after "unix://", although etcd can serve there; "unix:" takes other names.
  */
 import { GoValueError } from "./values.js";
 
