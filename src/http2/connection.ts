@@ -117,7 +117,9 @@ export class Connection implements ReceivingEnd {
   /** Ends a stream at once, with RST_STREAM. Its handler is not notified. */
   resetStream(stream: Stream, code: ErrorCode): void {
     if (this.streams.get(stream.id) !== stream) return;
-    this.writeReset(stream.id, code);
+    // The server knows no stream whose HEADERS still wait here, and would close the connection (section 6.4).
+    const isIdle = this.options.role === "client" && stream.outbox?.head !== undefined;
+    if (!isIdle) this.writeReset(stream.id, code);
     this.removeStream(stream);
   }
 

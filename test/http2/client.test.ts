@@ -107,6 +107,14 @@ describe.each([
   });
   afterEach(() => channel.close());
 
+  test("a call that is cancelled while it waits behind a large one harms no other call", async () => {
+    const large = randomBytes(100_000);
+    const before = channel.unary("/test.Test/Echo", large, noMetadata);
+    channel.openStream("/test.Test/Never", {}, collector().events).cancel();
+    const after = channel.unary("/test.Test/Echo", large, noMetadata);
+    for (const echo of await Promise.all([before, after])) expect(large.equals(echo)).toBe(true);
+  });
+
   test("unary calls: many concurrent ones, and large ones", async () => {
     const bodies = Array.from({ length: 100 }, (_, i) => randomBytes(i * 10));
     bodies.push(randomBytes(3 * 1024 * 1024));
