@@ -13,10 +13,18 @@ import { setTimeout } from "../base/timers.js";
 import { http2Limits } from "./limits.js";
 import { accountOf } from "./open-connections.js";
 
-/** Calls `late` after `delayMs`. The returned function cancels the timer. */
-export function fairTimeout(delayMs: number, late: () => void, holdsProcess = true): () => void {
+/**
+ * Calls `late` after `delayMs` and `turns` further turns of the event loop. Those take microseconds, unless this process is busy or
+ * starved. The returned function cancels the timer.
+ */
+export function fairTimeout(delayMs: number, late: () => void, holdsProcess = true, turns = 1): () => void {
   let isCancelled = false;
-  const timer = setTimeout(() => setImmediate(() => isCancelled || late()), delayMs);
+  const afterTurns = (left: number): void => {
+    if (isCancelled) return;
+    if (left === 0) late();
+    else setImmediate(() => afterTurns(left - 1));
+  };
+  const timer = setTimeout(() => afterTurns(turns), delayMs);
   if (!holdsProcess) timer.unref();
   return () => {
     clearTimeout(timer);

@@ -45,10 +45,11 @@ export class Inbound implements FrameSink {
 
   /**
    * The time (performance.now) since which we wait for SETTINGS or for the rest of a header block; undefined if
-   * nothing is missing.
+   * nothing is missing. A client has its own time limit for the SETTINGS: `connectTimeoutMs`.
    */
   get incompleteSinceMs(): number | undefined {
-    return this.settingsSeen ? this.headers.openSinceMs : this.openedMs;
+    if (this.settingsSeen) return this.headers.openSinceMs;
+    return this.connection.options.role === "server" ? this.openedMs : undefined;
   }
 
   frame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {

@@ -24,6 +24,11 @@ export const http2Limits = {
    * HTTP/1.1 request. A client that needs longer is stuck or hostile.
    */
   handshakeTimeoutMs: 10_000,
+  /**
+   * Both ends give a late handshake between members so many more turns of the event loop. Node.js accepts one connection in each turn,
+   * so this is time for all `connectionsForPeers`, however slow the host is.
+   */
+  peerHandshakeTurns: 50,
   /** Turns of the event loop between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
   handshakeGapTurnsMax: 8,
   /** Long turns end that gap after this time, ms, so that a busy server still takes new clients. */

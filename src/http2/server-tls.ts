@@ -56,7 +56,7 @@ export class ServerTls {
     const secure = new TLSSocket(socket, settings);
     let certificate: X509Certificate | undefined;
     try {
-      if (!(await handshake(secure, socket))) return undefined;
+      if (!(await handshake(secure, socket, endpoint))) return undefined;
       if (!requestCert) return secure;
       const refusal = opensslRefusal(secure);
       certificate =
@@ -88,11 +88,15 @@ function credentialsOf(options: SecureContextOptions): Credentials {
 }
 
 /** False if the client closed the connection without sending anything, like a load balancer that checks the port. */
-function handshake(secure: TLSSocket, accepted: Socket): Promise<boolean> {
+function handshake(
+  secure: TLSSocket,
+  accepted: Socket,
+  endpoint: GrpcServerOptions["endpoint"],
+): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const cancelTimeout = fairTimeout(http2Limits.handshakeTimeoutMs, () =>
-      reject(new Error("TLS handshake timeout")),
-    );
+    const late = (): void => reject(new Error("TLS handshake timeout"));
+    const turns = endpoint === "peer" ? http2Limits.peerHandshakeTurns : 1;
+    const cancelTimeout = fairTimeout(http2Limits.handshakeTimeoutMs, late, true, turns);
     const failed = (error?: TlsSocketError): void => {
       cancelTimeout();
       if (error !== undefined && error.code !== "ECONNRESET") reject(error);

@@ -4,15 +4,17 @@ import { test } from "vitest";
 import { routesOf } from "../../cluster-test/degradations.js";
 import { Links, memberRelaysOption } from "../../cluster-test/mix/links.js";
 import { Victims } from "../../cluster-test/victims.js";
+import { within } from "../../cluster-test/within.js";
 import { clientEndpoint } from "../support/cluster.js";
 import type { LineLog } from "../support/line-log.js";
+import { patienceMs } from "../support/patience.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 /** The members' clocks run five times as fast, so a turn takes three seconds for them. */
 const slowness = ["QUORATE_CLOCK_RATE=5", "QUORATE_TURN_MS=600"];
-const preloaded = ["../support/slow-turns.mjs", "../../cluster-test/mix/skewed-clock.mjs"]
-  .map((path) => `--import=${fileURLToPath(new URL(path, import.meta.url))}`)
-  .join(" ");
+const preloaded = `--import=${fileURLToPath(new URL("../support/slow-turns.mjs", import.meta.url))}`;
+/** The cut lasts so many election timeouts. Members that dial faster than they accept then have a queue that never drains. */
+const electionsInCut = 10;
 
 test("five members with TLS connect and elect a leader, although each turn of their event loops takes seconds", async () => {
   let links!: Links;
@@ -49,11 +51,13 @@ test("five members with TLS connect and elect a leader, although each turn of th
       Promise.all(
         logs.map((log) => {
           const wanted = count(log, text) + more;
-          return log.waitFor(text, () => count(log, text) >= wanted);
+          const seen = log.waitFor(text, () => count(log, text) >= wanted);
+          return within(patienceMs, text, seen);
         }),
       );
-    const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
     for (const at of all) victims.signal(at, "SIGWINCH");
+    await logged("starts a new election", electionsInCut);
+    const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
     links.resetConnections();
     heal();
     await recovered;

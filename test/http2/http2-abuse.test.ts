@@ -332,15 +332,15 @@ describe("connections that are slow or send nonsense", () => {
   // Known bug (network): A TLS handshake that never ended kept its connection slot (GHSA-6vch-q96h-7gc3).
   test("a TLS handshake that is never completed: closed after the handshake timeout", async () => {
     const { cert, key } = makeCertificates().server;
-    const secure = await startServer({
-      tls: { cert, key, requestCert: false, ...staticTls },
-    });
-    for (const bytes of [Buffer.alloc(0), Buffer.from("16030102000100", "hex")]) {
-      const peer = await RawPeer.connect(secure.port);
-      if (bytes.length > 0) peer.send(bytes);
-      await peer.whenClosed();
+    for (const endpoint of ["client", "peer"] as const) {
+      const secure = await startServer({ endpoint, tls: { cert, key, requestCert: false, ...staticTls } });
+      for (const bytes of [Buffer.alloc(0), Buffer.from("16030102000100", "hex")]) {
+        const peer = await RawPeer.connect(secure.port);
+        if (bytes.length > 0) peer.send(bytes);
+        await peer.whenClosed();
+      }
+      await secure.close();
     }
-    await secure.close();
   });
 
   test.each([

@@ -3,10 +3,14 @@
  * tests fail, a busy machine drops healthy connections.
  */
 import "../support/own-modules.js";
-import { type AddressInfo, createServer } from "node:net";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connectGrpc } from "../../src/http2/client.js";
-import { frame, grpcHead, preface, RawPeer, startServer, type TestServer } from "./support.js";
+import { makeCertificates } from "../support/certificates.js";
+import { patienceMs } from "../support/patience.js";
+import { frame, grpcHead, preface, RawPeer, startServer, staticTls, type TestServer } from "./support.js";
 
 const timeoutMs = 100;
 
@@ -44,6 +48,14 @@ async function promptly(prepare: () => Promise<RawPeer>): Promise<RawPeer> {
     const peer = await prepare();
     if (performance.now() - startedMs < timeoutMs / 2) return peer;
     peer.destroy();
+  }
+}
+
+/** Lets several turns pass, each longer than the timeout, as on a starved host. */
+async function starve(): Promise<void> {
+  for (let turn = 0; turn < 4; turn++) {
+    standStill();
+    await turns(1);
   }
 }
 
@@ -132,4 +144,42 @@ test("the answer to a client's keep-alive ping that arrived during a pause is in
   expect(channel.closed).toBe(false);
   channel.close();
   await new Promise((resolve) => answering.close(resolve));
+});
+
+test("a starved member lets its peer finish a TLS handshake that takes several turns", async () => {
+  const { cert, key } = makeCertificates().server;
+  const member = await startServer({
+    endpoint: "peer",
+    tls: { cert, key, requestCert: false, ...staticTls },
+  });
+  onTestFinished(() => member.close());
+  const socket = connect(member.port, "127.0.0.1");
+  await once(socket, "connect");
+  await starve();
+  expect(member.server.connectionCount).toBe(1);
+  const secure = connectTls({ socket, rejectUnauthorized: false, ALPNProtocols: ["h2"] });
+  const [settings] = await once(secure, "data");
+  expect(settings[3]).toBe(0x4);
+  secure.destroy();
+});
+
+test("a client waits for the SETTINGS of a starved server until its own connect timeout", async () => {
+  const slow = createServer(async (socket) => {
+    socket.on("error", () => {}).resume();
+    await starve();
+    socket.write(frame(0x4, 0, 0));
+  });
+  await once(slow.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void slow.close());
+  const channel = await connectGrpc({
+    host: "127.0.0.1",
+    port: (slow.address() as AddressInfo).port,
+    tls: undefined,
+    receiveBytesMax: 1024,
+    connectTimeoutMs: patienceMs,
+    keepaliveIntervalMs: timeoutMs,
+    keepaliveTimeoutMs: patienceMs,
+  });
+  expect(channel.closed).toBe(false);
+  channel.close();
 });

@@ -51,6 +51,24 @@ test("a handshake that takes minutes succeeds, and few attempts are open meanwhi
   expect(onIdle).toHaveBeenCalled();
 });
 
+test("members on a starved host dial a peer no faster than it accepts, once in each turn", async () => {
+  const [turnMs, turns, dialingMembers] = [3_000, 200, 6];
+  vi.stubGlobal("setImmediate", (run: () => void) => setTimeout(run, turnMs));
+  for (let callers = 0; callers < 3; callers++) void lane();
+  await vi.advanceTimersByTimeAsync(turns * turnMs);
+  vi.unstubAllGlobals();
+  expect(dialingMembers * attempts.length).toBeLessThan(turns);
+});
+
+test("a proxy that has lost all attempts for minutes is dialed again within one timeout", async () => {
+  const connected = lane();
+  await vi.advanceTimersByTimeAsync(300_000);
+  const lost = attempts.length;
+  await vi.advanceTimersByTimeAsync(timeoutMs + 100);
+  attempts[lost]!.accept();
+  expect(await connected).toBe(attempts[lost]);
+});
+
 test("a lost attempt delays the connection by one timeout only", async () => {
   const connected = lane();
   await vi.advanceTimersByTimeAsync(timeoutMs + 100);

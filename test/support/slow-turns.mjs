@@ -1,6 +1,6 @@
 /**
  * Loaded into a member with --import. After SIGWINCH, each turn of its event loop takes QUORATE_TURN_MS longer, as on a starved machine, but uses no
- * CPU time for that.
+ * CPU time for that. Its clock then runs at QUORATE_CLOCK_RATE.
  */
 import { isMainThread } from "node:worker_threads";
 
@@ -11,5 +11,6 @@ function stall() {
   setImmediate(stall);
 }
 
-// A start takes hundreds of turns.
-if (isMainThread) process.once("SIGWINCH", stall);
+// A start takes hundreds of turns, and too much CPU time for a fast clock.
+if (isMainThread)
+  process.once("SIGWINCH", () => import("../../cluster-test/mix/skewed-clock.mjs").then(stall));

@@ -4,9 +4,11 @@
  * Node.js accepts one connection in each turn of its event loop, and a TLS handshake takes several more turns. If a starved member needs
  * seconds for a turn, callers that give up and dial again fill its accept queue faster than it drains. It would accept only
  * connections that were already abandoned, for ever. So the oldest attempts keep their place in that queue. New ones start beside them,
- * because a proxy may have lost the old ones.
+ * because a proxy may have lost the old ones. Those are replaced only after many turns, so that members on one starved host dial no
+ * faster than they accept.
  */
 import { fairTimeout } from "../../http2/fair-timer.js";
+import { http2Limits } from "../../http2/limits.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 
 /** One for each lane, and one for RPCs that need a connection of their own. Further callers wait for these. */
@@ -19,7 +21,7 @@ const unwantedMsMax = 2_000;
 export interface HandshakesOptions<Channel> {
   /** Must reject, and leave nothing open, when `signal` is aborted. */
   readonly open: (signal: AbortSignal) => Promise<Channel>;
-  /** After this time, or when a caller has timed out, another attempt starts beside one. */
+  /** After this time and `peerHandshakeTurns`, or when a caller has timed out, another attempt starts beside one. */
   readonly overdueMs: number;
   /** Called when no attempt and no caller is left. */
   readonly onIdle: () => void;
@@ -80,7 +82,8 @@ export class PeerHandshakes<Channel extends { close(): void }> {
   private async attempt(): Promise<void> {
     const attempt = new AbortController();
     this.fresh.add(attempt);
-    const cancelAging = fairTimeout(this.options.overdueMs, () => this.age(attempt), false);
+    const age = (): void => this.age(attempt);
+    const cancelAging = fairTimeout(this.options.overdueMs, age, false, http2Limits.peerHandshakeTurns);
     try {
       const channel = await this.open(attempt.signal);
       const [waiter] = this.waiters;
