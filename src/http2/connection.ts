@@ -229,6 +229,8 @@ export class Connection implements ReceivingEnd {
   }
 
   sweep(nowMs: number): void {
+    // The connection may still wait in the server's accept queue. Only the client's connect timeout limits that.
+    if (this.options.role === "client" && !this.inbound.settingsSeen) return;
     const headerDueMs = nowMs - http2Limits.handshakeTimeoutMs;
     const openSinceMs = this.inbound.incompleteSinceMs;
     if (openSinceMs !== undefined && openSinceMs < headerDueMs) {

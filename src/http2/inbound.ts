@@ -21,8 +21,8 @@ import { StreamIds } from "./stream-ids.js";
 
 export class Inbound implements FrameSink {
   readonly streamIds: StreamIds;
+  settingsSeen = false;
   private prefaceSeen: number;
-  private settingsSeen = false;
   private readonly openedMs = performance.now();
   private readonly reader = new FrameReader(this);
   private readonly headers: InboundHeaders;
@@ -45,11 +45,10 @@ export class Inbound implements FrameSink {
 
   /**
    * The time (performance.now) since which we wait for SETTINGS or for the rest of a header block; undefined if
-   * nothing is missing. A client has its own time limit for the SETTINGS: `connectTimeoutMs`.
+   * nothing is missing.
    */
   get incompleteSinceMs(): number | undefined {
-    if (this.settingsSeen) return this.headers.openSinceMs;
-    return this.connection.options.role === "server" ? this.openedMs : undefined;
+    return this.settingsSeen ? this.headers.openSinceMs : this.openedMs;
   }
 
   frame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {

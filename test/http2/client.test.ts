@@ -250,6 +250,18 @@ describe("links that break", () => {
   });
 });
 
+test("a large call that is cancelled after it was sent frees its stream at the server", async () => {
+  const server = await startServer({ concurrentStreamsMax: 1 });
+  const channel = await connectGrpc({ ...channelOptions, port: server.port });
+  const { events, end } = collector(() => call.cancel());
+  const call = channel.openStream("/test.Test/EchoStream", {}, events);
+  call.write(randomBytes(100_000));
+  await end;
+  expect(await channel.unary("/test.Test/Echo", Buffer.from("next"), noMetadata)).toHaveLength(4);
+  channel.close();
+  await server.close();
+});
+
 test("links under TLS", async () => {
   const { ca, server: pair } = makeCertificates();
   const server = await startServer({

@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GrpcChannel } from "../../src/http2/client.js";
 import { type AcrossCuts, Keepalive } from "../../src/http2/keepalive.js";
+import { frame } from "./support.js";
 
 const hourMs = 3_600_000;
 
@@ -66,7 +67,10 @@ describe("our own pings", () => {
 
   test("across cuts, the socket of a connection that has timed out stays open for longer", async () => {
     const sockets: Socket[] = [];
-    const silent = createServer({ pauseOnConnect: true }, (socket) => sockets.push(socket));
+    const silent = createServer({ pauseOnConnect: true }, (socket) => {
+      sockets.push(socket);
+      socket.write(frame(0x4, 0, 0));
+    });
     await once(silent.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => {
       silent.close();
@@ -81,7 +85,11 @@ describe("our own pings", () => {
         { ...address, ...times, ...more, tls: undefined, receiveBytesMax: 1 },
         socket,
       );
-      await expect(channel.whenGreeted(new AbortController().signal)).rejects.toThrow();
+      const unanswered = channel.unary("/test.Test/Echo", Buffer.alloc(0), {
+        timeoutMs: undefined,
+        metadata: {},
+      });
+      await expect(unanswered).rejects.toThrow("the connection was lost");
       return socket;
     };
     const lingering = await timedOut({ acrossCuts: { lingerMs: hourMs } });

@@ -178,7 +178,7 @@ test("a client waits for the SETTINGS of a starved server until its own connect 
     receiveBytesMax: 1024,
     connectTimeoutMs: patienceMs,
     keepaliveIntervalMs: timeoutMs,
-    keepaliveTimeoutMs: patienceMs,
+    keepaliveTimeoutMs: timeoutMs,
   });
   expect(channel.closed).toBe(false);
   channel.close();

@@ -149,7 +149,11 @@ const connections: readonly Row[] = [
     goAway,
   ],
   ["the text of a gRPC error", size(http2.statusTextBytesMax), "it is cut, and ends with `…`"],
-  ["time for a TLS handshake, or for headers", seconds(http2.handshakeTimeoutMs), "the connection is closed"],
+  [
+    "time for a client's TLS handshake, or for headers",
+    seconds(http2.handshakeTimeoutMs),
+    "the connection is closed",
+  ],
   [
     "time between pings (`--grpc-keepalive-min-time`)",
     `at least ${seconds(config.grpc.keepaliveMinTimeMs)}`,
