@@ -12,9 +12,9 @@ import { makeTempDir } from "../test/support/temp-dir.js";
 export const formatOneCommit = "c572e56";
 /** Defines disk format 2, which every later version must read too. */
 export const formatTwoCommit = "f0e1c4a";
-export const lastReleaseCommit = "e078aa20";
+export const lastReleaseCommit = "9ad1996c";
 /** A release of the minor version before this checkout's. docs/internals/releasing.md says what to delete when it moves. */
-export const previousMinorCommit = "27c75c9b";
+export const previousMinorCommit = "e078aa20";
 /** Users upgrade from these straight to this checkout, so their members must work in one cluster with its members. */
 export const upgradableCommits: readonly string[] = [...new Set([previousMinorCommit, lastReleaseCommit])];
 

@@ -19,7 +19,7 @@ import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary, type ServerBinary } from "../support/server-binary.js";
 import { savesSnapshotAfter } from "../support/server-log.js";
 
-type Tests = Readonly<Record<string, (old: ServerBinary, commit: string) => Promise<void>>>;
+type Tests = Readonly<Record<string, (old: ServerBinary) => Promise<void>>>;
 
 /** Registers tests that need the server of an old commit. It is built once. */
 function testsWith(commit: string, tests: Tests): void {
@@ -34,7 +34,7 @@ function testsWith(commit: string, tests: Tests): void {
       old = await buildRelease(found.hash);
     });
     afterAll(() => old.remove());
-    for (const [title, run] of Object.entries(tests)) test(title, () => run(old.binary, commit), 600_000);
+    for (const [title, run] of Object.entries(tests)) test(title, () => run(old.binary), 600_000);
   });
 }
 
@@ -66,7 +66,7 @@ const upgradeTests: Tests = {
     expect(report.operations).toBeGreaterThan(100);
   },
   "deleted keys whose dead puts are on disk stay deleted in a snapshot for the old release, and after a rollback":
-    async (old, commit) => {
+    async (old) => {
       const extraArgs = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
       const victims = await Victims.start(requireOurBinary(), { count: 3, extraArgs, ground: loopback });
       const stateOf = async (at: number) => {
@@ -96,9 +96,6 @@ const upgradeTests: Tests = {
           victims.restart(at);
           expect(await stateOf(at)).toEqual(expected);
           if (at === 2) await victims.logged(at, "applied snapshot");
-          // To 0.3.0, dead puts look like an interrupted compaction, which it finishes.
-          if (binary === old && commit === "27c75c9b")
-            await victims.logged(at, "finished scheduled compaction");
         }
         expect(victims.errorLines()).toEqual([]);
       } finally {

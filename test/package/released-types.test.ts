@@ -11,7 +11,6 @@ import { TypeBreaks } from "./type-breaks.js";
 
 /** 0.3.0 lacks `fallbacks` and 0.4.0 requires it, so no type fits both. The exported type follows 0.3.0, and the call's result 0.4.0. */
 const unavoidable: Readonly<Record<string, readonly string[]>> = {
-  "27c75c9b": ["./client.Load.member()<>.fallbacks is new and required"],
   e078aa20: ["./client.MemberLoadResponse.fallbacks became optional"],
 };
 
