@@ -137,6 +137,10 @@ test("why says that nothing is wrong, or what is", async () => {
       expect.stringContaining("waits for its disk"),
     ],
   );
+  const nameless = { ...value, address: "", user: "" };
+  expect(found({}, [{ kind: { $case: "overload", value: nameless } }])[0]!.text).toBe(
+    "m1 is overloaded (only root sees by whom): calls wait 0.5 s, and some are refused",
+  );
 });
 
 test("why gives advice only about what it knows to be missing", async () => {

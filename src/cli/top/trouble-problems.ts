@@ -163,9 +163,10 @@ function degradedProblem({ reason: said, isMitigated }: Degraded, name: string):
 
 function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Problem {
   const client = user === "" ? address : `the user ${user} at ${address}`;
+  const cause = address === "" ? " (only root sees by whom)" : `, most of all by ${client}`;
   const refusals = isRefusing ? ", and some are refused" : "";
   return {
-    text: `${name} is overloaded, most of all by ${client}: calls wait ${(waitMs / 1_000).toFixed(1)} s${refusals}`,
+    text: `${name} is overloaded${cause}: calls wait ${(waitMs / 1_000).toFixed(1)} s${refusals}`,
     advice:
       "Lighter clients and keep-alives go first. Slow that client down, or give the members more CPU time or faster disks",
   };

@@ -5,8 +5,8 @@ import type { DurationCounts } from "../../base/duration-counts.js";
 import { quorateCommit } from "../../base/etcd/release.js";
 import { quorateVersion } from "../../base/etcd/version.js";
 import { residentBytes } from "../../base/resident-bytes.js";
-import { isAdmin } from "../../core/auth/access.js";
 import { type BusyName, LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
+import { seesClients } from "../../net/api/auth/sees-clients.js";
 import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { heard } from "../../net/api/hear.js";
@@ -54,9 +54,7 @@ function memberLoad(
     handle: async (_request, caller) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
       const { user, system } = process.cpuUsage();
-      // Names and addresses are for those who may see all.
-      const maySeeNames = isAdmin(member.access.auth, caller.identity);
-      const busy = maySeeNames ? busyNames.busiest() : nobody;
+      const busy = seesClients(member, caller) ? busyNames.busiest() : nobody;
       return {
         header: generatedHeader(member),
         release: quorateVersion,

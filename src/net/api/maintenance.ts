@@ -16,6 +16,7 @@ import {
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
 import { passingShortage } from "../../memory/admission.js";
+import { seesClients } from "./auth/sees-clients.js";
 import { administration, type CallRow } from "./call-row.js";
 import { degradationText } from "./degradation.js";
 import { errorText } from "./error-table.js";
@@ -38,7 +39,7 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
       needs: { voter: false, caller: "name", permissions: "none" },
       effect: "read",
       logged: "refusals",
-      handle: () => statusOf(member, options),
+      handle: (_request, caller) => statusOf(member, caller, options),
     }),
     unary(MaintenanceDefinition, "defragment", {
       json: ["maintenance/defragment"],
@@ -77,7 +78,7 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
 const stallAdvice =
   "Look for a disk that hangs or is full (iostat -x 1, dmesg, df) at each member, and at the network between them. Writes resume by themselves";
 
-function statusOf(member: Member, { serverVersion }: MaintenanceOptions): StatusResponse {
+function statusOf(member: Member, caller: Caller, { serverVersion }: MaintenanceOptions): StatusResponse {
   const status = member.upkeep.status();
   const errors = status.leader === 0n ? [errorText("NoLeader")] : [];
   for (const alarm of member.upkeep.alarms()) errors.push(`memberID:${alarm.memberId} alarm:${alarm.alarm} `);
@@ -105,7 +106,10 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
     troubles.push({ kind: { $case: "degraded", value } });
   }
   const { overload } = member.health;
-  if (overload !== undefined) troubles.push({ kind: { $case: "overload", value: overload } });
+  if (overload !== undefined) {
+    const value = seesClients(member, caller) ? overload : { ...overload, user: "", address: "" };
+    troubles.push({ kind: { $case: "overload", value } });
+  }
   const { urlProblem } = member.reachability;
   if (urlProblem !== undefined) troubles.push({ kind: { $case: "peerUrl", value: urlProblem } });
   const memory = member.upkeep.memoryShortage("keys");

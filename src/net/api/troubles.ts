@@ -26,7 +26,7 @@ function sentenceOf(kind: TroubleKind): string {
     case "peerUrl":
       return `this member ${kind.value}`;
     case "overload":
-      return `overloaded by ${kind.value.address}`;
+      return "overloaded";
     case "backup":
       return `backup failed: ${kind.value}`;
     case "rival":
