@@ -76,7 +76,10 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     log: logger,
     gateway: config.http.gateway
       ? refuseCertificateNames(
-          createGateway(jsonPaths, service, member.memory.pool),
+          createGateway(jsonPaths, service, {
+            pool: member.memory.pool,
+            requestTimeoutMs: config.member.requestTimeoutMs,
+          }),
           () => config.clientTls.clientCertAuth && member.access.auth.enabled,
         )
       : undefined,

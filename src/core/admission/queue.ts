@@ -92,6 +92,8 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     const flow = this.flows.get(client);
     if (
       flow !== undefined &&
+      // A JSON call learns of no refusal before its timeout, so it keeps its chance until its turn.
+      call.caller.way !== "json" &&
       this.misses.has(client) &&
       this.refuses(call, flow, nowMs, flow.count * flow.paceMs)
     ) {

@@ -26,7 +26,7 @@ import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js"
 import { Pressure } from "../../../memory/gauge.js";
 import type { BufferPool } from "../../../memory/port.js";
 import type { CallRow } from "../call-row.js";
-import { JsonCall, refuse } from "./json-call.js";
+import { JsonCall, type JsonCallOptions, refuse } from "./json-call.js";
 
 /** Allowed bytes of JSON for each byte of a request: base64 makes bytes a third longer, and field names are added. */
 const textBytesPerByte = 2;
@@ -40,11 +40,15 @@ export function rpcPaths(
   return new Map(calls.flatMap(({ json, path }) => json.map((name) => [`/v3/${name}`, path] as const)));
 }
 
+interface GatewayOptions extends Pick<JsonCallOptions<unknown>, "requestTimeoutMs"> {
+  readonly pool: BufferPool;
+}
+
 /** Serves `paths`: those of `rpcPaths`, with the calls of `service`. */
 export function createGateway(
   paths: ReadonlyMap<string, MethodPath>,
   service: GrpcService,
-  pool: BufferPool,
+  options: GatewayOptions,
 ): HttpHandler {
   // Twice the longest request, so that one that is a little too long gets the same error as without a WebSocket.
   const messageBytesMax = 2 * textBytesPerByte * service.options.receiveBytesMax;
@@ -63,7 +67,7 @@ export function createGateway(
     } else {
       const served = service.find(rpcPath);
       if (served === undefined) refuse(response, service.unknownMethod(rpcPath));
-      else void serve(served, service.options, { request, response }, accountOf(asked.socket), pool);
+      else void serve(served, service.options, { request, response }, accountOf(asked.socket), options);
     }
   };
 }
@@ -73,7 +77,7 @@ async function serve(
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
   account: MemoryAccount,
-  pool: BufferPool,
+  { pool, requestTimeoutMs }: GatewayOptions,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
@@ -88,6 +92,7 @@ async function serve(
     mapError,
     meter,
     account,
+    requestTimeoutMs,
   });
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);

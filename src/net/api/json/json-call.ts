@@ -1,6 +1,9 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
+import { performance } from "node:perf_hooks";
 import { partsBytes } from "../../../base/bytes.js";
+import { failures } from "../../../base/etcd/errors.js";
 import { LongMessage } from "../../../base/long-message.js";
+import { setTimeout } from "../../../base/timers.js";
 import type { CallMeter } from "../../../http2/call-meter.js";
 import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc-status.js";
 import { formatRemoteAddress } from "../../../http2/remote-address.js";
@@ -42,6 +45,8 @@ export const httpStatuses: Readonly<Record<StatusCode, number>> = {
   [StatusCode.Unauthenticated]: 401,
 };
 
+const timedOut = new RpcStatus(StatusCode[failures.Timeout[0]], failures.Timeout[1]);
+
 const wholeBody: Frame = { before: "", after: "" };
 const streamLine: Frame = { before: '{"result":', after: "}\n" };
 
@@ -50,6 +55,8 @@ export interface JsonCallOptions<Response> {
   readonly mapError: ErrorMapper;
   readonly meter: CallMeter;
   readonly account: MemoryAccount;
+  /** As `Settings.requestTimeoutMs`. */
+  readonly requestTimeoutMs: number;
 }
 
 export class JsonCall<Response> extends ServedCall implements CallContext, ResponseSink<Response> {
@@ -59,6 +66,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   /** The client closed its side right after its request, as netcat does. It still wants its write. */
   isHalfClosed = false;
   private streaming = false;
+  private readonly arrivedMs = performance.now();
   private readonly sender: TextSender;
 
   constructor(
@@ -158,6 +166,11 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   fail(error: unknown): void {
     if (this.over) return;
     const status = error instanceof RpcStatus ? error : this.options.mapError(error);
+    // By its text, because it can come from another member, or through the Lock service with another code.
+    if (status.message === failures.RequestTooManyRequests[1]) {
+      this.timeOut();
+      return;
+    }
     if (this.streaming) {
       if (!this.response.headersSent) {
         this.response.statusCode = httpStatuses[status.code];
@@ -172,6 +185,17 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   /** The text of an answer is made after the end of its call. */
   protected override endTurn(): void {
     if (this.response.destroyed) super.endTurn();
+  }
+
+  /**
+   * Ends a call for which an overloaded member has no room, as etcd ends it: after the member's timeout. Clients of this API take the
+   * status 429 as final, and Patroni then demotes its primary. An early timeout would make others repeat the call without a pause.
+   */
+  private timeOut(): void {
+    super.endTurn();
+    const leftMs = this.arrivedMs + this.options.requestTimeoutMs - performance.now();
+    const timer = setTimeout(() => this.fail(timedOut), Math.max(0, Math.ceil(leftMs)));
+    this.onCancel(() => clearTimeout(timer));
   }
 
   private setContentHeaders(): void {

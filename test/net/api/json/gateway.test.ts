@@ -39,7 +39,7 @@ afterEach(() => {
 async function serve(...methods: readonly RpcMethod[]): Promise<string> {
   const mapError = (error: unknown): RpcStatus => new RpcStatus(StatusCode.Internal, String(error));
   const service = new GrpcService({ methods, mapError, receiveBytesMax }, { registry, withDurations: true });
-  const gateway = createGateway(everyJsonPath, service, testMemory.pool);
+  const gateway = createGateway(everyJsonPath, service, { pool: testMemory.pool, requestTimeoutMs: 100 });
   const opened = createServer(gateway);
   server = opened;
   await new Promise<void>((resolve) => opened.listen({ host: "127.0.0.1", port: 0 }, resolve));
@@ -114,6 +114,21 @@ describe("gateway", () => {
     });
     expect((await postJson(`${url}/kv/put?pretty=true`, {})).status).toBe(200);
     expect((await postJson(`${url}/kv%2Fput`, {})).status).toBe(200);
+  });
+
+  test("a call that overload refuses ends with etcd's timeout, and one above a rate limit with 429", async () => {
+    const rateLimit = "quorate: the limit of 5 requests a second is reached";
+    const texts = ["etcdserver: too many requests", rateLimit];
+    const url = await serve(
+      put(() => Promise.reject(new RpcStatus(StatusCode.ResourceExhausted, texts.shift()!))),
+    );
+    const startedMs = performance.now();
+    expect(await postJson(`${url}/kv/put`, {})).toEqual({
+      status: 503,
+      body: { code: StatusCode.Unavailable, message: "etcdserver: request timed out" },
+    });
+    expect(performance.now() - startedMs).toBeGreaterThan(90);
+    expect(await postJson(`${url}/kv/put`, {})).toMatchObject({ status: 429, body: { message: rateLimit } });
   });
 
   test("a method gets the metadata, the deadline and the address of its client", async () => {

@@ -82,7 +82,7 @@ beforeEach(async () => {
     return new RpcStatus(StatusCode.Internal, "");
   };
   const service = new GrpcService({ ...serviceOptions, methods, mapError }, undefined);
-  const gateway = createGateway(everyJsonPath, service, testMemory.pool);
+  const gateway = createGateway(everyJsonPath, service, { pool: testMemory.pool, requestTimeoutMs: 100 });
   server = await startServer({ http: gateway });
   url = `http://127.0.0.1:${server.port}/v3`;
   // The first request loads the descriptors.
