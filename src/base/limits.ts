@@ -63,7 +63,7 @@ export const limits = {
   waitingRequestsMax: 100_000,
   /** Bytes of the writes among them. */
   waitingWriteBytesMax: 256 * mib,
-  /** Requests that may arrive while the oldest one waits. At 100,000 a second, that times out earlier. The slots take 8 MB. */
+  /** Slots in the ring of waiting requests, which take 8 MB. A request that waits while so many others arrive moves to a map. */
   waitPlacesMax: 1_048_576,
   /** Logged-in users with a simple token. Above this, the session that was unused for longest ends. They take 20 MB. */
   sessionsMax: 100_000,

@@ -98,7 +98,7 @@ export interface Requests {
    *
    * Without a leader the request waits for one. Errors (StoreError): what apply answered (KeyNotFound,
    * LeaseNotFound, Compacted…), RequestTooLarge, RequestTooManyRequests, Timeout, TimeoutDueToLeaderFail,
-   * Stopped. It waits until the caller's deadline, or the member's own request timeout where that is earlier. After
+   * Stopped. It waits until the caller's deadline, but no longer than `requestTimeoutMs` without progress. After
    * a timeout the request may still be applied, if the log had it before.
    */
   propose<Field extends RequestField>(field: Field, body: Uint8Array, caller: Caller): Later<ResultOf<Field>>;

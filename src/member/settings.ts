@@ -39,7 +39,7 @@ export interface AssembleOptions {
   readonly fsync: boolean;
   /** Largest encoded request in bytes (--max-request-bytes). */
   readonly requestBytesMax: number;
-  /** Longest wait of a request; it may still be applied after that. etcd: 5 s and 2 election timeouts. */
+  /** Longest wait of a request without a deadline, or without progress. It may still be applied after that. etcd: 5 s and 2 election timeouts. */
   readonly requestTimeoutMs: number;
   /**
    * The same for a keep-alive. It is shorter, as the lease runs out meanwhile: a client whose member can not confirm the keep-alive needs

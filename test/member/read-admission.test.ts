@@ -1,6 +1,6 @@
 /** If these fail, a flood of reads blocks the event loop, or ends with no list answered in time. */
 import { expect, test } from "vitest";
-import { tooManyRequests } from "../../src/base/etcd/errors.js";
+import { storeError, tooManyRequests } from "../../src/base/etcd/errors.js";
 import { admissionFigures } from "../../src/core/admission/figures.js";
 import { OverloadReport } from "../../src/member/requests/overload-report.js";
 import { RunningLists } from "../../src/member/requests/running-lists.js";
@@ -8,11 +8,14 @@ import { WaitingReads } from "../../src/member/requests/waiting-reads.js";
 import { clientAt } from "../support/callers.js";
 import { fakeDriver, type Parts } from "./fakes.js";
 
+const options = { admissionControl: true, requestTimeoutMs: 7_000 };
+
 function member() {
   const time = { nowMs: 0 };
   const parts = {
     core: {},
     driver: fakeDriver(),
+    leaders: { timeoutError: () => storeError("Timeout") },
     clock: { monotonicMs: () => time.nowMs },
   } as unknown as Parts;
   return { time, deps: { ...parts, overload: new OverloadReport() } };
@@ -20,7 +23,7 @@ function member() {
 
 test("confirmed reads are answered for a part of each turn, a light client's at once, and the late ones are refused", () => {
   const { time, deps } = member();
-  const reads = new WaitingReads({ admissionControl: true }, deps);
+  const reads = new WaitingReads(options, deps);
   const outcomes: unknown[] = [];
   const tickets = [...Array<string>(100).fill("heavy:1"), "light:1"].map((peer) => {
     const read = reads.add(0, 50, clientAt(peer));
@@ -42,6 +45,27 @@ test("confirmed reads are answered for a part of each turn, a light client's at 
   expect(deps.overload.current).toMatchObject({ address: "heavy:1", isRefusing: true });
   deps.overload.tick(20_000, reads.queue, reads.queue);
   expect(deps.overload.current).toBeUndefined();
+});
+
+test("patient reads wait for as long as reads are confirmed, and those of a client that has gone cost no answer", () => {
+  const { time, deps } = member();
+  const reads = new WaitingReads(options, deps);
+  const outcomes: unknown[] = [];
+  const gone = { ...clientAt("gone:1"), call: { cancelled: true } };
+  const [first, second] = [gone, clientAt("a:1"), clientAt("a:1")].map((caller) => {
+    const read = reads.add(0, 90_000, caller);
+    read.settle({ resolve: () => outcomes.push("answer"), reject: (error) => outcomes.push(error) });
+    return read.ticket;
+  });
+  time.nowMs = 6_000;
+  reads.answer([first!]);
+  reads.expire(12_999);
+  time.nowMs = 12_999;
+  reads.answer([second!]);
+  reads.expire(19_998);
+  expect(outcomes).toEqual([storeError("Canceled"), "answer"]);
+  reads.expire(19_999);
+  expect(outcomes[2]).toEqual(storeError("Timeout"));
 });
 
 test("a client runs a few lists at a time, beside those of others", async () => {

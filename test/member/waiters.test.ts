@@ -61,17 +61,18 @@ describe("waiting requests", () => {
     await expect(next).resolves.toBe(7);
   });
 
-  test("are refused once the table is full, because the oldest was not answered", async () => {
+  test("are not refused because a patient one has waited during a full ring of others", async () => {
     const table = new WaitTable<number>();
     const oldest = waitIn(table, 0);
     for (let ticket = 2; ticket <= 8_192; ticket++) {
       void waitIn(table, 0);
       table.resolve(ticket, ticket);
     }
-    expect(() => waitIn(table, 0)).toThrow("RequestTooManyRequests");
-    table.resolve(1, 1);
-    expect(await oldest).toBe(1);
     const next = waitIn(table, 0);
+    expect(table.oldest).toBe(oldest);
+    expect(table.filter(() => true)).toHaveLength(2);
+    table.resolve(1, 1);
+    expect([await oldest, table.size]).toEqual([1, 1]);
     expect(table.resolve(8_193, 2)).toBeDefined();
     expect(await next).toBe(2);
   });

@@ -26,6 +26,7 @@ function put(valueBytes = 1_000): Uint8Array {
 }
 
 function writerAt(member: TestMember, space = ampleRoom) {
+  const time = { nowMs: 0 };
   const driver = fakeDriver((event) => member.core.step(event));
   member.observe = driver.report;
   const deps = {
@@ -34,7 +35,7 @@ function writerAt(member: TestMember, space = ampleRoom) {
     space,
     driver,
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
-    clock: { monotonicMs: () => 0 },
+    clock: { monotonicMs: () => time.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     output: idleOutput,
     idleMs: () => 0,
@@ -49,14 +50,15 @@ function writerAt(member: TestMember, space = ampleRoom) {
   };
   const requests = new MemberRequests(options, deps);
   const outcomes: unknown[] = [];
-  const write = (body = put(), cancelled = false): void =>
+  const write = (body = put(), cancelled = false, untilMs = Number.POSITIVE_INFINITY): void =>
     requests
       .propose(RequestField.Put, body, {
         ...patientClient,
+        untilMs,
         call: { cancelled },
       })
       .settle({ resolve: ({ kind }) => outcomes.push(kind), reject: (error) => outcomes.push(error) });
-  return { driver, requests, outcomes, write };
+  return { driver, requests, outcomes, write, time };
 }
 
 function elected(): CoreCluster {
@@ -100,6 +102,38 @@ test("writes that were lost on their way to the leader hold up others for an ele
   driver.passTick(defaultTimers.electionTicks * defaultTimers.heartbeatMs);
   cluster.settle();
   expect(outcomes).toEqual(["put"]);
+});
+
+describe("writes with a long deadline", () => {
+  function patient(count: number) {
+    const cluster = elected();
+    const follower = cluster.followers[0]!;
+    const writer = writerAt(follower);
+    for (let at = 0; at < count; at++) writer.write(put(2_000), false, 90_000);
+    const passTo = (nowMs: number): void => {
+      writer.time.nowMs = nowMs;
+      writer.driver.passTick(nowMs);
+    };
+    return { ...writer, cluster, follower, passTo };
+  }
+
+  test("time out when nothing is applied for that long", () => {
+    const { passTo, outcomes } = patient(3);
+    passTo(4_999);
+    expect(outcomes).toEqual([]);
+    passTo(5_000);
+    expect(outcomes).toEqual(Array(3).fill(storeError("Timeout")));
+  });
+
+  test("time out when they were lost, although later ones are applied", () => {
+    const { cluster, follower, passTo, outcomes } = patient(2);
+    // Its messages reach nobody.
+    follower.turn();
+    passTo(4_000);
+    cluster.settle();
+    passTo(5_000);
+    expect(outcomes).toEqual(["put", storeError("Timeout")]);
+  });
 });
 
 test("a write whose caller has timed out holds its room until it is applied", () => {

@@ -13,7 +13,7 @@ import { assert } from "../../base/assert.js";
 
 export interface Deadline {
   readonly startedMs: number;
-  /** The caller's deadline or the member's own timeout, whichever is earlier. */
+  /** The caller's deadline, or the member's own timeout if it has none. */
   readonly untilMs: number;
 }
 

@@ -222,8 +222,9 @@ export class MemberRequests implements Requests {
     this.writes.table.rejectAll(storeError("Stopped"));
   }
 
+  /** The member's timeout stands in for a missing deadline. Otherwise it bounds only a wait without progress. */
   private untilMs(nowMs: number, { untilMs }: Caller): number {
-    return Math.min(untilMs, nowMs + this.options.requestTimeoutMs);
+    return Number.isFinite(untilMs) ? untilMs : nowMs + this.options.requestTimeoutMs;
   }
 
   private awaitProposal(

@@ -22,17 +22,22 @@ export class Waiter<Value> extends Later<Value> {
   }
 }
 
-/** The ring doubles as often as needed: up to the requests that come while the oldest waits, or the bound. */
+/** The ring doubles as often as needed: up to the requests that come while its oldest waits, or the bound. */
 const ringSizeMin = 256;
 
 export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
   /** The waiter with ticket t is at slot t modulo the size, from `first` to before `next`. */
   private ring: (Item | undefined)[] = new Array(ringSizeMin).fill(undefined);
+  /** Waiters from before `first`, oldest first: a patient one can outlast a full ring of others. */
+  private readonly overtaken = new Map<WaitTicket, Item>();
   private first: WaitTicket = 1;
   private next: WaitTicket = 1;
   private waiting = 0;
   /** No waiter is due before this time. Answered waiters are not taken out of it, so it may be too early. */
   private earliestMs = Number.POSITIVE_INFINITY;
+
+  /** `stalledMs`: when a waiter is given up before its deadline, unless there is progress until then. */
+  constructor(private readonly stalledMs: (item: Item) => number = () => Number.POSITIVE_INFINITY) {}
 
   get size(): number {
     return this.waiting;
@@ -43,38 +48,37 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     return this.next;
   }
 
-  /**
-   * Takes the next ticket. Errors: RequestTooManyRequests when too many wait, or too many came since the oldest:
-   * both are bounds on memory.
-   */
+  /** Takes the next ticket. Errors: RequestTooManyRequests at the bound on memory. */
   add(item: Item): void {
-    if (this.waiting >= limits.waitingRequestsMax || this.next - this.first >= limits.waitPlacesMax)
-      throw tooManyRequests;
+    if (this.waiting >= limits.waitingRequestsMax) throw tooManyRequests;
+    if (this.next - this.first >= limits.waitPlacesMax) {
+      this.overtaken.set(this.first, this.get(this.first)!);
+      this.clearSlot(this.first);
+    }
     if (this.next - this.first === this.ring.length) this.resize(this.ring.length * 2);
     const slot = this.next++ % this.ring.length;
     this.waiting++;
     this.ring[slot] = item;
-    if (item.untilMs < this.earliestMs) this.earliestMs = item.untilMs;
+    this.earliestMs = Math.min(this.earliestMs, this.dueMs(item));
   }
 
   /** The waiter that came first. */
   get oldest(): Item | undefined {
-    return this.get(this.first);
+    return this.get(this.overtaken.keys().next().value ?? this.first);
   }
 
   /** Returns undefined if no waiter has `ticket` any more. */
   get(ticket: WaitTicket): Item | undefined {
-    const isInRing = ticket >= this.first && ticket < this.next;
-    return isInRing ? this.ring[ticket % this.ring.length] : undefined;
+    if (ticket < this.first) return this.overtaken.get(ticket);
+    return ticket < this.next ? this.ring[ticket % this.ring.length] : undefined;
   }
 
   /** The waiters that pass `test`, the oldest first. */
   filter(test: (item: Item) => boolean): Item[] {
     const items: Item[] = [];
-    for (let ticket = this.first; ticket < this.next; ticket++) {
-      const item = this.get(ticket);
-      if (item !== undefined && test(item)) items.push(item);
-    }
+    this.forEach((item) => {
+      if (test(item)) items.push(item);
+    });
     return items;
   }
 
@@ -92,37 +96,52 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     return waiter;
   }
 
-  /** Rejects all whose deadline has passed, with `errorFor` each, and returns their tickets. */
+  /** Rejects all that are late or stalled, with `errorFor` each, and returns their tickets. */
   expire(nowMs: number, errorFor: (waiting: Item) => unknown): readonly WaitTicket[] {
     if (nowMs < this.earliestMs) return [];
     const expired: WaitTicket[] = [];
     this.earliestMs = Number.POSITIVE_INFINITY;
-    for (let { first: ticket, next } = this; ticket < next; ticket++) {
-      const item = this.get(ticket);
-      if (item === undefined) continue;
-      if (item.untilMs <= nowMs) {
+    this.forEach((item, ticket) => {
+      const dueMs = this.dueMs(item);
+      if (dueMs <= nowMs) {
         expired.push(ticket);
         this.reject(ticket, errorFor(item));
-      } else if (item.untilMs < this.earliestMs) this.earliestMs = item.untilMs;
-    }
+      } else if (dueMs < this.earliestMs) this.earliestMs = dueMs;
+    });
     return expired;
   }
 
   rejectAll(error: unknown): void {
-    while (this.waiting > 0) this.reject(this.first, error);
+    while (this.waiting > 0) this.forEach((_item, ticket) => void this.reject(ticket, error));
+  }
+
+  private dueMs(item: Item): number {
+    return Math.min(item.untilMs, this.stalledMs(item));
+  }
+
+  /** Oldest first. `visit` may add and remove waiters. */
+  private forEach(visit: (item: Item, ticket: WaitTicket) => void): void {
+    const { first, next } = this;
+    for (const [ticket, item] of this.overtaken) if (ticket < first) visit(item, ticket);
+    for (let ticket = first; ticket < next; ticket++) {
+      const item = this.get(ticket);
+      if (item !== undefined) visit(item, ticket);
+    }
   }
 
   private take(ticket: WaitTicket): Item | undefined {
     const waiter = this.get(ticket);
     if (waiter === undefined) return undefined;
-    this.ring[ticket % this.ring.length] = undefined;
     this.waiting--;
-    if (ticket === this.first) this.skipEmptySlots();
+    if (ticket < this.first) this.overtaken.delete(ticket);
+    else this.clearSlot(ticket);
     return waiter;
   }
 
-  private skipEmptySlots(): void {
+  private clearSlot(ticket: WaitTicket): void {
     const { ring } = this;
+    ring[ticket % ring.length] = undefined;
+    if (ticket !== this.first) return;
     while (this.first < this.next && ring[this.first % ring.length] === undefined) this.first++;
     if (this.waiting === 0 && ring.length > ringSizeMin * 64) this.resize(ringSizeMin);
   }

@@ -2,10 +2,11 @@
  * Linearizable reads, from their arrival until they may be answered. One round of the quorum confirms any number of them, but their answers
  * take time. So they are admitted after the confirmation, for a part of each turn, and each costs its client the time that it took.
  */
+import { storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity } from "../../core/admission/queue.js";
-import type { Caller } from "../../core/auth/caller.js";
+import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import type { ReadTicket } from "../../core/member/events.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
@@ -14,19 +15,28 @@ import type { OverloadReport } from "./overload-report.js";
 import { Read } from "./proposal.js";
 import { WaitTable } from "./waiters.js";
 
+/** One for all: a client can leave thousands of reads behind. */
+const canceled = storeError("Canceled");
+
 export class WaitingReads implements Capacity<Read> {
   readonly takesMs = 0;
   /** Reads that no quorum confirmed in time. */
   failures = 0;
   readonly queue: AdmissionQueue<Read>;
-  private readonly table = new WaitTable<void, Read>();
+  private readonly table = new WaitTable<void, Read>((read) =>
+    read.link === undefined
+      ? Math.max(read.startedMs, this.confirmedMs) + this.options.requestTimeoutMs
+      : Number.POSITIVE_INFINITY,
+  );
+  /** Reads are confirmed in their order, so each confirmation is progress for all that still wait for theirs. */
+  private confirmedMs = Number.NEGATIVE_INFINITY;
   /** When the last answer ended, and when the time for answers ends in this turn. */
   private readonly time = { nowMs: 0, untilMs: 0 };
   /** What the answers of this turn have left to send. That takes more time than to make them. */
   private unsentBytes = 0;
 
   constructor(
-    private readonly options: Settings<"admissionControl">,
+    private readonly options: Settings<"admissionControl" | "requestTimeoutMs">,
     private readonly deps: PartContext<"core" | "driver" | "clock"> & {
       readonly leaders: LeaderWatch;
       readonly overload: OverloadReport;
@@ -61,6 +71,7 @@ export class WaitingReads implements Capacity<Read> {
     const { queue, time, table } = this;
     if (tickets.length + queue.size === 0) return;
     const nowMs = this.deps.clock.monotonicMs();
+    if (tickets.length > 0) this.confirmedMs = nowMs;
     // Reads that wait get as much time as all other work had. To refuse a short read would cost as much as to answer it.
     const othersMs = queue.size > 0 ? Math.min(nowMs - time.nowMs, admissionFigures.readAnswersMsMax) : 0;
     this.unsentBytes = 0;
@@ -85,13 +96,14 @@ export class WaitingReads implements Capacity<Read> {
     const startedMs = this.time.nowMs;
     const account = caller.call?.account;
     const heldBytes = account?.heldBytes ?? 0;
-    this.table.resolve(ticket, undefined);
+    if (isCancelled(caller)) this.table.reject(ticket, canceled);
+    else this.table.resolve(ticket, undefined);
     this.unsentBytes += Math.max(0, (account?.heldBytes ?? 0) - heldBytes);
     this.time.nowMs = this.deps.clock.monotonicMs();
     return this.time.nowMs - startedMs;
   }
 
-  /** Fails the reads whose deadline has passed. */
+  /** Fails the reads whose deadline has passed, or that no quorum confirms. */
   expire(nowMs: number): void {
     const { leaders, overload } = this.deps;
     const expired = this.table.expire(nowMs, (read) => {

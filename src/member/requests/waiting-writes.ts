@@ -42,7 +42,9 @@ export interface WaitingWritesDeps
 }
 
 export class WaitingWrites {
-  readonly table = new WaitTable<ApplyResult, Proposal>();
+  readonly table = new WaitTable<ApplyResult, Proposal>(
+    (proposal) => this.progressMs(proposal) + this.options.requestTimeoutMs,
+  );
   readonly hold: SpaceHold;
   readonly queue: AdmissionQueue<Proposal>;
   /** Writes that ended without an answer from the log. */
@@ -56,7 +58,7 @@ export class WaitingWrites {
   private proposedTerm: Term = 0;
 
   constructor(
-    private readonly options: Settings<"memberId" | "admissionControl"> & Timers,
+    private readonly options: Settings<"memberId" | "admissionControl" | "requestTimeoutMs"> & Timers,
     private readonly deps: WaitingWritesDeps,
   ) {
     const { space, overload, clock } = deps;
@@ -124,12 +126,12 @@ export class WaitingWrites {
     this.advance();
   }
 
-  /** Gives up the writes whose deadline has passed. */
+  /** Gives up the writes whose deadline has passed, or that make no progress. */
   expire(nowMs: number): void {
     const { leaders, overload, driver } = this.deps;
     const overdueMs = nowMs - this.options.electionTicks * this.options.heartbeatMs;
     // Without progress, the cause is not the load.
-    const refuses = this.options.admissionControl && this.flight.appliedMs > overdueMs;
+    const refuses = this.options.admissionControl && this.flight.applied.atMs > overdueMs;
     const ids: RequestId[] = [];
     this.table.expire(nowMs, (proposal) => {
       const { id, link, caller } = proposal;
@@ -157,6 +159,15 @@ export class WaitingWrites {
     this.deps.driver.push({ type: "abandon", ids: unproposed.map(({ id }) => id), reads: [] });
     for (const proposal of unproposed) this.reject(proposal, error);
     this.advance();
+  }
+
+  /** When a write last came closer to its outcome, because one ahead of it was applied. One that was overtaken in flight is lost. */
+  private progressMs({ startedMs, admittedMs, data }: Proposal): number {
+    // Raft can drop a change of the configuration without a word.
+    if (data === undefined) return startedMs;
+    const { applied } = this.flight;
+    const isOvertaken = admittedMs >= 0 && admittedMs < applied.admittedMs;
+    return isOvertaken ? admittedMs : Math.max(startedMs, applied.atMs);
   }
 
   private get isSweepDue(): boolean {

@@ -15,8 +15,8 @@ export class WritesInFlight implements Capacity<Proposal> {
   private bytes = 0;
   private window = firstWindow;
   private round = this.roundFrom(0, 0);
-  /** When a write was last applied. */
-  appliedMs = Number.NEGATIVE_INFINITY;
+  /** When a write was last applied, and when that one was admitted. */
+  readonly applied = { atMs: Number.NEGATIVE_INFINITY, admittedMs: Number.NEGATIVE_INFINITY };
 
   constructor(
     private readonly options: Settings<"admissionControl">,
@@ -64,7 +64,8 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   noteApplied({ admittedMs, admittedAt, bytes }: Proposal, nowMs: number): void {
     const { round } = this;
-    this.appliedMs = nowMs;
+    this.applied.atMs = nowMs;
+    this.applied.admittedMs = admittedMs;
     if (admittedMs < round.startedMs) return;
     round.count++;
     round.entries += this.deps.core.applied - admittedAt;

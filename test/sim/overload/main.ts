@@ -44,7 +44,7 @@ const values: Readonly<Record<string, unknown>> = parseArgs({
 
 const at = (["all", "follower", "leader"] as const).find((where) => where === values.at);
 if (at === undefined) throw new Error("--at takes all, follower or leader");
-const options = { ...usualFlood, at, hasDeadline: values["no-deadline"] !== true };
+const options = { ...usualFlood, at, ...(values["no-deadline"] === true && { deadlineMs: undefined }) };
 for (const [flag, name] of Object.entries(numbers)) {
   options[name] = Number(values[flag] ?? usualFlood[name]);
   if (!(options[name] > 0)) throw new Error(`--${flag} takes a positive number`);

@@ -12,7 +12,8 @@ export interface OverloadOptions {
   readonly at: "all" | "follower" | "leader";
   readonly connections: number;
   readonly valueBytes: number;
-  readonly hasDeadline: boolean;
+  /** Of the flood's calls. */
+  readonly deadlineMs: number | undefined;
   readonly patientWriters: number;
   readonly leaseHolders: number;
   /** Between members, in each direction. */
@@ -29,7 +30,7 @@ export const usualFlood: OverloadOptions = {
   at: "all",
   connections: 12,
   valueBytes: 400,
-  hasDeadline: true,
+  deadlineMs: 2_000,
   patientWriters: 200,
   leaseHolders: 30,
   linkDelayMs: 0.2,

@@ -42,6 +42,11 @@ test.for([
   expect(result.refused).toBeGreaterThan(0);
 });
 
+test("a burst that takes longer than the member's timeout is served within its own deadline", async () => {
+  const result = await simulateOverload({ times: 6, floodSeconds: 2, afterSeconds: 12, deadlineMs: 90_000 });
+  expect([result.failed, result.bystanderFailed]).toEqual([0, 0]);
+});
+
 test.for([
   ["slow disks", { syncMs: 100 }],
   ["distant members", { linkDelayMs: 100 }],

@@ -18,6 +18,8 @@ export interface OverloadResult {
   /** Confirmed in time in the second half of the flood, of the capacity or of a lower offered rate. */
   readonly goodputPercent: number;
   readonly refused: number;
+  /** Writes of the flood that were not confirmed, for any reason. */
+  readonly failed: number;
   readonly patientFailed: number;
   readonly bystanderFailed: number;
   readonly bystanderP99Ms: number;
@@ -47,12 +49,12 @@ export function simulateOverload(given: Partial<OverloadOptions> = {}): Promise<
 /** The figures that miss their targets, which are those of the real flood. */
 export function missesOf(
   result: OverloadResult,
-  { linkDelayMs, hasDeadline } = usualFlood,
+  { linkDelayMs, deadlineMs = requestTimeoutMs } = usualFlood,
 ): readonly string[] {
   const bounds = {
     ...{ patientFailed: 0, bystanderFailed: 0, leasesLost: 0, elections: 0, degraded: 0 },
     bystanderP99Ms: 250 + 4 * linkDelayMs,
-    outageMs: 2_000 + (hasDeadline ? 0 : requestTimeoutMs),
+    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : deadlineMs),
   };
   const above = (Object.keys(bounds) as (keyof typeof bounds)[]).filter(
     (name) => result[name] > bounds[name],
@@ -94,7 +96,7 @@ class Flood {
     const flood = this.writer({
       ...heavy,
       name: "flood",
-      timeoutMs: options.hasDeadline ? deadlineMs : undefined,
+      timeoutMs: options.deadlineMs,
     });
     flood.openLoop(options.times * capacity, floodUs, dice);
     const light = { valueBytes: 5, timeoutMs: deadlineMs };
@@ -120,6 +122,7 @@ class Flood {
     return {
       ...{ capacity, goodputPercent: Math.round((100 * goodput) / (Math.min(1, options.times) * capacity)) },
       refused: flood.writes.filter(({ outcome }) => outcome === "refused").length,
+      failed: flood.failed,
       ...{ patientFailed: patient.failed, bystanderFailed: bystander.failed, leasesLost: this.leasesLost },
       bystanderP99Ms: Math.round(latenciesUs[Math.floor(0.99 * latenciesUs.length)]! / 1_000),
       ...{ elections: cluster.term - termBefore, degraded: cluster.degraded },
