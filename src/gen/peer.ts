@@ -108,6 +108,8 @@ export interface Origin {
   isRestored: boolean;
   survivors: bigint[];
   terms: TermSpan[];
+  /** Absent before release 0.5.1. */
+  processId?: string | undefined;
 }
 
 export interface TermSpan {
@@ -171,6 +173,8 @@ export interface WaitingResponse {
     | undefined;
   /** It has --force-new-cluster, and has heard of no other data. */
   isForcing: boolean;
+  /** It has found its data damaged or rolled back. Absent before release 0.5.1. */
+  isDamaged: boolean;
 }
 
 export interface InitialState {
@@ -985,7 +989,16 @@ export const Accepted: MessageFns<Accepted> = {
 };
 
 function createBaseOrigin(): Origin {
-  return { dataId: "", dataIds: [], forcedId: "", sinceMs: 0n, isRestored: false, survivors: [], terms: [] };
+  return {
+    dataId: "",
+    dataIds: [],
+    forcedId: "",
+    sinceMs: 0n,
+    isRestored: false,
+    survivors: [],
+    terms: [],
+    processId: undefined,
+  };
 }
 
 export const Origin: MessageFns<Origin> = {
@@ -1020,6 +1033,9 @@ export const Origin: MessageFns<Origin> = {
     }
     for (const v of message.terms) {
       TermSpan.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.processId !== undefined) {
+      writer.uint32(66).string(message.processId);
     }
     return writer;
   },
@@ -1101,6 +1117,14 @@ export const Origin: MessageFns<Origin> = {
             }
 
             message.terms.push(TermSpan.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.processId = reader.string();
             continue;
           }
         }
@@ -1601,6 +1625,7 @@ function createBaseWaitingResponse(): WaitingResponse {
     state: undefined,
     agreement: undefined,
     isForcing: false,
+    isDamaged: false,
   };
 }
 
@@ -1629,6 +1654,9 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
     }
     if (message.isForcing !== false) {
       writer.uint32(64).bool(message.isForcing);
+    }
+    if (message.isDamaged !== false) {
+      writer.uint32(72).bool(message.isDamaged);
     }
     return writer;
   },
@@ -1708,6 +1736,14 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
             }
 
             message.isForcing = reader.bool();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.isDamaged = reader.bool();
             continue;
           }
         }

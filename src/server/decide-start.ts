@@ -11,6 +11,7 @@ import { survey } from "../member/start/survey.js";
 import { initialState } from "./auto/initial-state.js";
 import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import { openWaitingPorts } from "./auto/waiting-ports.js";
+import { ownUrlTest, storedPlace } from "./bootstrap/own-urls.js";
 import type { Common } from "./compose-member.js";
 import { loadAgreement, storeAgreement } from "./data-dir/agreement-file.js";
 import { diskOfRemoved, inspectDisk, loggedMembers } from "./data-dir/inspect.js";
@@ -18,7 +19,7 @@ import { newDataId } from "./data-dir/lineage-file.js";
 import { removeEmptyMember, setDataAside } from "./data-dir/set-aside.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import type { ServerConfig } from "./flags/server-config.js";
-import { isLoggedOneOf, urlTexts } from "./flags/urls.js";
+import { urlTexts } from "./flags/urls.js";
 import type { Listeners } from "./network/listeners.js";
 
 /** Why a process starts another member: `member force`, `member repair`, or what the last member has found out about its data. */
@@ -94,7 +95,7 @@ async function runLoop(
     );
   const calls = peerCalls(config, dialers);
   const isForcing = managed !== undefined && member.forceNewCluster && disk.kind === "intact";
-  const logged = isForcing ? await loggedMembers(config, logger) : [];
+  const logged = isForcing ? await loggedMembers(config, logger) : { own: [], others: [] };
   let listening: Promise<void> | undefined;
   const loop: StartLoop = new StartLoop(
     {
@@ -102,7 +103,8 @@ async function runLoop(
       name,
       token,
       peerUrls: urlTexts(advertisePeerUrls),
-      isOwnUrl: isLoggedOneOf(advertisePeerUrls),
+      isOwnUrl: ownUrlTest(config),
+      place: storedPlace(config, logged),
       initialMembers: managed?.initialMembers ?? [],
       forceNewCluster: member.forceNewCluster,
       repairWaitMs: removal?.waitMs ?? 0,
@@ -122,7 +124,7 @@ async function runLoop(
         if (managed === undefined) return bootstrap.hear(disk, removal?.urls, isEnough);
         listening ??= openWaitingPorts(config, loop, { listeners: waitingPorts, logger });
         await listening;
-        return { answers: await survey(managed, calls, logged) };
+        return { answers: await survey(managed, calls, [...logged.own, ...logged.others]) };
       },
     },
   );

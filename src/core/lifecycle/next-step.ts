@@ -14,29 +14,40 @@ import type { ClusterId, MemberId } from "../../base/brand.js";
 import { clusterVersion } from "../../base/etcd/version.js";
 import { shell } from "../../base/printed-text.js";
 import { discardAdvice } from "../identity/conflicts.js";
-import { answeringMember, hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.js";
+import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
+import { forceStep, type StoredPlace } from "./force.js";
+import { claimedUrls } from "./own-urls.js";
 import { type Reason, reason, type reasons } from "./reasons.js";
-import { type Agreement, agreementText, type Heard, type WaitingProcess } from "./waiting.js";
+import {
+  type Agreement,
+  agreementText,
+  clustersIn,
+  type Heard,
+  type Hearing,
+  listOf,
+  membersIn,
+  nameOf,
+  namesOf,
+} from "./waiting.js";
 
 /** What the flags say. */
 export interface Policy {
   readonly state: "new" | "existing" | "auto";
   readonly name: string;
   readonly peerUrls: readonly string[];
-  /** True for one of `peerUrls`, in any spelling. */
+  /** True for one of `peerUrls`, or of those that --initial-cluster lists under `name`, in any spelling. */
   readonly isOwnUrl: (url: string) => boolean;
   /** Only with the state auto; sorted. */
   readonly initialMembers: readonly { readonly name: string }[];
   readonly forceNewCluster: boolean;
+  /** Read only for that flag with the state auto. Undefined if the data do not name their own member yet. */
+  readonly place?: StoredPlace | undefined;
 }
 
-/** All of `answers` was asked after the last change of `self`. */
-export interface Round {
-  readonly answers: readonly Heard[];
-  readonly self: WaitingProcess;
+export interface Round extends Hearing {
   /** Who it is in a new cluster: by its flags, or under its agreement. Undefined after a failure to restore the agreed state. */
   readonly initial?: Start["identity"];
   /** False if the backups were not read lately. */
@@ -73,6 +84,7 @@ export type Step =
   | {
       readonly kind: "join";
       readonly members: readonly HeardMember[];
+      readonly peerUrls: readonly string[];
       readonly disposal: Disposal | undefined;
     };
 
@@ -111,7 +123,7 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   const isEmpty = disk.kind === "empty";
   if (policy.state === "auto" && isEmpty && disk.hasFiles) return { kind: "clear" };
   if (heard === undefined) return { kind: "ask" };
-  if (disk.kind === "intact") return forceIfAlone(heard);
+  if (disk.kind === "intact") return forceStep(policy.place, heard, heard.announcements);
   if (policy.state !== "auto") {
     if (!isEmpty || disk.own !== undefined) return repairOrExit(policy, disk, heard);
     return policy.state === "new" ? asInitial(policy, heard) : asAdded(policy, heard);
@@ -119,27 +131,6 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   if (heard.answers.some(({ kind }) => kind === "member")) return besideCluster(policy, disk, heard);
   if (!isEmpty) return wait("cluster_silent", discardOf(disk));
   return objection(policy, heard) ?? towardsBootstrap(policy, heard);
-}
-
-/** A process is silent for a moment, while its member takes over the peer port. That can hide it from one round, but not from two. */
-const announcementsMin = 2;
-
-/**
- * Self-managed members share their flags. So the flag forces this member only if no other one answers with data.
- *
- * A process listens before it asks, so of two that start at once, one hears the other. It also announces a force, and then asks again. So
- * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
- */
-function forceIfAlone({ answers, self, announcements }: Round): Step {
-  const waiting = answers.filter((answer) => answer.kind === "waiting");
-  const deciding = waiting.filter(({ process: other }) => other.hasData && other.dataId !== self.dataId);
-  const holders = [...deciding, ...membersIn(answers)];
-  if (holders.length === 0)
-    return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
-  const forcing = deciding.filter(({ process: other }) => other.isForcing);
-  if (forcing.length > 0) return wait("forcing", { members: namesOf(forcing) });
-  const warning = reason("force_ambiguous", { members: namesOf(holders) });
-  return { kind: "start", warning, clusters: clustersIn(answers) };
 }
 
 /** Starts as the learner that `member repair` has added. One answer is enough, because the other members may lag. */
@@ -217,7 +208,8 @@ function asAdded({ isOwnUrl }: Policy, { answers }: Round): Step {
   return steps.find(({ kind }) => kind === "start") ?? steps[0] ?? exit("no_answer", {});
 }
 
-function besideCluster({ isOwnUrl }: Policy, disk: Disk, { answers, initial }: Round): Step {
+function besideCluster({ peerUrls, isOwnUrl }: Policy, disk: Disk, round: Round): Step {
+  const { answers, initial } = round;
   const [members, clusters] = [membersIn(answers), clustersIn(answers)];
   if (clusters.some((one) => clusters.some((other) => areTwoClusters(one, other)))) {
     const shown = members.map((member) => `${nameOf(member)} in ${member.directory.clusterId.toString(16)}`);
@@ -235,7 +227,12 @@ function besideCluster({ isOwnUrl }: Policy, disk: Disk, { answers, initial }: R
   const awaitsThis = ({ clusterId, members: listed }: ClusterDirectory): boolean =>
     clusterId === initial?.clusterId && listed.some((one) => one.id === initial.memberId && isAwaited(one));
   if (clusters.every(awaitsThis)) return { kind: "bootstrap" };
-  return { kind: "join", members, disposal: disposalOf(disk, clusters) };
+  return {
+    kind: "join",
+    members,
+    peerUrls: claimedUrls(peerUrls, isOwnUrl, round),
+    disposal: disposalOf(disk, clusters),
+  };
 }
 
 function areTwoClusters(one: ClusterDirectory, other: ClusterDirectory): boolean {
@@ -311,16 +308,4 @@ function exit<Code extends keyof typeof reasons.exit>(...row: Parameters<typeof 
   return { kind: "exit", reason: reason(...row) };
 }
 
-const membersIn = (answers: readonly Heard[]) => answers.filter((answer) => answer.kind === "member");
-const clustersIn = (answers: readonly Heard[]) => membersIn(answers).map(({ directory }) => directory);
 const named = (all: Policy["initialMembers"]) => ({ members: listOf(all.map(({ name }) => name)) });
-export const namesOf = (answers: readonly Heard[]): string => listOf(answers.map(nameOf));
-
-function nameOf(heard: Heard): string {
-  const answering = heard.kind === "member" ? answeringMember(heard.directory) : undefined;
-  return heard.name || answering?.name || heard.at.address || heard.at.url;
-}
-
-function listOf(texts: readonly string[]): string {
-  return [...new Set(texts)].sort().join(", ");
-}

@@ -1,3 +1,4 @@
+import { answeringMember } from "../identity/origin.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 
@@ -30,6 +31,8 @@ export interface WaitingProcess {
   /** Random: of the data directory that it is going to create. */
   readonly dataId: string;
   readonly hasData: boolean;
+  /** It has found its data damaged or rolled back. */
+  readonly isDamaged: boolean;
   /** It has --force-new-cluster, and has heard of no other data. */
   readonly isForcing: boolean;
   /** Undefined until it has found all initial members empty. */
@@ -55,3 +58,27 @@ export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: str
   /** With the state existing: this process among the answering cluster's members, or how those differ from --initial-cluster. */
   readonly match?: MemberRecord | string;
 };
+
+/** All of `answers` was asked after the last change of `self`. */
+export interface Hearing {
+  readonly answers: readonly Heard[];
+  readonly self: WaitingProcess;
+}
+
+export const membersIn = (answers: readonly Heard[]) => answers.filter((answer) => answer.kind === "member");
+export const clustersIn = (answers: readonly Heard[]) => membersIn(answers).map(({ directory }) => directory);
+export const namesOf = (answers: readonly Heard[]): string => listOf(answers.map(nameOf));
+
+export function nameOf(heard: Heard): string {
+  const answering = heard.kind === "member" ? answeringMember(heard.directory) : undefined;
+  return heard.name || answering?.name || heard.at.address || heard.at.url;
+}
+
+export function listOf(texts: readonly string[]): string {
+  return [...new Set(texts)].sort().join(", ");
+}
+
+/** True if the process that has asked has answered itself, so that the address leads to it. */
+export function isSelf(heard: Heard, self: WaitingProcess): boolean {
+  return heard.kind === "waiting" && heard.process.dataId === self.dataId;
+}

@@ -148,6 +148,8 @@ export interface ClusterDirectory {
 export interface MemberOrigin extends Origin {
   /** Of its own data directory. */
   readonly dataId: string;
+  /** Random at each start, so it tells a member from a copy of its data directory. Absent before release 0.5.1. */
+  readonly processId?: string | undefined;
   /** When the cluster was bootstrapped; 0 if it was restored, or an earlier release did that. */
   readonly sinceMs: EpochMs;
   readonly isRestored: boolean;

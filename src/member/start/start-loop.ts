@@ -7,7 +7,6 @@ import { type Disk, emptyDisk } from "../../core/lifecycle/disk.js";
 import type { JoinAnswer, JoinRequest } from "../../core/lifecycle/join.js";
 import {
   type HeardMember,
-  namesOf,
   nextStep,
   type Policy,
   type Round,
@@ -20,6 +19,7 @@ import {
   agreementText,
   emptyState,
   type InitialState,
+  namesOf,
   type PeerAddress,
   type WaitingProcess,
 } from "../../core/lifecycle/waiting.js";
@@ -99,6 +99,7 @@ export class StartLoop {
       token,
       initialCluster,
       hasData: this.disk.kind !== "empty",
+      isDamaged: this.disk.kind === "damaged" || this.disk.kind === "rolledBack",
       isForcing: this.announcements > 0,
       ...this.record,
     };
@@ -218,8 +219,12 @@ export class StartLoop {
     }
   }
 
-  private async join({ members, disposal }: Extract<Step, { kind: "join" }>): Promise<Start | undefined> {
-    const { name, token, peerUrls } = this.options;
+  private async join({
+    members,
+    peerUrls,
+    disposal,
+  }: Extract<Step, { kind: "join" }>): Promise<Start | undefined> {
+    const { name, token } = this.options;
     const { dataId } = this.record;
     const { clusterId } = members[0]!.directory;
     // This cluster may write backups.

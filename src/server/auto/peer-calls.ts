@@ -11,9 +11,10 @@ import { askProcess } from "../../net/peer/waiting.js";
 import { joinTimeoutMs } from "../bootstrap/bootstrap.js";
 import { lookupAll } from "../bootstrap/host-resolver.js";
 import { foundingOf, parseInitialCluster, verifyUnique } from "../bootstrap/initial-cluster.js";
+import { ownUrlTest } from "../bootstrap/own-urls.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
-import { isLoggedOneOf, parseServerUrl, urlTexts } from "../flags/urls.js";
+import { parseServerUrl, urlTexts } from "../flags/urls.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 
 /** A silent process delays each round by this. */
@@ -58,7 +59,7 @@ export function peerCalls(
           if (!isStoreError(error, "NotCapable")) throw error;
         }
         const directory = await askThrough(channel, "describe", undefined, asking);
-        const learner = addedLearner(directory, isLoggedOneOf(config.advertisePeerUrls));
+        const learner = addedLearner(directory, ownUrlTest(config));
         if (learner && directory.clusterId === request.clusterId)
           return { kind: "admitted", memberId: learner.id };
         const reason = `${at.address ?? at.url} runs an older release; finish the upgrade before you add members, and use "quorate member repair" for a lost one`;

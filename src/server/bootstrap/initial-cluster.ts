@@ -29,6 +29,16 @@ export function parseInitialCluster(text: string): InitialCluster {
   return cluster;
 }
 
+/** A member with data starts with any text in `--initial-cluster`. Returns an empty map for one that is not valid. */
+export function readableCluster(text: string): InitialCluster {
+  try {
+    return parseInitialCluster(text);
+  } catch (error) {
+    if (error instanceof ConfigError) return new Map();
+    throw error;
+  }
+}
+
 /** The members of a new cluster, and its id, as etcd computes them. */
 export function foundingOf(cluster: InitialCluster, token: string) {
   const initialMembers = [...cluster].map(([name, urls]): InitialMember => {

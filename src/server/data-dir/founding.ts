@@ -6,7 +6,7 @@ import { isVersionAbove, shortVersion } from "../../core/membership/cluster-vers
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
-import { foundingOf, type InitialCluster, parseInitialCluster } from "../bootstrap/initial-cluster.js";
+import { foundingOf, readableCluster } from "../bootstrap/initial-cluster.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { isOneOf, loggedUrls, urlTexts } from "../flags/urls.js";
@@ -74,14 +74,4 @@ export function checkLearners(
   throw new ConfigError(
     `membership: too many learner members in cluster: it has ${learners}, and --max-learners=${learnersMax}`,
   );
-}
-
-/** A member with data starts with any text in `--initial-cluster`. Returns an empty map for one that is not valid. */
-function readableCluster(text: string): InitialCluster {
-  try {
-    return parseInitialCluster(text);
-  } catch (error) {
-    if (error instanceof ConfigError) return new Map();
-    throw error;
-  }
 }

@@ -11,9 +11,11 @@ import type { Disk } from "../../core/lifecycle/disk.js";
 import { decodeChangeContext, decodeMember } from "../../core/membership/member-record.js";
 import { memberPrefix } from "../../core/membership/membership.js";
 import type { InitialAddress } from "../../core/ports/lifecycle.js";
+import { toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
 import type { RunningMember } from "../../member/member.js";
+import { decodeIdentity } from "../../member/start/log-identity.js";
 import { readWal, walExists } from "../../storage/wal/open.js";
 import { ConfigError } from "../flags/config-error.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
@@ -51,11 +53,11 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
   return inspectDisk(config, logger, new DamageError(text));
 }
 
-/** The members in the store, and those that the log adds after it, committed or not. Rejects as `openStorage` does. */
-export async function loggedMembers(
-  config: ServerConfig,
-  logger: Logger,
-): Promise<readonly InitialAddress[]> {
+/** Each member has one row for each set of peer URLs that it has had since the store was written, oldest first. */
+export type LoggedMembers = Readonly<Record<"own" | "others", readonly InitialAddress[]>>;
+
+/** The members in the store, and those that the log adds or moves after it, committed or not. Rejects as `openStorage` does. */
+export async function loggedMembers(config: ServerConfig, logger: Logger): Promise<LoggedMembers> {
   const directory = storeDirectory(config);
   const { members, index } = existsSync(directory)
     ? await withClosedStore(directory, logger, async (store) => ({
@@ -63,14 +65,17 @@ export async function loggedMembers(
         index: store.durableApplied.index,
       })).catch((error) => storeFailure(config, error))
     : { members: [], index: 0 };
-  const { entries } = await readWal(config.walDir).catch((error) =>
+  const { entries, metadata } = await readWal(config.walDir).catch((error) =>
     Promise.reject(asRefusal(config.walDir, error)),
   );
   const added = entries.flatMap((entry) => {
     const change = entry.index > index ? entryConfChange(entry) : undefined;
-    return (change && decodeChangeContext(change.context)) ?? [];
+    const context = change && decodeChangeContext(change.context);
+    return context ? { ...context, id: toConfChangeV2(change).changes[0]?.nodeId } : [];
   });
-  return [...members, ...added].filter(({ peerUrls }) => peerUrls.length > 0);
+  const all = [...members, ...added].filter(({ peerUrls }) => peerUrls.length > 0);
+  const { memberId } = decodeIdentity(metadata);
+  return { own: all.filter(({ id }) => id === memberId), others: all.filter(({ id }) => id !== memberId) };
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

@@ -1,6 +1,7 @@
 /** The decisions of a starting process. A wrong one forms a second cluster, or replaces the last copy. */
 import { expect, test } from "vitest";
 import { type Disk, emptyDisk } from "../../../src/core/lifecycle/disk.js";
+import type { StoredPlace } from "../../../src/core/lifecycle/force.js";
 import { nextStep, type Policy, type Round } from "../../../src/core/lifecycle/next-step.js";
 import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/lifecycle/waiting.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
@@ -15,6 +16,7 @@ function processOf(name: string, change: Partial<WaitingProcess> = {}): WaitingP
     ...flags,
     dataId: name,
     hasData: false,
+    isDamaged: false,
     isForcing: false,
     state: emptyState,
     agreement: undefined,
@@ -208,6 +210,11 @@ test.each<[string, Own, Heard, string | undefined]>([
 const manual = (own: Own): Own => ({ ...own, state: "new", initial: ids });
 const [first, removed] = [manual(empty), manual(on("removed"))];
 const forcing = { ...on("intact"), announcements: 2, forceNewCluster: true };
+const placed = (change: Partial<StoredPlace>): Own => ({
+  ...forcing,
+  place: { peerUrls: ["http://a"], isAdvertised: true, hasOwnList: false, unlistedUrls: [], ...change },
+});
+const copy = placed({ isAdvertised: false, hasOwnList: true, unlistedUrls: ["http://a", "http://b"] });
 const guarded = on("removed", { hasAuth: true });
 const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
@@ -225,6 +232,30 @@ test.each<[string, Own, Heard[] | undefined, string]>([
   ["auto: forced beside a running member", forcing, [b, c, member("d", forced)], "(start force_ambiguous)"],
   ["auto: forced at the same time", forcing, [b, waiting("c", { hasData: true })], "(start force_ambiguous)"],
   ["auto: one round can miss a member", { ...forcing, announcements: 1 }, [silent("b")], "(announceForce)"],
+  [
+    "auto: forced beside damaged data",
+    forcing,
+    [waiting("b", { hasData: true, isDamaged: true })],
+    "(start forced)",
+  ],
+  ["auto: the member itself", placed({}), [silent("a"), member("b")], "(start force_ambiguous)"],
+  [
+    "auto: the same by another spelling",
+    placed({ isAdvertised: false }),
+    [waiting("a"), member("b")],
+    "(start force_ambiguous)",
+  ],
+  ["auto: a copy with its own URL and list", copy, [member("a"), member("b")], "(start forced)"],
+  ["auto: that copy beside another one", copy, [waiting("d", { hasData: true })], "(wait force_copy)"],
+  [
+    "auto: a copy with the old list",
+    placed({ isAdvertised: false }),
+    [silent("a"), member("b")],
+    "(wait force_copy)",
+  ],
+  ["auto: a copy with the old URL", placed({ hasOwnList: true }), [member("b")], "(wait force_copy)"],
+  ["auto: a copy with all old flags", placed({}), [member("a"), member("b")], "(wait force_copy)"],
+  ["auto: a survivor on a new host", placed({ isAdvertised: false }), [silent("a"), b], "(start forced)"],
   ["auto: another one forces", forcing, [waiting("b", { hasData: true, isForcing: true })], "(wait forcing)"],
   [
     "existing: a voter with the shared list",

@@ -62,7 +62,7 @@ export const plantedLifecycleBugs = {
   "trusted-old-minority": [ignoredLaterList],
   /** --force-new-cluster in the shared flags forces every member. */
   "forces-all": [
-    beginning("core/lifecycle/next-step.ts", "forceIfAlone", 'return { kind: "start", isForced: true }'),
+    beginning("core/lifecycle/force.ts", "forceStep", 'return { kind: "start", isForced: true }'),
   ],
   /** `member replace` makes a quorum without an initial member. */
   "unchecked-replace": [beginning("core/lifecycle/size.ts", "changeRefusal", "return undefined")],

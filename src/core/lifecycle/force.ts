@@ -1,0 +1,65 @@
+/**
+ * What --force-new-cluster does with the state auto. Self-managed members share their flags, so the flag may have reached all of them, and
+ * must give at most one cluster. But it is also how a copy of a data directory becomes a separate cluster, which must never write to the old one.
+ *
+ * | The process                               | Nobody answers with intact data | Somebody does       |
+ * |-------------------------------------------|---------------------------------|---------------------|
+ * | is at its stored URL, with a shared list  | it forces                       | it ignores the flag |
+ * | has another URL, or a list of its own     | it forces                       | it waits            |
+ *
+ * A process listens before it asks, so of two that start at once, one hears the other. It also announces a force, and then asks again. So
+ * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
+ */
+import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import { type Reason, reason } from "./reasons.js";
+import { clustersIn, type Heard, type Hearing, isSelf, namesOf } from "./waiting.js";
+
+/** How the flags of a process compare with the member list in its data. */
+export interface StoredPlace {
+  /** Of its own member. */
+  readonly peerUrls: readonly string[];
+  /** True if it advertises one of them. */
+  readonly isAdvertised: boolean;
+  /** True if the data have other members, and --initial-cluster lists none of them. */
+  readonly hasOwnList: boolean;
+  /** The URLs in the data that the flags do not name. */
+  readonly unlistedUrls: readonly string[];
+}
+
+type ForceStep =
+  | { readonly kind: "announceForce" }
+  | { readonly kind: "wait"; readonly reason: Reason }
+  | { readonly kind: "start"; readonly isForced: true }
+  | { readonly kind: "start"; readonly warning: Reason; readonly clusters: readonly ClusterDirectory[] };
+
+/** A process is silent for a moment, while its member takes over the peer port. That can hide it from one round, but not from two. */
+const announcementsMin = 2;
+
+export function forceStep(place: StoredPlace | undefined, round: Hearing, announcements: number): ForceStep {
+  const { answers, self } = round;
+  const isAway = place !== undefined && !isAtStoredUrl(place, round);
+  // The old members do not call a copy at another URL. Unless its flags name them, they are none of its business.
+  const concerned = isAway ? answers.filter(({ at }) => !place.unlistedUrls.includes(at.url)) : answers;
+  const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
+  if (holders.length === 0)
+    return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
+  const forcing = holders.filter((heard) => heard.kind === "waiting" && heard.process.isForcing);
+  if (forcing.length > 0) return { kind: "wait", reason: reason("forcing", { members: namesOf(forcing) }) };
+  const members = namesOf(holders);
+  if (isAway || place?.hasOwnList) return { kind: "wait", reason: reason("force_copy", { members }) };
+  return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
+}
+
+/** As far as that process knows: damage can show only when the data are loaded. */
+export function hasIntactData(heard: Heard): boolean {
+  if (heard.kind !== "waiting") return heard.kind === "member";
+  return heard.process.hasData && !heard.process.isDamaged;
+}
+
+/** An answer counts more than the flags, which a copy may share. A host need not reach its own URL. */
+function isAtStoredUrl({ peerUrls, isAdvertised }: StoredPlace, { answers, self }: Hearing): boolean {
+  const there = answers.filter(
+    ({ kind, at }) => kind !== "silent" && at.address === undefined && peerUrls.includes(at.url),
+  );
+  return there.length === 0 ? isAdvertised : there.every((heard) => isSelf(heard, self));
+}

@@ -1,0 +1,20 @@
+import { sharesUrl } from "../identity/origin.js";
+import { clustersIn, type Hearing, isSelf } from "./waiting.js";
+
+/**
+ * The peer URLs with which a process asks to join. A bootstrap stores the URLs of --initial-cluster, which may have a name where the process
+ * advertises an address. So it claims those that its cluster knows it by. The leader's callback shows whether they lead to it.
+ */
+export function claimedUrls(
+  peerUrls: readonly string[],
+  isOwnUrl: (url: string) => boolean,
+  { answers, self }: Hearing,
+): readonly string[] {
+  const members = clustersIn(answers).flatMap((cluster) => cluster.members);
+  if (members.some((member) => sharesUrl(member, { peerUrls }))) return peerUrls;
+  const stored = members.find((member) => member.peerUrls.some(isOwnUrl));
+  if (stored !== undefined) return stored.peerUrls.filter(isOwnUrl);
+  // An empty process finds a member only at a listed URL.
+  const listed = answers.find((heard) => heard.name === self.name && isSelf(heard, self));
+  return listed === undefined || peerUrls.includes(listed.at.url) ? peerUrls : [listed.at.url];
+}

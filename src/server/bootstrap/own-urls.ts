@@ -1,0 +1,27 @@
+/** Compares the URLs in a member list with the flags of this process. */
+import type { StoredPlace } from "../../core/lifecycle/force.js";
+import type { LoggedMembers } from "../data-dir/inspect.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { isLoggedOneOf } from "../flags/urls.js";
+import { readableCluster } from "./initial-cluster.js";
+
+/** As `Policy.isOwnUrl`. A bootstrap stores the listed URLs, so every later step must know them as its own. */
+export function ownUrlTest({ name, advertisePeerUrls, bootstrap }: ServerConfig): (url: string) => boolean {
+  const listed = readableCluster(bootstrap.initialCluster).get(name) ?? [];
+  return isLoggedOneOf([...advertisePeerUrls, ...listed]);
+}
+
+/** As `Policy.place`. */
+export function storedPlace(config: ServerConfig, { own, others }: LoggedMembers): StoredPlace | undefined {
+  const peerUrls = own.at(-1)?.peerUrls;
+  if (peerUrls === undefined) return undefined;
+  const cluster = readableCluster(config.bootstrap.initialCluster);
+  const isListed = isLoggedOneOf([...cluster.values()].flat());
+  return {
+    peerUrls,
+    // A copy may have kept the name and the list, so a listed URL proves nothing here.
+    isAdvertised: peerUrls.some(isLoggedOneOf(config.advertisePeerUrls)),
+    hasOwnList: others.length > 0 && !others.some((other) => other.peerUrls.some(isListed)),
+    unlistedUrls: [...own, ...others].flatMap((member) => member.peerUrls.filter((url) => !isListed(url))),
+  };
+}
