@@ -121,11 +121,12 @@ export async function assembleMember<Peers extends MemberPeers>(
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
   const reachability = new MemberReachability(own, { ...context, cluster, identity });
-  const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests, reachability });
+  const publisher = new Publisher(own, { ...context, requests });
+  const managing = { ...context, cluster, identity, decisions, requests };
+  const lifecycle = openLifecycle(own, { ...managing, reachability, publisher });
   const changes = new MemberChanges(own, { ...context, decisions, leaders, lifecycle });
   const versions = new ClusterVersions(own, { ...context, requests });
   const programs = new MemberPrograms(own, { ...context, requests });
-  const publisher = new Publisher(own, { ...context, requests });
 
   // Degraded and dead members.
   const health = new MemberHealth(own, { requests });

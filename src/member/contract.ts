@@ -18,6 +18,7 @@ import type { Caller } from "../core/auth/caller.js";
 import type { SessionTable } from "../core/auth/sessions.js";
 import type { Degradation } from "../core/health/degradation.js";
 import type { Conflict } from "../core/identity/conflicts.js";
+import type { OwnData } from "../core/identity/lineage.js";
 import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
@@ -366,6 +367,8 @@ export interface Member {
 
 /** Whether the listed members have the data of one cluster. */
 export interface IdentityChecks {
+  /** Undefined while this member has only a backup. */
+  readonly data: OwnData;
   /** Why this member serves no client beside the data of other ones; undefined if it serves. */
   readonly stopReason: string | undefined;
   /** Throws StoreError Unavailable with that reason. */

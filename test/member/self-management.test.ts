@@ -8,6 +8,9 @@ import { learnerStallMs } from "../../src/core/lifecycle/leader-steps.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import { requireFeatureVersion } from "../../src/core/membership/own-program.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
+import { ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
+import { encodeConfChange } from "../../src/core/raft/codec.js";
+import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import { openLifecycle } from "../../src/member/lifecycle/open-lifecycle.js";
 import { MemoryState } from "../support/memory-state.js";
 import { defaultTimers } from "./fakes.js";
@@ -71,12 +74,13 @@ function setUp({ term = 5, isAuto = true } = {}) {
     auth: { enabled: false },
     alarms: { list: () => [] },
     mvcc: {},
-    confState: { voters, votersOutgoing: [] },
+    confState: { voters, learners: [], votersOutgoing: [] },
   };
+  const unapplied: Pick<Entry, "type" | "data">[] = [];
   const raft = {
     role: "leader",
     term,
-    log: { committed: 99 },
+    log: { committed: 99, lastIndex: () => 10 + unapplied.length, entry: (at: number) => unapplied[at - 11] },
     tracker: { progress: new Map([[7n, learner]]) },
   };
   const port = {
@@ -92,6 +96,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
   const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
   const lifecycle = openLifecycle(options, {
     reachability: { hasOtherScheme: false },
+    publisher: {},
     ...fakeLog(membership),
     core: { state, raft: { state: raft }, applied: 10 },
     cluster,
@@ -113,7 +118,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
       .report()!
       .problems.map(({ text }) => text)
       .join("\n");
-  return { ...state, lifecycle, join, problems, links, learner, port, cluster, ask };
+  return { ...state, lifecycle, join, problems, links, learner, port, cluster, ask, unapplied };
 }
 
 const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
@@ -269,4 +274,18 @@ test("a list with the members' names but other URLs is reported, and given to no
   expect(lifecycle.sharedFlags([...membership.members(), added(true)])).toBeUndefined();
   expect(problems()).toContain("not in --initial-cluster");
   expect(lifecycle.report()!.problems[0]!.advice).toContain("the present members");
+});
+
+test("a member whose log removes it neither advises nor accepts force, after which its process would exit", async () => {
+  const { lifecycle, cluster, links, unapplied, ask, port } = setUp();
+  cluster.isWithoutLeader = true;
+  links.delete(2n);
+  ask.mockRejectedValue(new Error("silent"));
+  const advice = () => lifecycle.report()!.problems[0]!.advice;
+  expect(advice()).toContain("member force");
+  const removal = { type: ConfChangeType.RemoveNode, nodeId: 1n, context: new Uint8Array() };
+  unapplied.push({ type: EntryType.ConfChange, data: encodeConfChange({ version: 1, id: 0n, ...removal }) });
+  expect(advice()).not.toContain("member force");
+  await expect(lifecycle.force("d1")).rejects.toThrow("force another member");
+  expect(port.force).not.toHaveBeenCalled();
 });

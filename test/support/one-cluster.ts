@@ -2,6 +2,7 @@ import type { Gate, IdentityChecks } from "../../src/member/contract.js";
 
 /** For a fake member whose peers all belong to its cluster. */
 export const oneCluster: IdentityChecks = {
+  data: "empty",
   stopReason: undefined,
   checkServing() {},
   onChange: () => () => {},

@@ -57,7 +57,8 @@ export function problemsOf(
   if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
-  if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
+  if (apart.length > 0 && apart.length + silent.length === members.length)
+    return [...apart, ...membershipProblems(members)];
   // Causes come before their symptoms, such as a lag or slow syncs.
   const causes = [
     ...apart,

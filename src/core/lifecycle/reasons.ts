@@ -51,7 +51,7 @@ export const reasons = {
     ],
     no_leader: [
       "there are data at {members}, but no leader answers",
-      'Start the other members that have data. If those are lost, "quorate why" at a survivor prints the command that continues without them',
+      'Start the other members that have data. If those are lost, "quorate why" at a survivor prints the command that continues without them. Its log has it too, and needs no login',
     ],
     not_admitted: ["{refusal}", "It keeps asking the leader"],
     forcing: ["{members} is about to force a new cluster", "If this lasts, read the log there"],

@@ -24,6 +24,7 @@ export type LifecycleOptions = Settings<"clusterId" | "memberId" | "name" | "req
 
 export interface LifecycleDeps extends PartContext<"core" | "peers" | "clock" | "logger" | "fail"> {
   readonly reachability: { readonly hasOtherScheme: boolean };
+  readonly publisher: { readonly clientUrls: readonly string[] | undefined };
   readonly port: LifecyclePort;
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;

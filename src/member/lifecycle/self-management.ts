@@ -21,6 +21,7 @@ import { askOthers } from "../ask-others.js";
 import { planIntervalMs } from "../cluster/learner-plans.js";
 import type { Lifecycle } from "../contract.js";
 import { repeat } from "../repeat.js";
+import { canBeAlone } from "../start/lone-log.js";
 import { Joins } from "./joins.js";
 import { LeaderUpkeep } from "./leader-upkeep.js";
 import { type LifecycleDeps, type LifecycleOptions, logCaller, ManagedLog } from "./managed-log.js";
@@ -36,6 +37,9 @@ export interface MemberLifecycle extends Lifecycle {
   /** Starts the timers. Call the result to stop them. */
   start(): () => void;
 }
+
+const removedAdvice =
+  "Start the other members that have data. This one cannot continue alone, because its log removes it, or has not added it yet";
 
 export class SelfManagement implements MemberLifecycle {
   readonly answers: MemberLifecycle["answers"] = {
@@ -116,6 +120,8 @@ export class SelfManagement implements MemberLifecycle {
     const others = { memberId, members: cluster.members(), peers };
     const answers = await askOthers("vitals", undefined, heartbeatMs * electionTicks, others);
     if (!this.lacksQuorum) throw refusal(`${name} has a leader or reaches a quorum, so nothing needs force`);
+    if (this.isRemovedInLog)
+      throw refusal(`${name} was removed, or has not joined yet; force another member`);
     for (const { id, answer } of answers) {
       if (answer === "silent") continue;
       const other = core.state.membership.member(id)?.name;
@@ -136,7 +142,18 @@ export class SelfManagement implements MemberLifecycle {
   }
 
   private get hasData(): boolean {
-    return this.deps.identity.data !== "empty" && this.deps.cluster.members().some(hasJoined);
+    const { identity, cluster } = this.deps;
+    const members = cluster.members();
+    if (members.some(hasJoined)) return identity.data !== "empty";
+    // Nobody has joined a restored cluster before its first leader. A peer that refuses the backup has data too, which may be newer.
+    const isRefused = members.some(({ id }) => cluster.about(id).problem?.isRefusal);
+    return identity.origin.isRestored && members.length > 0 && !isRefused;
+  }
+
+  /** A member stops once it has applied its removal. Without a quorum, it may never get that far. */
+  private get isRemovedInLog(): boolean {
+    const { raft, applied, state } = this.deps.core;
+    return !canBeAlone(raft.state.log, { ...this.options, applied, confState: state.confState });
   }
 
   private get lacksQuorum(): boolean {
@@ -163,13 +180,16 @@ export class SelfManagement implements MemberLifecycle {
 
   private quorumProblems(): readonly MembershipProblem[] {
     if (!this.lacksQuorum || !this.hasData) return [];
-    const { core, identity } = this.deps;
+    const { core, identity, publisher } = this.deps;
     const { name, memberId } = this.options;
-    const command = forceCommand(identity.origin.dataId, core.state.membership.member(memberId)?.clientUrls);
+    // Without a quorum, the member list lacks new client URLs.
+    const clientUrls = publisher.clientUrls ?? core.state.membership.member(memberId)?.clientUrls;
+    const command = forceCommand(identity.origin.dataId, clientUrls);
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;
     // The others probably run with the same mistake, and force would give up their writes.
     if (this.deps.reachability.hasOtherScheme)
       return [{ text, advice: "Restart the members with the scheme of their stored peer URLs" }];
+    if (this.isRemovedInLog) return [{ text, advice: removedAdvice }];
     const who = core.state.auth.enabled ? " (add --user root; that login needs no quorum)" : "";
     const advice = `Start the other members that have data. Only if their data are lost for good, continue without the writes that ${name} lacks${who}: ${command}`;
     return [{ text, advice }];

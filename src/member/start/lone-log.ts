@@ -32,7 +32,15 @@ export interface LoneLogOptions {
   readonly timeline: { readonly hasId: boolean; readonly nextId: string };
 }
 
-/** Errors: ReasonError if the member was removed. Its id never returns, so no voter would be left. */
+type Entries = Pick<MemoryLog, "entry" | "lastIndex">;
+
+/** False if the log removes the member, or has not added it. Its id never returns, so no voter would be left. */
+export function canBeAlone(log: Entries, options: Omit<LoneLogOptions, "timeline">): boolean {
+  const { ids, removed } = rolesAt(log, options);
+  return ids.includes(options.memberId) && !removed.has(options.memberId);
+}
+
+/** Errors: ReasonError unless the member `canBeAlone`. */
 export function loneLog(
   log: MemoryLog,
   { memberId, applied, confState, timeline }: LoneLogOptions,
@@ -40,8 +48,8 @@ export function loneLog(
   const { hardState } = log.initialState();
   const { term } = hardState;
   const last = log.lastIndex();
-  const { ids, removed, isJoint } = rolesAt(log, { applied, confState });
-  if (!ids.includes(memberId) || removed.has(memberId)) throw new ReasonError(reason("force_removed", {}));
+  if (!canBeAlone(log, { memberId, applied, confState })) throw new ReasonError(reason("force_removed", {}));
+  const { ids, isJoint } = rolesAt(log, { applied, confState });
   const entries: Entry[] = [];
   const add = (type: EntryType, data: Uint8Array): void => {
     entries.push({ term, index: last + 1 + entries.length, type, data });
@@ -67,7 +75,7 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
 
 /** All members that the log names. Some may have been removed again: to remove them twice changes nothing. */
 function rolesAt(
-  log: MemoryLog,
+  log: Entries,
   { applied, confState }: Pick<LoneLogOptions, "applied" | "confState">,
 ): { readonly ids: readonly MemberId[]; readonly removed: ReadonlySet<MemberId>; readonly isJoint: boolean } {
   const { voters, learners, votersOutgoing } = confState;

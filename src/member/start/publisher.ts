@@ -19,6 +19,8 @@ const caller = "member/publisher";
 const retryMs = 100;
 
 export class Publisher {
+  /** What this member advertises, also while the log lacks it. Undefined before `run`. */
+  clientUrls: readonly string[] | undefined;
   private stopped = false;
 
   constructor(
@@ -30,6 +32,7 @@ export class Publisher {
 
   /** Resolves when the name and the URLs stand in the log, or after `stop`. */
   async run(clientUrls: readonly string[]): Promise<void> {
+    this.clientUrls = clientUrls;
     await sleepAt("beforePublishing");
     await this.until(
       () => this.isPublished(clientUrls),

@@ -23,7 +23,8 @@ export function lifecycleMethods(deps: AuthDeps): readonly ServiceMethod[] {
       ...administration,
       needs: {
         voter: false,
-        permissions: "stored",
+        // A member that has only a backup serves nobody. The users in that backup are those of the cluster that it would begin.
+        permissions: () => (member.identity.data === undefined ? "none" : "stored"),
         caller: ({ user }, identity, { auth }) => {
           if (user === "") checkAdmin(auth, identity);
         },

@@ -1,0 +1,101 @@
+/** If these fail, the operator of a self-managed cluster without a quorum is sent in a circle, or to a command that is refused. */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
+import { advised, ask, type } from "../support/advice.js";
+import { listOf, planMembers, start, stop } from "./members.js";
+
+test("a member that was restored alone names the command that forces it, and the empty ones join", async () => {
+  const { all, initial, snapshot } = await planMembers("auto");
+  const [m0, m1] = all;
+  await m0.restore(await snapshot("saved"));
+  await start(...initial);
+  const why = await advised(m1.why, '"quorate why" at a survivor');
+  expect(why.text).toContain("there are data at m0");
+  const force = await advised(() => ask(why.command, m0.url), "quorate member force …", " --endpoints=…");
+  await type(force.command);
+  for (const member of initial) await member.serves("saved");
+});
+
+test("with passwords, the log of a restored member has the command, which only root may run", async () => {
+  const { all, initial, snapshot } = await planMembers("auto");
+  const [m0, m1] = all;
+  await m0.restore(await snapshot("saved", ["user add root:pw", "auth enable"]));
+  await start(...initial);
+  await advised(m1.why, "Its log has it too");
+  const { flags } = await advised(m0.logged, "(add --user root");
+  const { command } = await advised(m0.logged, "quorate member force …");
+  await expect(type(command)).rejects.toThrow("user name is empty");
+  await expect(type([...command, ...flags, "root:wrong"])).rejects.toThrow("authentication failed");
+  await type([...command, ...flags, "root:pw"]);
+  await m0.serves("saved", "--user=root:pw");
+  await advised(m1.why, '"member repair" and "member add" work without one');
+  await m0.type(`member add m1 --learner --auto-promote --peer-urls=${m1.peerUrl} --user=root:pw`);
+  await m1.serves("saved", "--user=root:pw");
+});
+
+test("a member that was restored beside a cluster with data is not forced", async () => {
+  const { all, bootstrap, snapshot } = await planMembers("auto");
+  const [m0, m1] = all;
+  await bootstrap();
+  await m0.restore(await snapshot("saved"));
+  await m0.start();
+  await expect.poll(m0.why).toContain("m0 is not in the cluster");
+  const repair = await advised(m1.why, "rebuild it: quorate member repair …");
+  expect(await m0.why()).not.toContain("member force");
+  const { dataId } = intactLineage(join(m0.dataDir, "member"))!;
+  await expect(m0.type(`member force ${dataId}`)).rejects.toThrow("has not received the data");
+  await type(repair.command, m1.url);
+  await m0.serves("old");
+});
+
+test("a survivor with a new client URL names that one, and is forced after the flag was ignored", async () => {
+  const { all, bootstrap } = await planMembers("auto");
+  const [m0, m1, m2] = all;
+  await bootstrap();
+  await stop(m0, m2);
+  // A round that times out on an overloaded host would count as silence.
+  await m0.start("--force-new-cluster", "--election-timeout=10000");
+  const why = await advised(m0.logged, 'If the quorum is lost, "quorate why"');
+  await m1.stop();
+  const moved = m2.url;
+  await m0.start(`--listen-client-urls=${moved}`);
+  const force = await advised(() => ask(why.command, moved), "quorate member force …");
+  await type(force.command);
+  await expect.poll(() => ask(["quorate", "get", "key"], moved)).toBe("key\nold\n");
+});
+
+test("a removed member is told to force nothing, and joins a new cluster once its data are named", async () => {
+  const { all, initial, bootstrap } = await planMembers("auto");
+  const [m0, m1, m2] = all;
+  await bootstrap();
+  await m0.type("member scale 1");
+  await expect.poll(m2.why).toContain("it was removed");
+  await Promise.all([m0.wipe(), m1.wipe()]);
+  await start(m0, m1);
+  const why = await advised(m0.why, 'Run "quorate why" there');
+  expect(why.text).toContain("there are data at m2");
+  const there = await advised(() => ask(why.command, m2.url), "no member of its cluster answers");
+  expect(there.text).not.toContain("force");
+  const discard = await advised(there.text, "--discard-data=…");
+  await m2.start(...discard.flags);
+  for (const member of initial) await member.serves("");
+});
+
+test("a removed member beside a cluster of its successors joins it once its data are named", async () => {
+  const { all, bootstrap } = await planMembers("auto", 1);
+  const [m0, m1] = all;
+  await bootstrap();
+  await m0.type(`member add m1 --learner --peer-urls=${m1.peerUrl}`);
+  await m1.start();
+  await expect.poll(() => m0.type("member list")).toContain(m1.url);
+  await m0.type("member remove m1");
+  const full = await advised(m1.why, 'see "quorate member scale"');
+  expect(await type([...full.command, "--help"], m0.url)).toContain("Sets the number of voters");
+  await m0.wipe();
+  await m0.start(`--initial-cluster=${listOf(m0)}`);
+  await m0.put("new");
+  const { text } = await advised(m1.why, "is not shown to be its own");
+  await m1.start(...(await advised(text, "--discard-data=…")).flags);
+  await expect.poll(m1.why).toContain("the cluster has its size");
+});
