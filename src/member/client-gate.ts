@@ -83,6 +83,10 @@ export class ClientGate implements Gate {
     return `this member serves no data: ${apart ?? "it has not caught up with the users and permissions of its cluster yet"}`;
   }
 
+  get knowsPermissions(): boolean {
+    return this.known !== "none" && !this.deps.keeper.busy;
+  }
+
   closeWhile(reason: () => string | undefined): void {
     this.holds.push(reason);
   }

@@ -139,6 +139,8 @@ export interface Gate {
   pass(needed: KnownPermissions, caller: Caller): Promise<void>;
   /** Why this member serves nobody. Undefined if it does, or has only just started. */
   readonly refusal: string | undefined;
+  /** False while this member's state says nothing about its cluster's users: it may be empty, or half replaced. */
+  readonly knowsPermissions: boolean;
   /** Refuses clients while `reason` returns one. It is called for each request. */
   closeWhile(reason: () => string | undefined): void;
   /** Calls `listener` after `admits("stored")` has changed. */
@@ -209,6 +211,8 @@ export interface Cluster {
   readonly isCutOff: boolean;
   /** True while this member has no vote. */
   readonly isLearner: boolean;
+  /** True for a learner that the leader will promote by itself. Clients have it among their endpoints, so it serves them as a voter does. */
+  readonly awaitsPromotion: boolean;
   members(): readonly MemberRecord[];
   /** True if this member or another one that answers is settled (`Replication.isSettled`). */
   isSettled(): Promise<boolean>;

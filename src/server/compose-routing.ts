@@ -17,7 +17,7 @@ import { ForwardedCall, namesClient, unvouched } from "../net/api/routing/forwar
 import { Forwarder } from "../net/api/routing/forwarder.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
 import { StoppingPolicy } from "../net/api/routing/stopping.js";
-import type { ServiceMethod } from "../net/api/service.js";
+import { refusesAsLearner, type ServiceMethod } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { type AdmissionDeps, admit } from "../net/peer/admission.js";
 import { connectToAny } from "../net/peer/ask.js";
@@ -75,9 +75,12 @@ export function openRouting(
         }),
     },
   );
-  const refusesCalls = (): boolean => member.cluster.isLearner || member.parts.keeper.apart !== undefined;
+  const refusesCalls = (): boolean =>
+    refusesAsLearner(member.cluster) || member.parts.keeper.apart !== undefined;
   const isJoining = (): boolean =>
-    health.mitigates && !gate.admits("stored") && urlsOf(memberId).length === 0;
+    health.mitigates &&
+    !gate.admits("stored") &&
+    (urlsOf(memberId).length === 0 || member.cluster.awaitsPromotion);
   const degraded = new DegradedPolicy(config.member, {
     health,
     gate,

@@ -203,7 +203,9 @@ export class WatchClient {
           // These clients call without a router, which would try a withdrawn stream again.
           const isOfGate =
             error === withdrawn || isNotBegun(error) || error?.message.includes("authentication was enabled");
-          if (isStoreError(error, "NotSupportedForLearner"))
+          // A learner that awaits its automatic promotion must serve.
+          const mustServe = process.running?.core.state.membership.plans.has(process.running.member.memberId);
+          if (isStoreError(error, "NotSupportedForLearner") && !mustServe)
             this.deps.coverage.hit("watch/refused by a learner");
           else if (!isOfGate)
             throw new Violation("watch answers", `${process.name} ended the stream of ${this.name}`);

@@ -14,6 +14,7 @@ export const openGate: Gate = {
   admits: () => true,
   pass: async () => {},
   refusal: undefined,
+  knowsPermissions: true,
   closeWhile() {},
   onChange() {},
   onRevoke: () => () => {},

@@ -47,6 +47,10 @@ export class ClusterControl implements Cluster {
     return this.deps.core.state.membership.member(this.options.memberId)?.isLearner ?? false;
   }
 
+  get awaitsPromotion(): boolean {
+    return this.deps.core.state.membership.plans.has(this.options.memberId);
+  }
+
   members(): readonly MemberRecord[] {
     return this.deps.core.state.membership.members();
   }

@@ -157,7 +157,7 @@ interface Versions {
 
 /**
  * Adds the checks that run before each handler. Errors: NotSupportedForLearner if the request needs a vote and this
- * member is a learner; InvalidClientAPIVersion; NoLeader if the leader is lost and the client sent the metadata
+ * member `refusesAsLearner`; InvalidClientAPIVersion; NoLeader if the leader is lost and the client sent the metadata
  * "hasleader"; then those of `checkShape`, of the gate, of the caller's permissions, and of `check`. The streams of a client with "hasleader" also
  * end when the leader is lost. (etcd refuses such requests during a leadership transfer too, which ends the watches of Kubernetes.)
  */
@@ -194,7 +194,7 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
   const needsVoter = (request: unknown): boolean => (typeof voter === "function" ? voter(request) : voter);
   const checkRole = (request: unknown): void => {
     if (isAboutData) identity.checkServing();
-    if (cluster.isLearner && needsVoter(request)) throw storeError("NotSupportedForLearner");
+    if (refusesAsLearner(cluster) && needsVoter(request)) throw storeError("NotSupportedForLearner");
   };
   const check = (request: unknown, call: CallContext): void => {
     checkRole(request);
@@ -210,6 +210,11 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
     case "bidi":
       return serveBidi(method, callerCheck, { check, checkRole }, deps);
   }
+}
+
+/** Clients take etcd's refusal as final: Go's ends its watches. So only a learner that waits for an operator gives it. */
+export function refusesAsLearner(cluster: Pick<Member["cluster"], "isLearner" | "awaitsPromotion">): boolean {
+  return cluster.isLearner && !cluster.awaitsPromotion;
 }
 
 /** True for the calls that a stopped cluster refuses. Its operator must still log in, to change the members. */

@@ -56,10 +56,10 @@ const clock: Clock = {
 
 function serve(
   methods: readonly ServiceMethod[],
-  { isLearner = false, isWithoutLeader = false }: Partial<Member["cluster"]> = {},
+  { isLearner = false, awaitsPromotion = false, isWithoutLeader = false }: Partial<Member["cluster"]> = {},
   registry = new MetricRegistry(),
 ): readonly RpcMethod[] {
-  const cluster = { isLearner, isWithoutLeader, leader: 1n } as Member["cluster"];
+  const cluster = { isLearner, awaitsPromotion, isWithoutLeader, leader: 1n } as Member["cluster"];
   const member = {
     cluster,
     identity: oneCluster,
@@ -205,6 +205,12 @@ function putFor(seen: (caller: Caller) => void): ServiceMethod {
     },
   };
 }
+
+test("a learner that awaits its automatic promotion serves what needs a voter", async () => {
+  const put = { ...putFor(() => {}), needs: { voter: true, caller: "nothing" } } as const;
+  const [method] = serve([put], { isLearner: true, awaitsPromotion: true });
+  expect(await answersOf(method!, emptyBytes)).toHaveLength(1);
+});
 
 describe("a client that sends hasleader", () => {
   const codec = generatedCodec(PutRequest, PutResponse);

@@ -41,7 +41,7 @@ const readyzChecks: CheckList = [
         : undefined,
   ],
   ["linearizable_read", ({ member }) => readFailure(member, "linearizable")],
-  // A learner refuses most requests of clients.
+  // A learner refuses most requests of clients. One that serves them is not ready either: a rollout must wait for its vote.
   [
     "non_learner",
     async ({ member }) => (member.upkeep.status().isLearner ? "not supported for learner" : undefined),

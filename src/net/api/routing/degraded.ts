@@ -1,6 +1,6 @@
 /**
  * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls. While it is cut off, it redirects what a
- * client repeats by itself. Everything else waits, as in etcd. A new member redirects in the same way until its data name it as a member.
+ * client repeats by itself. Everything else waits, as in etcd. A new member redirects in the same way until it has caught up.
  *
  * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and another member takes calls: the
  * new one is forwarded, or goes to another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
@@ -35,7 +35,7 @@ export interface DegradedDeps {
   readonly gate: Pick<Gate, "admits">;
   /** True if this member refuses calls for a reason of its own, which its clients must read. */
   readonly refusesCalls: () => boolean;
-  /** True until a new member is in its own member list. Call `joined` afterwards. */
+  /** True until a new member is in its own member list, and one that awaits its promotion has caught up. Call `joined` afterwards. */
   readonly isJoining?: () => boolean;
   readonly clock: Clock;
   /** Its endpoints are member ids in decimal. */
