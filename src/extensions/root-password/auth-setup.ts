@@ -16,6 +16,7 @@ import { passwordHasher } from "../../server/password-hasher.js";
 import type { RootSecret } from "./password-file.js";
 
 const caller = "extensions/root-password";
+export const notEnabledYet = "--root-password-file is set, and authentication is not enabled yet";
 
 export class AuthSetup {
   private running: Promise<void> | undefined;
@@ -38,8 +39,10 @@ export class AuthSetup {
   /** Why this member serves no client; undefined if it does. */
   get refusal(): string | undefined {
     if (this.isEnabled) return undefined;
-    const text = "--root-password-file is set, and authentication is not enabled yet";
-    return this.deps.member.access.standby.isReadOnly ? `${text}; enable it at the primary` : text;
+    if (!this.deps.member.gate.knowsPermissions)
+      return "--root-password-file is set, and this member does not know yet whether authentication is enabled";
+    const { isReadOnly } = this.deps.member.access.standby;
+    return isReadOnly ? `${notEnabledYet}; enable it at the primary` : notEnabledYet;
   }
 
   /** Resolves when authentication is enabled. Errors: Stopped. */
@@ -57,7 +60,7 @@ export class AuthSetup {
   }
 
   private async enable(): Promise<void> {
-    const { clock, timers, logger } = this.deps;
+    const { member, clock, timers, logger } = this.deps;
     while (!this.isEnabled) {
       if (this.isClosed) throw storeError("Stopped");
       try {
@@ -65,9 +68,11 @@ export class AuthSetup {
       } catch (error) {
         if (!(error instanceof StoreError) || error.detail.code === "Stopped") throw error;
         if (error.detail.code === "UserAlreadyExist") continue;
-        if (error.message !== this.lastFailure)
+        // A member that is still catching up has not tried anything.
+        if (member.gate.knowsPermissions && error.message !== this.lastFailure) {
           logger.warn(caller, "failed to enable authentication; retrying", { error: error.message });
-        this.lastFailure = error.message;
+          this.lastFailure = error.message;
+        }
         await pause(clock, timers.heartbeatMs);
       }
     }

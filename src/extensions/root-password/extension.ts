@@ -1,10 +1,10 @@
 /** --root-password-file: the member enables authentication, and serves no client while that is off. */
-import { StoreError } from "../../base/etcd/errors.js";
+import { isStoreError, StoreError } from "../../base/etcd/errors.js";
 import { checked } from "../../net/api/service.js";
 import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { bcryptCost } from "../../server/flags/build-config.js";
 import { flag } from "../../server/flags/flag-spec.js";
-import { AuthSetup } from "./auth-setup.js";
+import { AuthSetup, notEnabledYet } from "./auth-setup.js";
 import { type RootSecret, readRootSecret } from "./password-file.js";
 
 export const rootPassword: Extension = {
@@ -29,10 +29,11 @@ export const rootPassword: Extension = {
 
 function requiringAuth(options: { readonly secret: RootSecret; readonly cost: number }): ExtensionInstance {
   let setup: AuthSetup | undefined;
-  const checkEnabled = (): void => {
-    const refusal = setup?.refusal;
-    if (refusal !== undefined)
-      throw new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${refusal}` });
+  // A client that hears "authentication is not enabled" continues without its login.
+  const failLogin = (error: unknown): never => {
+    if (!isStoreError(error, "AuthNotEnabled")) throw error;
+    const text = `etcdserver: ${setup?.refusal ?? notEnabledYet}`;
+    throw new StoreError({ code: "Other", status: "Unavailable", text });
   };
   return {
     refusal: () => setup?.refusal,
@@ -42,13 +43,17 @@ function requiringAuth(options: { readonly secret: RootSecret; readonly cost: nu
     },
     wrapMethod: (method) => {
       if (method.path === "/etcdserverpb.Auth/AuthDisable") return checked(method, refuseDisabling);
-      // A client that hears "authentication is not enabled" continues without its login.
-      return method.path === "/etcdserverpb.Auth/Authenticate" ? checked(method, checkEnabled) : method;
+      if (method.path !== "/etcdserverpb.Auth/Authenticate" || method.kind !== "unary") return method;
+      const handle: typeof method.handle = (...args) =>
+        Promise.resolve(method.handle(...args)).catch(failLogin);
+      return { ...method, handle };
     },
     join: (context) => {
       const joined = new AuthSetup(options, context);
       setup = joined;
-      context.member.gate.closeWhile(() => joined.refusal);
+      const { gate } = context.member;
+      // Until then the gate is closed anyway, and calls wait there as they do without the flag.
+      gate.closeWhile(() => (gate.knowsPermissions ? joined.refusal : undefined));
       return { ready: () => joined.run().then(() => joined.warnIfUnused()), close: () => joined.close() };
     },
   };

@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
+import { connect } from "../../../src/client/index.js";
 import { QuorateServer, type ServerOptions } from "../../../src/embedded/server.js";
 import { readRootSecret } from "../../../src/extensions/root-password/password-file.js";
 import { passwordHasher } from "../../../src/server/password-hasher.js";
@@ -117,24 +118,49 @@ test("a new cluster serves no client until authentication is on", async () => {
   const first = start(0, flags);
   await expect.poll(() => statusOf("/livez")).toBe(200);
   const read = { key: "aw==", serializable: true };
-  for (const [path, request] of [
-    ["kv/range", read],
-    ["watch", { create_request: { key: "aw==" } }],
-    ["auth/user/add", { name: "root", password: "other" }],
-    ["auth/authenticate", { name: "root", password: "secret" }],
-    ["maintenance/snapshot", {}],
-  ] as const)
-    expect(await post(path, request), path).toContain("authentication is not enabled yet");
-  expect(await statusOf("/readyz/takes_writes")).toBe(503);
+  const waiting = [
+    post("auth/user/add", { name: "root", password: "other" }),
+    post("maintenance/snapshot", {}),
+    post("kv/put", { key: "aw==" }),
+  ];
+  // It cannot tell a new cluster from one that is rebuilding it.
+  expect(await post("kv/range", read)).toContain("has not caught up with the users");
+  const readiness = await fetch(`${urls[0]}/readyz/takes_writes`);
+  expect([readiness.status, await readiness.text()]).toEqual([
+    503,
+    expect.stringContaining("does not know yet"),
+  ]);
   expect(await post("maintenance/status", {})).toContain("no leader");
 
   await Promise.all([first, start(1, flags)]);
+  for (const answer of await Promise.all(waiting))
+    expect(answer).toMatch(/not caught up|not enabled yet|user name is empty|timed out/);
   expect(await post("kv/range", read)).toContain("user name is empty");
   const token = await logIn("secret");
   expect(await post("kv/range", read, { token })).toContain("header");
   expect(await post("auth/disable", {}, { token })).toContain("without --root-password-file");
   await expect.poll(() => statusOf("/readyz")).toBe(200);
   expect(warnings.join()).not.toContain("root keeps");
+});
+
+test("a member that joins says nothing false about authentication, and serves logins before its promotion", async () => {
+  const rootPasswordFile = saved("secret");
+  await start(0, { rootPasswordFile });
+  await using admin = connect({ endpoints: [urls[0]!], auth: { user: "root", password: "secret" } });
+  await admin.cluster.memberAdd([urls[3]!], { autoPromote: true });
+  let hasStarted = false;
+  const flags = { rootPasswordFile, initialCluster: bothMembers(), initialClusterState: "existing" } as const;
+  const joining = start(1, flags).finally(() => {
+    hasStarted = true;
+  });
+  const login = { name: "root", password: "secret" };
+  const answers: string[] = [];
+  do answers.push(await post("auth/authenticate", login, { at: 1 }).catch(() => "its port is closed"));
+  while (!hasStarted || (await admin.cluster.memberList()).members.some(({ isLearner }) => isLearner));
+  await joining;
+  expect(answers.filter((answer) => /not enabled|learner/.test(answer))).toEqual([]);
+  expect(await logIn("secret", 1)).not.toBe("");
+  expect(warnings).not.toContain("failed to enable authentication; retrying");
 });
 
 test("a hash in the file is not itself the password", async () => {
