@@ -110,7 +110,10 @@ test("why says that nothing is wrong, or what is", async () => {
   const found = (changes: Partial<MemberPace>, troubles: Trouble[] = []): readonly Problem[] => {
     const view: ClusterView = {
       members: [{ ...member, status: { ...member.status, troubles }, pace: { ...calm, ...changes } }],
-      callers: [{ kind: "user", name: "batch", bytes: Buffer.from("batch"), requestsPerSecond: 8_000 }],
+      callers: [
+        { kind: "user", name: "batch", bytes: Buffer.from("batch"), requestsPerSecond: 8_000 },
+        { kind: "user", name: "web", bytes: Buffer.from("web"), requestsPerSecond: 2_000 },
+      ],
       ...{ alarms: [], revision: "9", newestIndex: 9 },
     };
     return problemsOf(view);
@@ -127,6 +130,10 @@ test("why says that nothing is wrong, or what is", async () => {
     "m1 saturates its CPU core (97 %)",
     "The user batch makes 80 % of all requests: 8000 a second",
   ]);
+  // During an overload, more requests arrive than are answered.
+  expect(problems({ cpuShare: 0.97, requestsPerSecond: 5_970 })).toContain(
+    "The user batch makes 80 % of all requests: 8000 a second",
+  );
   const profile = "go tool pprof http://10.0.0.1:2379/debug/pprof/profile";
   expect(found({ cpuShare: 0.97 })[0]!.advice).toContain(profile);
 

@@ -157,8 +157,8 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
         advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
       });
   }
-  const all = members.reduce((sum, { pace }) => sum + (pace?.requestsPerSecond ?? 0), 0);
   if (!hasMuchWork) return problems;
+  const all = allRequestsPerSecond(members, callers);
   const main = callers.filter(({ requestsPerSecond }) => requestsPerSecond >= mainShare * all);
   const about = main.find(({ kind }) => kind === "prefix");
   const from = main.find(({ kind }) => kind !== "prefix");
@@ -173,6 +173,18 @@ function cpuProblems(members: readonly MemberView[], callers: readonly BusyCalle
           : `Look at this program first, or limit it: ${limitCommand(kind, bytes)}`,
     });
   return problems;
+}
+
+/**
+ * A member's pace counts the requests that it has answered, and its busy callers those that have arrived, which are more during an overload.
+ * Each request is counted under at most one name of each kind, so every sum is a lower bound.
+ */
+function allRequestsPerSecond(members: readonly MemberView[], callers: readonly BusyCaller[]): number {
+  const sums = new Map<string, number>();
+  const answered = members.map(({ pace }) => ({ kind: "answered", requestsPerSecond: 0, ...pace }));
+  for (const { kind, requestsPerSecond } of [...answered, ...callers])
+    sums.set(kind, (sums.get(kind) ?? 0) + requestsPerSecond);
+  return Math.max(...sums.values());
 }
 
 function limitCommand(kind: string, name: Uint8Array): string {
