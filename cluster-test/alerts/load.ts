@@ -24,6 +24,11 @@ export async function startLoad(
     const { header } = await put(puts);
     if (isLast) await client.kv.compact(header!.revision);
   };
+  // Programs cancel writes when they stop, or when their own callers do.
+  const canceller = setInterval(() => {
+    for (const ms of [1, 2])
+      client.kv.put("cancelled", "", { signal: AbortSignal.timeout(ms) }).catch(() => {});
+  }, 1_000);
   const timer = setInterval(() => {
     if (open.size >= openMax) return;
     const changed = change()
@@ -33,6 +38,7 @@ export async function startLoad(
   }, 1_000 / putsPerSecond);
   return async () => {
     clearInterval(timer);
+    clearInterval(canceller);
     await client.close();
     await Promise.all(open);
   };

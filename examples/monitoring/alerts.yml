@@ -45,12 +45,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for an fsync of the write-ahead log."
 
+      # The threshold is etcd's. A write that its client cancels counts too, so a healthy cluster has some.
       - alert: FailedProposals
-        expr: increase(etcd_server_proposals_failed_total{job="quorate"}[15m]) > 5
+        expr: rate(etcd_server_proposals_failed_total{job="quorate"}[15m]) > 5
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} could not answer {{ $value | humanize }} writes in 15 minutes."
+          summary: "{{ $labels.instance }} fails {{ $value | humanize }} writes a second."
 
       # Clients may notice nothing, but the cluster has no member to spare.
       - alert: MemberDegraded
@@ -119,8 +120,9 @@ groups:
         annotations:
           summary: "{{ $value }} machines of the group {{ $labels.group }} did not come back from their reboot. See quorate reboot status."
 
+      # A machine waits up to a week for its maintenance window. Without windows, a day is enough.
       - alert: MachineWaitsToReboot
-        expr: max by (group) (quorate_reboot_longest_wait_seconds{job="quorate"}) > 86400
+        expr: max by (group) (quorate_reboot_longest_wait_seconds{job="quorate"}) > 7 * 24 * 3600
         for: 10m
         labels: { severity: warning }
         annotations:
