@@ -250,6 +250,8 @@ export interface RenewLeasesResponse {
 
 /** See src/member/leases/lease-timing.ts. */
 export interface DelayExpiryRequest {
+  /** How late leases should expire. Release 0.5.0 sends 0, which stands for the longest delay. */
+  delayMs: number;
 }
 
 export interface DelayExpiryResponse {
@@ -2549,11 +2551,14 @@ export const RenewLeasesResponse: MessageFns<RenewLeasesResponse> = {
 };
 
 function createBaseDelayExpiryRequest(): DelayExpiryRequest {
-  return {};
+  return { delayMs: 0 };
 }
 
 export const DelayExpiryRequest: MessageFns<DelayExpiryRequest> = {
-  encode(_: DelayExpiryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: DelayExpiryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.delayMs !== 0) {
+      writer.uint32(8).uint32(message.delayMs);
+    }
     return writer;
   },
 
@@ -2570,6 +2575,14 @@ export const DelayExpiryRequest: MessageFns<DelayExpiryRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.delayMs = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;

@@ -29,12 +29,10 @@ export const http2Limits = {
    * so this is time for all `connectionsForPeers`, however slow the host is.
    */
   peerHandshakeTurns: 50,
-  /** Turns of the event loop between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
+  /** The most turns of the event loop between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
   handshakeGapTurnsMax: 8,
-  /** Long turns end that gap after this time, ms, so that a busy server still takes new clients. */
-  handshakeGapMsMax: 50,
-  /** But not before so many turns, so that connections are accepted faster than their handshakes begin. */
-  handshakeGapTurnsMin: 2,
+  /** No new connection has waited for longer, ms: gRPC's clients then give up, and dial again. */
+  dialMsMax: 20_000,
   /**
    * A gRPC call is ended so long after its deadline, ms. Clients end it themselves. If the server is first, because its clock is faster,
    * Go's clientv3 takes DeadlineExceeded for the end of one attempt and sends the call again, also a write that is in the log.

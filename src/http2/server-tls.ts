@@ -9,7 +9,7 @@ import { type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
 import { alternativeNames } from "./certificate-name.js";
 import { recordVerifiedCertificate } from "./connection-identity.js";
 import { fairTimeout } from "./fair-timer.js";
-import { handshakeTurn } from "./handshake-queue.js";
+import { noteAccepted, queueHandshake } from "./handshake-queue.js";
 import { http2Limits } from "./limits.js";
 import { verifyAgain } from "./refused-chain.js";
 import { formatRemoteAddress } from "./remote-address.js";
@@ -34,14 +34,24 @@ export class ServerTls {
 
   /** Resolves to the secure connection, or to undefined if it was refused or closed. */
   async accept(socket: Socket, endpoint: GrpcServerOptions["endpoint"]): Promise<TLSSocket | undefined> {
-    const { requestCert, refreshed, admit } = this.options;
     // A client may reset the connection meanwhile. That is no error of the server.
     socket.on("error", () => {});
-    const fresh = await refreshed();
-    if (fresh !== undefined) this.credentials = credentialsOf(fresh);
     // Members do not wait behind clients: their connections carry the heartbeats.
-    if (endpoint === "client") await handshakeTurn(socket);
+    const sinceMs = endpoint === "client" ? noteAccepted() : undefined;
+    const fresh = await this.options.refreshed();
+    if (fresh !== undefined) this.credentials = credentialsOf(fresh);
+    if (sinceMs === undefined) return this.secure(socket, endpoint);
+    return new Promise((resolve) =>
+      queueHandshake(socket, sinceMs, () => resolve(this.secure(socket, endpoint))),
+    );
+  }
+
+  private async secure(
+    socket: Socket,
+    endpoint: GrpcServerOptions["endpoint"],
+  ): Promise<TLSSocket | undefined> {
     if (socket.destroyed) return undefined;
+    const { requestCert, admit } = this.options;
     const { secureContext, trusted } = this.credentials;
     // A closed socket has no address.
     const address = formatRemoteAddress(socket);

@@ -39,8 +39,8 @@ export interface Surroundings {
   readonly cpuTimeMs: () => number;
   /** Time in which its event loop has had nothing to do, ms. */
   readonly idleMs: () => number;
-  /** How long the oldest new connection of a client has waited for its TLS handshake; 0 if none waits. */
-  readonly handshakeWaitMs: () => number;
+  /** For how long clients that keep their connections have queued for TLS handshakes (http2/handshake-queue.ts); 0 if none waits. */
+  readonly handshakeBacklogMs: () => number;
   /** Must give other numbers at each start. */
   readonly random: Random;
   readonly logger: Logger;

@@ -49,7 +49,7 @@ export function peerAnswers(
   return {
     renewLeases: (asked) => Promise.all(asked.map((lease) => leases.renewHere(lease))),
     leaseTimes: ({ lease, keys }) => leases.timesHere(lease, { keys }),
-    delayExpiry: () => void leaseTiming.hearBacklog(),
+    delayExpiry: (delayMs) => void leaseTiming.hearBacklog(delayMs),
     changeMembers: (request, timeoutMs) => decisions.decide(request, timeoutMs),
     hash: (request) => hashes.answer(request),
     describe: () => {

@@ -7,7 +7,7 @@ import type { Random } from "../base/prng.js";
 import type { ApplyObserver } from "../core/apply/applier.js";
 import type { RequestTimes } from "../core/apply/request-times.js";
 import { leaseMetrics } from "../core/lease/lease-metrics.js";
-import { handshakeWaitMs } from "../http2/handshake-queue.js";
+import { handshakeBacklogMs } from "../http2/handshake-queue.js";
 import { flushNow } from "../http2/turn-flush.js";
 import { type MemberObserver, type MemberPorts, noBackups } from "../member/ports.js";
 import { EtcdLink } from "../net/etcd-peer/etcd-link.js";
@@ -81,7 +81,7 @@ export function memberPorts(
       return (user + system) / 1_000;
     },
     idleMs: () => performance.nodeTiming.idleTime,
-    handshakeWaitMs,
+    handshakeBacklogMs,
     random,
     logger,
     flush: flushNow,

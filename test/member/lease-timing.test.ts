@@ -17,9 +17,11 @@ function start(about: (id: bigint) => Partial<PeerState> = () => ({})) {
   const driver = fakeDriver();
   const waitsMs = [0, 0, 0];
   const timings: LeaseTiming[] = cluster.members.map(({ id, core }, at) => {
-    const peers = { about, ask: async (to: bigint) => timings[Number(to) - 1]!.hearBacklog() };
+    const ask = async (to: bigint, _rpc: string, delayMs: number) =>
+      timings[Number(to) - 1]!.hearBacklog(delayMs);
+    const peers = { about, ask };
     const clock = { monotonicMs: () => cluster.nowMs };
-    const deps = { core, driver, peers, clock, handshakeWaitMs: () => waitsMs[at] };
+    const deps = { core, driver, peers, clock, handshakeBacklogMs: () => waitsMs[at] };
     core.leases.window.noteClock(cluster.nowMs, 0);
     return new LeaseTiming({ ...defaultTimers, memberId: id, renewalTimeoutMs }, deps as unknown as Parts);
   });
@@ -96,8 +98,7 @@ describe.each([
 ])("a queue of handshakes at %s", (_name, at) => {
   test("lets a client renew late, and leaves no delay behind", () => {
     const { cluster, waitsMs, pass, lifeMs } = start();
-    waitsMs[at] = 2 * electionTimeoutMs;
-    pass(10_000);
+    for (; waitsMs[at]! < 10_000; pass(tickMs)) waitsMs[at]! += tickMs;
     waitsMs[at] = 0;
     pass(2_000);
     expect(cluster.renew(7n)).toBe(5);
@@ -108,7 +109,8 @@ describe.each([
 
   test.each([
     [electionTimeoutMs, 0],
-    [2 * electionTimeoutMs, expiryDelayMsMax],
+    [2 * electionTimeoutMs, 4 * electionTimeoutMs],
+    [expiryDelayMsMax, expiryDelayMsMax],
   ])("that always takes %i ms delays an expiry by %i ms", (waitMs, delayMs) => {
     const { waitsMs, lifeMs } = start();
     waitsMs[at] = waitMs;
@@ -121,4 +123,23 @@ test("a keep-alive that has waited in its socket during a long turn renews its l
   cluster.nowMs += 6_000;
   pass(tickMs);
   expect(cluster.renew(7n)).toBe(5);
+});
+
+test("a short backlog at one member does not cut the delay that another one needs", () => {
+  const { waitsMs, lifeMs } = start();
+  waitsMs.splice(0, 3, 1_500, 5_000, 2_000);
+  expect(lifeMs(7n)).toBe(5_000 + tickMs + 10_000);
+});
+
+test("turns that are always long keep a live holder's lease, and delay a dead one's by two of them", () => {
+  const { cluster, leader, pass } = start();
+  const turnMs = 2_000;
+  cluster.grant(8n, 5);
+  const grantedMs = cluster.nowMs;
+  while (cluster.nowMs - grantedMs < 5_000 + 4 * turnMs) {
+    cluster.nowMs += turnMs - tickMs;
+    pass(tickMs);
+    expect(cluster.renew(7n)).toBe(5);
+  }
+  expect(leader.leases.exists(8n)).toBe(false);
 });

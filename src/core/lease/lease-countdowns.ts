@@ -12,8 +12,9 @@
  * keep-alive of a lease with a checkpoint is confirmed, the log must take the checkpoint back, or a leader elected in
  * between would end the lease too early. The lease's full time counts from then.
  *
- * While a member cannot listen to its clients, nothing becomes due. Afterwards that delay shrinks as fast as it grew. Example: a lease has
- * 6 s left when a backlog of 10 s begins. It can be renewed until 3 s after the backlog, and 7 s later, leases end on time again.
+ * While a member cannot listen to its clients, nothing becomes due, until the delay is as long as that member asks for. Afterwards the delay
+ * shrinks as fast as it grew. Example: a lease has 6 s left when a backlog of 10 s begins. It can be renewed until 3 s after the backlog, and
+ * 7 s later, leases end on time again.
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
@@ -159,12 +160,13 @@ export class LeaseCountdowns {
     return countdown.freshMs > 0 ? countdown.freshMs : countdown.deadlineMs - nowMs;
   }
 
-  /** `nowMs` is the time now, on a monotonic clock. `hadBacklog`: a member could not listen since the last tick. */
-  tick(nowMs: number, hadBacklog = false): void {
+  /** `nowMs` is the time now, on a monotonic clock. `wantedDelayMs`: the delay that the backlogs since the last tick call for. */
+  tick(nowMs: number, wantedDelayMs = 0): void {
     const passedMs = Math.max(0, Math.floor(nowMs) - this.nowMs);
-    const delayMs = this.isLeading ? this.delayMs + (hadBacklog ? passedMs : -passedMs) : 0;
+    const grownMs = Math.min(this.delayMs + passedMs, wantedDelayMs, expiryDelayMsMax);
+    const delayMs = this.isLeading ? Math.max(grownMs, this.delayMs - passedMs) : 0;
     this.nowMs += passedMs;
-    this.dueMs = this.nowMs - Math.max(0, Math.min(delayMs, expiryDelayMsMax));
+    this.dueMs = this.nowMs - delayMs;
     if (!this.isLeading) return;
     this.takeOverSlice();
     this.startFresh();

@@ -71,7 +71,8 @@ export interface LeaderLeasesDeps {
 
 export class LeaderLeases {
   readonly window: RenewalWindow;
-  private backlogUntilMs = Number.NEGATIVE_INFINITY;
+  /** What `delayExpiry` was told, as far as it still holds: a few reports for each member. */
+  private backlogs: { readonly delayMs: number; readonly untilMs: number }[] = [];
   /** Tickets of the leader's own reads count down from −1; those of clients count up from 1. */
   private nextTicket: ReadTicket = -1;
   /** Keep-alives that wait for a confirmation. */
@@ -117,9 +118,9 @@ export class LeaderLeases {
     this.table = table;
   }
 
-  /** A member cannot listen to its clients, so no lease runs out at the ticks up to `untilMs`. lease-countdowns.ts bounds the delay. */
-  delayExpiry(untilMs: number): void {
-    this.backlogUntilMs = Math.max(this.backlogUntilMs, untilMs);
+  /** A member cannot listen to its clients, so at the ticks up to `untilMs`, the delay of all expiries grows towards `delayMs`. */
+  delayExpiry(delayMs: number, untilMs: number): void {
+    this.backlogs.push({ delayMs, untilMs });
   }
 
   tick(nowMs: number): void {
@@ -128,7 +129,8 @@ export class LeaderLeases {
       if (untilMs <= nowMs) this.holding.delete(ticket);
       else this.table.countdowns.hold(this.table.find(lease));
     }
-    this.table.countdowns.tick(nowMs, nowMs <= this.backlogUntilMs);
+    this.backlogs = this.backlogs.filter(({ untilMs }) => nowMs <= untilMs);
+    this.table.countdowns.tick(nowMs, Math.max(0, ...this.backlogs.map(({ delayMs }) => delayMs)));
     this.window.tick(nowMs);
     this.countAfterHold();
     this.askBeforeEnding();

@@ -17,8 +17,8 @@ export interface PeerRpcs {
   readonly renewLeases: Rpc<readonly LeaseId[], readonly RenewalOutcome[]>;
   /** For the leader, which alone knows the time that is left. "gone": there is no such lease. */
   readonly leaseTimes: Rpc<LeaseTimesRequest, LeaseTimes | "gone">;
-  /** For the leader: keep-alives may be waiting at the asker, which has a backlog. */
-  readonly delayExpiry: Rpc<undefined, undefined>;
+  /** For the leader: keep-alives may be waiting at the asker, which has a backlog. The request is the delay that this calls for, ms. */
+  readonly delayExpiry: Rpc<number, undefined>;
   /** For the leader, which decides changes of the members one after the other. */
   readonly changeMembers: Rpc<ChangeRequest, ChangeDecision | "notLeader">;
   /** The hash of the member's keys, to find corruption. */

@@ -1,8 +1,15 @@
 /** Tells the leader's core what its timing of leases depends on: how far away its quorum is, and whether the members can listen. */
+import { expiryDelayMsMax } from "../../core/lease/lease-countdowns.js";
 import { isDistant } from "../../core/member/leader-leases.js";
 import { noMember } from "../../core/raft/message.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
+
+/**
+ * A wait delays expiries by this multiple of its length, however long the overload lasts. A keep-alive waits for the turn in which it
+ * arrives, and for the one that forwards or answers it.
+ */
+const delayPerWait = 2;
 
 export class LeaseTiming {
   private readonly electionMs: number;
@@ -11,39 +18,40 @@ export class LeaseTiming {
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs" | "electionTicks" | "renewalTimeoutMs">,
-    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "handshakeWaitMs">,
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "handshakeBacklogMs">,
   ) {
     this.electionMs = options.electionTicks * options.heartbeatMs;
     deps.driver.onTick((nowMs) => this.tick(nowMs));
   }
 
   /** Another member cannot listen. It repeats that twice in each election timeout. */
-  hearBacklog(): void {
+  hearBacklog(delayMs: number): void {
     const { core, clock } = this.deps;
-    core.leases.delayExpiry(clock.monotonicMs() + this.electionMs);
+    core.leases.delayExpiry(delayMs, clock.monotonicMs() + this.electionMs);
   }
 
   private tick(nowMs: number): void {
-    const { core, handshakeWaitMs } = this.deps;
+    const { core, handshakeBacklogMs } = this.deps;
     // Keep-alives wait in their sockets during a long turn, and at their clients during a handshake.
-    const waitMs = Math.max(nowMs - this.tickedMs, handshakeWaitMs());
+    const waitMs = Math.max(nowMs - this.tickedMs, handshakeBacklogMs());
     this.tickedMs = nowMs;
     const hasLeases = core.state.leases.count > 0;
     const usesWindow = hasLeases && core.raft.state.role === "leader" && this.isQuorumDistant();
     core.leases.window.resize(usesWindow ? this.lowestExtensionMs() : 0);
     // The shortest lease has an election timeout left when its client renews it.
-    if (hasLeases && waitMs > this.electionMs) this.reportBacklog(nowMs);
+    if (hasLeases && waitMs > this.electionMs) this.reportBacklog(waitMs, nowMs);
   }
 
-  private reportBacklog(nowMs: number): void {
+  private reportBacklog(waitMs: number, nowMs: number): void {
     const { core, peers } = this.deps;
     const { memberId, renewalTimeoutMs } = this.options;
     const { leader } = core.raft.state;
-    if (leader === memberId) core.leases.delayExpiry(nowMs);
+    const delayMs = Math.min(Math.ceil(delayPerWait * waitMs), expiryDelayMsMax);
+    if (leader === memberId) core.leases.delayExpiry(delayMs, nowMs);
     else if (leader !== noMember && nowMs - this.reportedMs >= this.electionMs / 2) {
       this.reportedMs = nowMs;
       // The next report replaces a lost one. etcd and release 0.4 lack the RPC.
-      peers.ask(leader, "delayExpiry", undefined, renewalTimeoutMs).catch(() => {});
+      peers.ask(leader, "delayExpiry", delayMs, renewalTimeoutMs).catch(() => {});
     }
   }
 

@@ -4,6 +4,7 @@
 
 import { ProtoError } from "../../base/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
+import { expiryDelayMsMax } from "../../core/lease/lease-countdowns.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import { changeRefusals, type MemberChange } from "../../core/membership/change.js";
 import { fromStoredMember, toStoredMember } from "../../core/membership/member-record.js";
@@ -87,8 +88,8 @@ const forms: {
   },
   delayExpiry: {
     asker: "member",
-    toRequest: () => ({}),
-    fromRequest: () => undefined,
+    toRequest: (delayMs) => ({ delayMs }),
+    fromRequest: ({ delayMs }) => delayMs || expiryDelayMsMax,
     toAnswer: () => ({}),
     fromAnswer: () => undefined,
   },
