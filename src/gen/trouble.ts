@@ -72,6 +72,9 @@ export interface Trouble {
     | //
     /** Since its start, the member "cannot be reached at its stored peer URL …". */
     { $case: "peerUrl"; value: string }
+    | //
+    /** A second process runs on a copy of a member's data directory. */
+    { $case: "twin"; value: DataConflict }
     | undefined;
 }
 
@@ -202,6 +205,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "peerUrl":
         writer.uint32(250).string(message.kind.value);
+        break;
+      case "twin":
+        DataConflict.encode(message.kind.value, writer.uint32(114).fork()).join();
         break;
     }
     return writer;
@@ -378,6 +384,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "peerUrl", value: reader.string() };
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.kind = { $case: "twin", value: DataConflict.decode(reader, reader.uint32()) };
             continue;
           }
         }

@@ -23,6 +23,7 @@ import { EarlyElection } from "./cluster/early-election.js";
 import { LeaderWatch } from "./cluster/leader-watch.js";
 import { LearnerPlans, planIntervalMs } from "./cluster/learner-plans.js";
 import { MemberChanges } from "./cluster/member-changes.js";
+import { MemberLinks } from "./cluster/member-links.js";
 import { MemberPrograms, programsIntervalMs } from "./cluster/member-programs.js";
 import { replaceStalledLeader } from "./cluster/stalled-leader.js";
 import type { MemberPeers, PartContext } from "./context.js";
@@ -90,7 +91,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
   const removed: PeerEvents["removed"] = (peer, url) => void identity.hearRemoval(peer, url).catch(fail);
-  const peers = connect(options, loaded, ports, { core, driver, removed });
+  const peers = connect(options, loaded, ports, { core, driver, removed, twin: () => identity.stopAsTwin() });
   const context = { ...ports, ...observer, core, driver, log, peers };
 
   // The store and the log.
@@ -147,15 +148,15 @@ export async function assembleMember<Peers extends MemberPeers>(
   const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake, stall });
   const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle, space };
 
+  const links = new MemberLinks(own, { ...context, identity });
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate, reachability },
+    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate, reachability, links },
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming }),
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));
-  followMembers(ids, context);
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
   return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, memory, fail });
 }
@@ -183,7 +184,7 @@ function connect<Peers extends MemberPeers>(
   timers: AssembleOptions,
   { identity, knownPeers }: Pick<OpenedLog, "identity" | "knownPeers">,
   ports: MemberPorts<Peers>,
-  { core, driver, removed }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed">,
+  { core, driver, ...events }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed" | "twin">,
 ): Peers {
   const followLog = (): void => knownPeers.follow(core.raft.state.log);
   followLog();
@@ -201,28 +202,12 @@ function connect<Peers extends MemberPeers>(
       message: (message) => driver.push({ type: "message", message }),
       unreachable: (peer) => driver.push({ type: "unreachable", peer }),
       gone: (peer) => driver.peerGone(peer),
-      removed,
+      ...events,
       resumed: () => driver.schedule(),
     },
   });
   driver.onTick((nowMs) => peers.tick(nowMs));
   return peers;
-}
-
-/** Keeps a link to each member that the log names. */
-function followMembers(
-  { memberId }: MemberIdentity,
-  { core, driver, peers, removed }: PartContext<"core" | "driver" | "peers"> & Pick<MemberPorts, "removed">,
-): void {
-  const meet = (): void => {
-    const { membership } = core.state;
-    peers.setPeers(membership.members().map(({ id, peerUrls: urls }) => ({ id, urls })));
-    if (membership.isRemoved(memberId)) removed();
-  };
-  meet();
-  driver.on("note", ({ membershipChanged }) => {
-    if (membershipChanged) meet();
-  });
 }
 
 function openBackups(
@@ -258,6 +243,7 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     keepQuotaAlarm(options, deps),
     () => stores.close(),
     () => deps.identity.close(),
+    () => deps.links.close(),
     () => deps.monitor.stop(),
     () => deps.election.stop(),
   ];

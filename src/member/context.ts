@@ -12,8 +12,8 @@ import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
-import type { ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
-import type { PeerTransport } from "../core/ports/peer-transport.js";
+import type { AnswerOf, ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
+import type { Peer, PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { Driver } from "./driver.js";
@@ -21,6 +21,8 @@ import type { Driver } from "./driver.js";
 export interface MemberPeers extends PeerTransport, PeerAsker {
   /** Peers whose link is up. */
   readonly activeCount: number;
+  /** Asks for the vitals on a connection of its own, so that no link begins. Rejects if `peer` does not tell them in time. */
+  probeUnlinked(peer: Peer, timeoutMs: number): Promise<AnswerOf<"vitals">>;
 }
 
 /** The ports that parts use as they are. */

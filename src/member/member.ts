@@ -18,6 +18,7 @@ import type { ClusterVersions } from "./cluster/cluster-versions.js";
 import type { EarlyElection } from "./cluster/early-election.js";
 import type { LeaderWatch } from "./cluster/leader-watch.js";
 import type { MemberChanges } from "./cluster/member-changes.js";
+import type { MemberLinks } from "./cluster/member-links.js";
 import type { MemberPeers } from "./context.js";
 import type {
   Access,
@@ -81,6 +82,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly leases: LeaseRouter;
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;
+  readonly links: MemberLinks;
   readonly health: MemberHealth;
   readonly reachability: MemberReachability;
   readonly election: EarlyElection;

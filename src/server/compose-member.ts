@@ -90,6 +90,7 @@ export async function checkData(config: ServerConfig, member: RunningMember, log
   checkVersion(member.upkeep.status().clusterVersion, clusterVersion);
   // A member without data has nothing to compare yet.
   if (!config.features.InitialCorruptCheck || member.parts.core.applied === 0) return;
+  await member.parts.links.checked();
   await member.parts.checks.checkAtStart().catch((error: unknown) => {
     throw withAdvice(error, knownTo(member));
   });

@@ -193,7 +193,10 @@ export function peerServices(
     clusterId,
     memberId,
     lineage: peers.lineage,
-    meet: (peer, lineage, featureVersion) => peers.meet(peer, lineage, featureVersion),
+    meet: (peer, lineage, featureVersion) =>
+      member.parts.identity.isTwin
+        ? "the called process is a copy of the member"
+        : peers.meet(peer, lineage, featureVersion),
     directory: {
       get isEmpty() {
         return core.state.membership.members().length === 0;
@@ -201,7 +204,12 @@ export function peerServices(
       isMember: (id) => core.state.membership.member(id) !== undefined,
       isRemoved: (id) => core.state.membership.isRemoved(id),
       isKnownElsewhere: (id) => peers.isKnown(id),
-      noteCaller: (caller) => member.parts.identity.noteCaller(caller),
+      noteCaller: (caller, authority) => {
+        const { identity, links, reachability } = member.parts;
+        identity.noteCaller(caller);
+        links.admit();
+        if (authority !== undefined) reachability.noteCall(authority);
+      },
     },
     events: {
       message: (message) => driver.push({ type: "message", message }),

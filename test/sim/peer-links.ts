@@ -54,6 +54,11 @@ export class PeerLinks implements Links {
     if (this.relays) for (const peer of this.peers) this.route(peer).tick(nowMs);
   }
 
+  /** All machines have data of their own. */
+  probeUnlinked(): Promise<never> {
+    return Promise.reject(new Error("not simulated"));
+  }
+
   get activeCount(): number {
     return [...this.peers].filter((id) => this.about(id).isActive).length;
   }

@@ -62,7 +62,9 @@ export function problemsOf(
   // Causes come before their symptoms, such as a lag or slow syncs.
   const causes = [
     ...apart,
-    ...said.filter(({ kind }) => kind === "disk" || kind === "peerUrl" || kind === "overload"),
+    ...said.filter(
+      ({ kind }) => kind === "twin" || kind === "disk" || kind === "peerUrl" || kind === "overload",
+    ),
   ];
   problems.push(...causes);
   for (const { alarm, memberID } of alarms) {

@@ -67,6 +67,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
         page: "members",
       };
     case "survivor":
+    case "twin":
     case "foreign": {
       const { member, text, advice } = kind.value;
       return { about: member, text, advice, page: "members" };

@@ -9,7 +9,7 @@ import { relationOf } from "../replication/identity.js";
 import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 
 export interface Conflict {
-  readonly kind: "survivor" | "foreign";
+  readonly kind: "survivor" | "foreign" | "twin";
   readonly member: MemberId;
   readonly text: string;
   readonly advice: string;
@@ -91,6 +91,21 @@ export function calledConflict({ name }: MemberRecord, { id, urls }: Peer): Conf
     advice:
       `If ${name} has started on an empty or old volume, there are two clusters now: keep clients away from ${name}, ` +
       `and run "quorate why" at the caller, which prints how ${name} joins again. Otherwise stop the caller`,
+  };
+}
+
+/** `urls`: those that the second process advertises. Undefined at that process itself. */
+export function twinConflict({ id, name, peerUrls }: MemberRecord, urls?: readonly string[]): Conflict {
+  const second =
+    urls === undefined
+      ? "This process"
+      : `A second process${urls.length > 0 ? `, which advertises ${urls.join()},` : ""}`;
+  return {
+    kind: "twin",
+    member: id,
+    text: `${second} has a copy of the data of ${name}, which runs at ${peerUrls.join()}. The cluster does not talk to the copy`,
+    advice:
+      "Stop the copy. To run it as a separate cluster, restart it with --force-new-cluster, a peer URL of its own, and only itself in --initial-cluster",
   };
 }
 

@@ -86,6 +86,8 @@ export class KnownPeers implements Lineage {
     private record: LineageRecord,
     /** Keeps the record. It changes rarely, mostly when this member first hears of another one. */
     private readonly keep: (record: LineageRecord) => void,
+    /** As in `MemberOrigin`. */
+    readonly processId?: string,
   ) {
     this.terms = new TermSpans(record.terms);
   }
@@ -122,6 +124,7 @@ export class KnownPeers implements Lineage {
       ...storedOrigin({ ...this.record, known: Object.fromEntries(joined) }, memberId),
       terms: this.terms.all,
       dataId,
+      processId: this.processId,
       sinceMs,
       isRestored: Boolean(backupId),
       survivors: awaited.map(({ id }) => id),

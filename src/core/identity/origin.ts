@@ -1,7 +1,7 @@
 /** What the answer of a process at a peer URL says about its cluster, and whether that is the own one. */
 import type { ClusterId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import type { ClusterDirectory, MemberOrigin } from "../ports/peer-rpcs.js";
 import { type Origin, relationOf } from "../replication/identity.js";
 
 /**
@@ -40,6 +40,11 @@ export function hasCluster({ members, origin }: ClusterDirectory): boolean {
 export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; sinceMs: number }): boolean {
   const sinceMs = other.origin?.sinceMs ?? 0;
   return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
+}
+
+/** True if two processes run as one member, on copies of its data directory. A copy that was forced has left that cluster. */
+export function isTwin(other: MemberOrigin | undefined, own: MemberOrigin): boolean {
+  return other?.dataId === own.dataId && other.forcedId === own.forcedId && other.processId !== own.processId;
 }
 
 export function sharesUrl(

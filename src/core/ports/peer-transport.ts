@@ -21,6 +21,8 @@ export interface PeerEvents {
   gone(peer: MemberId): void;
   /** The process at this URL of `peer` says that this member was removed. It may belong to another cluster. */
   removed(peer: MemberId, url: string): void;
+  /** A peer has found another process with this member's data at its stored peer URL. */
+  twin(): void;
   /** After a freeze of this member, it is known again which links carry entries. */
   resumed(): void;
 }
@@ -47,6 +49,8 @@ export interface PeerState {
   readonly isUncallable?: true | undefined;
   /** True while the peer has a direct connection of its own to this member. Absent otherwise. */
   readonly isCalled?: true | undefined;
+  /** The URLs that a second process with the peer's data advertises, while that one calls. Absent otherwise. */
+  readonly twinUrls?: readonly string[] | undefined;
   /** How long the link has stood; 0 if it is down. */
   readonly activeMs: number;
   /** Why the direct link is down. Absent while it is up, or nothing has failed yet. */

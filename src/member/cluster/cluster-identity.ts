@@ -17,6 +17,7 @@ import {
   calledConflict,
   foreignConflict,
   survivorConflict,
+  twinConflict,
 } from "../../core/identity/conflicts.js";
 import { isLater, type OwnList } from "../../core/identity/later-list.js";
 import type { KnownPeers, OwnData } from "../../core/identity/lineage.js";
@@ -25,6 +26,7 @@ import {
   hasJoined,
   isAwaited,
   isEarlier,
+  isTwin,
   type Kinship,
   kinshipOf,
   sharesUrl,
@@ -52,6 +54,8 @@ interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "descri
 }
 
 export class ClusterIdentity implements IdentityChecks {
+  /** Another process has answered with these data at the stored peer URL. That one's restart ends no stop. */
+  isTwin = false;
   /** The last answers of the peers that run in another cluster. */
   private readonly foreign = new Map<MemberId, ClusterDirectory>();
   /** The peers whose answer is outstanding. */
@@ -92,6 +96,7 @@ export class ClusterIdentity implements IdentityChecks {
 
   get stopReason(): string | undefined {
     // Each request of a client comes here.
+    if (this.isTwin) return 'it is a copy of a member that runs elsewhere; see "quorate why"';
     if (this.later !== undefined)
       return 'its cluster has continued on a later member list; see "quorate why"';
     if (!this.deps.knownPeers.knowsSurvivors) return undefined;
@@ -109,6 +114,28 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   conflicts(): readonly Conflict[] {
+    const members = this.membership.members();
+    if (this.isTwin)
+      return members.filter(({ id }) => id === this.options.memberId).map((own) => twinConflict(own));
+    const twins = members.flatMap((member) => {
+      const { twinUrls } = this.deps.peers.about(member.id);
+      return twinUrls ? twinConflict(member, twinUrls) : [];
+    });
+    return [...this.dataConflicts(), ...twins];
+  }
+
+  /** Takes the answer of the process at this member's own stored peer URL. */
+  readOwnUrl({ origin }: ClusterDirectory): void {
+    if (isTwin(origin, this.origin)) this.stopAsTwin();
+  }
+
+  stopAsTwin(): void {
+    if (this.isTwin || this.isClosed) return;
+    this.isTwin = true;
+    this.stop({});
+  }
+
+  private dataConflicts(): readonly Conflict[] {
     if (this.foreign.size === 0 && this.stopReason === undefined && this.called === undefined) return [];
     const own = this.membership.member(this.options.memberId);
     if (own === undefined) return [];

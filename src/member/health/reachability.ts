@@ -11,6 +11,7 @@ import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
+import type { ClusterIdentity } from "../cluster/cluster-identity.js";
 import type { PartContext } from "../context.js";
 import type { Cluster, Reachability } from "../contract.js";
 import { repeat } from "../repeat.js";
@@ -22,13 +23,15 @@ const linkWaitMsMax = 2 * 30_000;
 
 export interface ReachabilityDeps extends PartContext<"clock" | "describeAt" | "logger" | "fail"> {
   readonly cluster: Pick<Cluster, "leader" | "isCutOff" | "members" | "about" | "surveyLinks">;
-  readonly identity: { readonly origin: { readonly dataId: string } };
+  readonly identity: Pick<ClusterIdentity, "origin" | "isTwin" | "readOwnUrl">;
 }
 
 export class MemberReachability implements Reachability {
   private isAdvertised: (url: string) => boolean = () => true;
   /** False from `start` until this member is known to answer at a stored peer URL. */
   private isFound = true;
+  /** The stored URLs that peers have dialled to reach this process. */
+  private readonly calledUrls = new Set<string>();
   private urlFailure: string | undefined;
   /** On the monotonic clock. */
   private waitsUntilMs = 0;
@@ -46,20 +49,26 @@ export class MemberReachability implements Reachability {
     this.isFound = false;
     this.waitsUntilMs = this.deps.clock.monotonicMs() + linkWaitMsMax;
     // No event tells of a change in DNS.
-    const look = async (): Promise<void> => (this.checkFound() ? task.stop() : this.callSelf());
+    const look = async (): Promise<void> =>
+      this.checkFound() || this.deps.identity.isTwin ? task.stop() : this.callSelf();
     const task = repeat(limits.peerRetryMsMax, look, this.deps);
     return () => task.stop();
   }
 
+  /** A peer has reached this process by dialling `authority`, a host and port. */
+  noteCall(authority: string): void {
+    if (this.calledUrls.size > 0) return;
+    const end = `://${authority}`.toLowerCase();
+    for (const url of this.storedUrls) if (url.toLowerCase().endsWith(end)) this.calledUrls.add(url);
+  }
+
   get urlProblem(): string | undefined {
-    return this.isFound ? undefined : this.urlFailure;
+    return this.isFound || this.deps.identity.isTwin ? undefined : this.urlFailure;
   }
 
   /** True if the flags have only turned TLS on or off at the stored URL. */
   get hasOtherScheme(): boolean {
-    if (this.isFound || !this.hasMoved) return false;
-    const other = (url: string) => url.replace(/^https?/, (scheme) => (scheme === "http" ? "https" : "http"));
-    return this.storedUrls.map(other).some(this.isAdvertised);
+    return !this.isFound && this.hasMoved && this.storedUrls.map(withOtherScheme).some(this.isAdvertised);
   }
 
   async unready(): Promise<string | undefined> {
@@ -85,11 +94,16 @@ export class MemberReachability implements Reachability {
     return this.others.length > 0 && !this.storedUrls.some(this.isAdvertised);
   }
 
-  /** Peers also call the URLs that a member advertises to them, so their calls prove nothing if it has moved. */
+  /** Peers other than etcd also call the URLs that a member advertises to them. So if it has moved, it counts which one they have dialled. */
   private checkFound(): boolean {
-    if (this.isFound || this.storedUrls.length === 0 || this.hasMoved) return this.isFound;
-    const { others } = this;
-    this.isFound = others.length === 0 || others.some(({ id }) => this.deps.cluster.about(id).isCalled);
+    if (this.isFound || this.storedUrls.length === 0) return this.isFound;
+    const { others, hasMoved } = this;
+    const states = others.map(({ id }) => this.deps.cluster.about(id));
+    this.isFound =
+      others.length === 0 ||
+      states.some(({ isCalled, program }) => isCalled && (!hasMoved || program === "etcd")) ||
+      // A call does not tell its scheme.
+      [...this.calledUrls].some((url) => !this.isAdvertised(withOtherScheme(url)));
     return this.isFound;
   }
 
@@ -103,7 +117,7 @@ export class MemberReachability implements Reachability {
     }
     const failures = await Promise.all(storedUrls.map((url) => this.failureAt(url)));
     this.isFound ||= failures.includes(undefined);
-    if (this.checkFound()) return;
+    if (this.checkFound() || this.deps.identity.isTwin) return;
     const isNew = this.urlFailure === undefined;
     const cause = hasMoved ? ", which is not in its --initial-advertise-peer-urls" : "";
     this.urlFailure = `cannot be reached at its stored peer URL ${storedUrls.join()}${cause}: ${failures[0]}`;
@@ -113,8 +127,13 @@ export class MemberReachability implements Reachability {
   private failureAt(url: string): Promise<string | undefined> {
     const { describeAt, identity } = this.deps;
     return describeAt(url).then(
-      ({ origin }) =>
-        origin?.dataId === identity.origin.dataId ? undefined : "another member answers there",
+      (answer) => {
+        identity.readOwnUrl(answer);
+        const isOwn =
+          answer.origin?.dataId === identity.origin.dataId &&
+          answer.origin.processId === identity.origin.processId;
+        return isOwn ? undefined : "another member answers there";
+      },
       (error: Error) => error.message,
     );
   }
@@ -140,6 +159,10 @@ export class MemberReachability implements Reachability {
     const isReached = (id: MemberId): boolean => reports.some(({ brokenLinks }) => !brokenLinks.includes(id));
     return voters.filter(({ id }) => isReached(id));
   }
+}
+
+function withOtherScheme(url: string): string {
+  return url.replace(/^https?/, (scheme) => (scheme === "http" ? "https" : "http"));
 }
 
 function isLinked({ isActive, relay, isUncallable, isCalled }: PeerState): boolean {

@@ -179,7 +179,7 @@ export class SelfManagement implements MemberLifecycle {
   }
 
   private quorumProblems(): readonly MembershipProblem[] {
-    if (!this.lacksQuorum || !this.hasData) return [];
+    if (!this.lacksQuorum || !this.hasData || this.deps.identity.isTwin) return [];
     const { core, identity, publisher } = this.deps;
     const { name, memberId } = this.options;
     // Without a quorum, the member list lacks new client URLs.

@@ -110,7 +110,7 @@ async function known(member: Member, wanted: MemberId, caller: Caller): Promise<
 
 /** A member with the data of another cluster would not rebuild itself. */
 function checkRepairable({ identity }: Member, id: MemberId): void {
-  const conflict = identity.conflicts().find(({ member }) => member === id);
+  const conflict = identity.conflicts().find(({ member, kind }) => member === id && kind !== "twin");
   if (conflict === undefined) return;
   const text = `etcdserver: repair refused. ${conflict.text}. ${conflict.advice}`;
   throw new StoreError({ code: "Other", status: "FailedPrecondition", text });

@@ -20,6 +20,7 @@ function sentenceOf(kind: TroubleKind): string {
       return `apart from the cluster: ${kind.value}`;
     case "survivor":
     case "foreign":
+    case "twin":
       return kind.value.text;
     case "degraded":
       return `degraded: ${kind.value.reason}`;

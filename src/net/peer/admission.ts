@@ -29,7 +29,7 @@ export interface MemberDirectory {
   /** Asks the other members whether they know `id`: this member may not have received the entry that added it yet. */
   isKnownElsewhere(id: MemberId): Promise<boolean>;
   /** `caller` takes this process for a member of its cluster, rightly or not. */
-  noteCaller(caller: Peer): void;
+  noteCaller(caller: Peer, authority: string | undefined): void;
 }
 
 export interface AdmissionDeps {
@@ -50,6 +50,8 @@ export interface PeerCaller {
   readonly lineage: Lineage | undefined;
   /** See `readFeatureVersion`. Of no meaning for etcd. */
   readonly featureVersion: number;
+  /** The host and port that it has dialled, which a NAT does not change. Absent for etcd. */
+  readonly authority?: string | undefined;
 }
 
 /** Who may make a call: a member of the cluster, a process that names the cluster, or any. */
@@ -60,7 +62,7 @@ export async function admit(caller: PeerCaller, asker: Asker, deps: AdmissionDep
   if (asker === "anyone") return;
   const isMeant = caller.clusterId === deps.clusterId || caller.to === deps.memberId;
   if (asker === "member" && isMeant && caller.from)
-    deps.directory.noteCaller({ id: caller.from, urls: caller.urls });
+    deps.directory.noteCaller({ id: caller.from, urls: caller.urls }, caller.authority);
   const from = checkData(caller, asker, deps);
   if (asker === "visitor") return;
 
@@ -91,6 +93,9 @@ function checkData(caller: PeerCaller, asker: Asker, deps: AdmissionDeps): Membe
 export const removedText = "removed member";
 export const otherMemberText = "to field mismatch";
 export const clusterMismatchText = "cluster ID mismatch";
+
+/** The caller stops serving when it reads this. */
+export const twinText = "another process with the caller's data answers at its stored peer URL";
 
 export function unknownSender(): Refusal {
   return new Refusal("unknown", "error sender not found");

@@ -17,6 +17,8 @@ export interface Introduction {
   /** Peer URLs of the caller. The called member may not know them yet. */
   readonly urls: readonly string[];
   readonly lineage: Lineage;
+  /** As in `MemberOrigin`. */
+  readonly processId?: string | undefined;
 }
 
 /** "<id of the data> <id of the backup>". The second is "-" for none, and absent while the member does not know it. */

@@ -23,12 +23,13 @@ const urlsKey = "x-peer-urls";
 const lineageKey = "x-lineage";
 const replayedIndexKey = "x-replayed-index";
 const featureVersionKey = "x-log-level";
+const processKey = "x-process-id";
 const laneKey = "x-lane";
 const relayedPathKey = "x-relayed-path";
 const relayKey = "x-relay-member-id";
 
 export function introductionMetadata(
-  { clusterId, from, to, urls, lineage }: Introduction,
+  { clusterId, from, to, urls, lineage, processId }: Introduction,
   lane?: LaneName,
 ): CallMetadata {
   return {
@@ -39,6 +40,7 @@ export function introductionMetadata(
     [lineageKey]: lineageText(lineage),
     ...(lineage.replayedIndex !== undefined && { [replayedIndexKey]: String(lineage.replayedIndex) }),
     [featureVersionKey]: String(ownFeatureVersion),
+    ...(processId !== undefined && { [processKey]: processId }),
     ...(lane !== undefined && { [laneKey]: lane }),
   };
 }
@@ -53,7 +55,13 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
     urls: readUrls(call.metadata(urlsKey)),
     lineage: readLineage(call.metadata(lineageKey), call.metadata(replayedIndexKey)),
     featureVersion: readFeatureVersion(call.metadata(featureVersionKey)),
+    authority: call.metadata(":authority"),
   };
+}
+
+/** "" for a release before 0.5.1, and for a call through a relay. */
+export function readProcessId(call: Pick<CallContext, "metadata">): string {
+  return call.metadata(processKey) ?? "";
 }
 
 /** Asks a relay to make the call `path`, on its connection for `lane`. */

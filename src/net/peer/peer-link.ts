@@ -18,6 +18,7 @@ import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerClock } from "./peer-clock.js";
+import { PeerProcess } from "./peer-process.js";
 import { PeerSilence } from "./peer-silence.js";
 import { isPortClosed } from "./refusal-status.js";
 import { type Relaying, RoutedLink } from "./routed-link.js";
@@ -42,6 +43,7 @@ export class PeerLink<Other extends Link> {
   /** In the list of members, for the next connection. One that works stays, because the peer moves only when it starts again. */
   urls: readonly string[];
   readonly routed: RoutedLink;
+  readonly process: PeerProcess;
   private readonly grpc: GrpcLink;
   /** The link in the other protocol, while the peer speaks that. */
   other: Other | undefined;
@@ -73,6 +75,10 @@ export class PeerLink<Other extends Link> {
     this.urls = peer.urls;
     this.roundTrips = deps.metrics.roundTrips(peer.id);
     this.peerClock = new PeerClock(peer.id, deps);
+    this.process = new PeerProcess({
+      clock: deps.clock,
+      isConnected: () => this.grpc.active || this.grpc.isCalled,
+    });
     this.linkDeps = {
       ...deps,
       peer: peer.id,
@@ -121,6 +127,7 @@ export class PeerLink<Other extends Link> {
       isActive: active,
       isUncallable: this.grpc.isUncallable || undefined,
       isCalled: this.isCalled || undefined,
+      twinUrls: this.process.twinUrls,
       activeMs,
       problem,
       roundTripMs: this.roundTripMs,

@@ -26,9 +26,12 @@ import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { stretched } from "../../member/settings.js";
 import type { BufferPool } from "../../memory/port.js";
+import { twinText } from "./admission.js";
+import { askAt } from "./ask.js";
+import type { Introduction } from "./introduction.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, OpenOtherLink } from "./link.js";
-import type { LaneName } from "./metadata.js";
+import { introductionMetadata, type LaneName } from "./metadata.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
@@ -101,8 +104,30 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.listed = new Set(wanted.keys());
   }
 
-  attach(peer: Peer, lane: LaneName, call: PeerCall): boolean {
+  isTwin(peer: Peer, processId: string, dataId: string | undefined): Promise<boolean> | false {
+    const link = this.links.get(peer.id);
+    if (link === undefined || !link.process.isOtherThan(processId)) return false;
+    const asking = { connect: this.deps.connect, metadata: {}, timeoutMs: this.electionMs };
+    const judge = ({ origin }: AnswerOf<"describe">): boolean => {
+      if (origin === undefined || origin.dataId !== dataId) return false;
+      const isTwin = (origin.processId ?? "") !== processId;
+      if (isTwin) link.process.noteTwin(peer.urls);
+      // The connections lead to a copy, or to a process that has ended.
+      else if (this.links.get(peer.id) === link && link.process.isOtherThan(processId)) this.reopen(peer.id);
+      return isTwin;
+    };
+    // Silence: the member may have moved.
+    return askAt(link.urls, "describe", undefined, asking).then(judge, () => false);
+  }
+
+  probeUnlinked(peer: Peer, timeoutMs: number): Promise<AnswerOf<"vitals">> {
+    const metadata = introductionMetadata(this.introductionTo(peer.id));
+    return askAt(peer.urls, "vitals", undefined, { connect: this.deps.connect, metadata, timeoutMs });
+  }
+
+  attach(peer: Peer, lane: LaneName, call: PeerCall, processId: string): boolean {
     const link = this.links.get(peer.id) ?? this.receive(peer);
+    link?.process.noteCaller(processId);
     link?.hear(peer.urls);
     link?.attach(lane, call);
     return link !== undefined;
@@ -127,6 +152,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   get leaseExtensionMs(): number {
+    return this.electionMs;
+  }
+
+  private get electionMs(): number {
     return this.timers.electionTicks * this.timers.heartbeatMs;
   }
 
@@ -306,19 +335,27 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     if (!this.listed.has(id)) this.deps.metrics.forget(id);
   }
 
-  private open(peer: Peer): PeerLink<Other> {
+  private introductionTo(to: MemberId): Introduction {
     const { clusterId, memberId: from, urls } = this.options;
-    const introduction = { clusterId, from, to: peer.id, urls, lineage: this.lineage };
+    return { clusterId, from, to, urls, lineage: this.lineage, processId: this.deps.knownPeers.processId };
+  }
+
+  private open(peer: Peer): PeerLink<Other> {
     const { events } = this.deps;
     const link: PeerLink<Other> = new PeerLink(peer, {
       ...this.deps,
-      introduction,
+      introduction: this.introductionTo(peer.id),
       relaying: this,
-      meet: (lineage, featureVersion, origin) =>
-        this.meet(peer.id, lineage, featureVersion) ??
-        (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin)),
+      meet: (lineage, featureVersion, origin) => {
+        const objection =
+          this.meet(peer.id, lineage, featureVersion) ??
+          (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin));
+        if (origin && objection === undefined) link.process.noteCalled(origin);
+        return objection;
+      },
       refused: (reason) => {
         this.deps.knownPeers.refusal = reason;
+        if (reason === twinText) events.twin();
       },
       events: {
         ...events,

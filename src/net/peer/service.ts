@@ -28,10 +28,10 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
-import { type AdmissionDeps, type Asker, admit, Refusal, removedText } from "./admission.js";
+import { type AdmissionDeps, type Asker, admit, Refusal, removedText, twinText } from "./admission.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
-import { type LaneName, readCaller, readLane, readRelay } from "./metadata.js";
+import { type LaneName, readCaller, readLane, readProcessId, readRelay } from "./metadata.js";
 import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -51,8 +51,10 @@ export interface CalledLinks extends RelayLinks {
   /** As `PeerState.leaseExtensionMs`, of this member. */
   readonly leaseExtensionMs: number;
   readonly origin: MemberOrigin;
+  /** True if another process than the caller answers with its data at the member's stored URL. */
+  isTwin(caller: Peer, processId: string, dataId: string | undefined): Promise<boolean> | false;
   /** A member has made its call for messages. False: it gets no link. */
-  attach(peer: Peer, lane: LaneName, call: PeerCall): boolean;
+  attach(peer: Peer, lane: LaneName, call: PeerCall, processId: string): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
   /** As `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer gets no link. */
   attachRelayed(peer: Peer, relay: MemberId, call: PeerCall): (() => void) | undefined;
@@ -89,6 +91,10 @@ async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps):
   const { from = 0n, urls, ...rest } = readCaller(call);
   try {
     await admit({ ...rest, from, urls }, asker, deps);
+    // A relay has a direct link to the caller, and so has made this check.
+    const isChecked = asker === "member" && readRelay(call) === undefined;
+    if (isChecked && (await deps.links.isTwin({ id: from, urls }, readProcessId(call), rest.lineage?.dataId)))
+      throw new Refusal("mismatch", twinText);
   } catch (error) {
     deps.refusals.refused(from, error instanceof Error ? error.message : String(error), {
       "remote-addr": call.peer,
@@ -153,7 +159,7 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
 function attach(peer: Peer, call: CallContext, own: PeerCall, links: CalledLinks): (() => void) | undefined {
   const [lane, relay] = [readLane(call), readRelay(call)];
   if (relay !== undefined) return links.attachRelayed(peer, relay, own);
-  return links.attach(peer, lane, own) ? () => links.detach(peer, lane, own) : undefined;
+  return links.attach(peer, lane, own, readProcessId(call)) ? () => links.detach(peer, lane, own) : undefined;
 }
 
 function echoMethod(deps: PeerServiceDeps): UnaryMethod<Uint8Array, Uint8Array> {

@@ -94,7 +94,7 @@ export function existingLineage(
 }
 
 function keeping(file: LineageFile, record: LineageRecord): KnownPeers {
-  return new KnownPeers(record, (changed) => file.keep(changed));
+  return new KnownPeers(record, (changed) => file.keep(changed), newDataId());
 }
 
 /** Undefined if the file is missing or damaged. */

@@ -30,7 +30,7 @@ function setUp(third: PeerState, isAdvertised = true) {
   const member = new MemberReachability({ memberId: 1n }, {
     ...{ cluster, describeAt, logger: silentLogger, fail: expect.unreachable },
     clock: { monotonicMs: Date.now, every },
-    identity: { origin: { dataId: "own" } },
+    identity: { origin: { dataId: "own" }, readOwnUrl() {} },
   } as never);
   member.start(() => isAdvertised);
   return { member, members, links, cluster, describeAt };

@@ -207,7 +207,8 @@ export class Member {
           ...common,
           links: {
             origin: knownPeers.origin(this.id, { member: () => undefined, isRemoved: () => false }),
-            attach: (peer, lane, call) => this.links.attach(peer, lane, call),
+            isTwin: (...caller) => this.links.isTwin(...caller),
+            attach: (...attached) => this.links.attach(...attached),
             detach: (peer, lane, call) => this.links.detach(peer, lane, call),
             attachRelayed: (peer, relay, call) => this.links.attachRelayed(peer, relay, call),
             received: (peer, message) => this.links.received(peer, message),
@@ -260,6 +261,7 @@ export class Member {
           unreachable: (peer) => this.unreachable.put(peer),
           gone: (peer) => this.gone.put(peer),
           removed: () => this.removals.put(undefined),
+          twin() {},
           resumed: () => this.resumptions.put(undefined),
         },
       },
@@ -285,7 +287,7 @@ export class Member {
       return () => response.emit("close");
     }
     const call = { send: () => false, dismiss: () => {} };
-    this.links.attach(peer, "short", call);
+    this.links.attach(peer, "short", call, "");
     return () => this.links.detach(peer, "short", call);
   }
 

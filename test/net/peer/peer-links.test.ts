@@ -722,7 +722,7 @@ describe("members of quorate", () => {
     const dismissed: number[] = [];
     for (const number of [1, 2, 3]) {
       const call = { send: () => false, dismiss: () => void dismissed.push(number) };
-      one.links.attach({ id: 2n, urls: [] }, "long", call);
+      one.links.attach({ id: 2n, urls: [] }, "long", call, "");
     }
     expect(dismissed).toEqual([1]);
     await one.links.close();
@@ -738,7 +738,7 @@ describe("members of quorate", () => {
       send: () => false,
       dismiss: () => void dismissed.push(name),
     }));
-    for (const call of calls) one.links.attach(peer, "long", call);
+    for (const call of calls) one.links.attach(peer, "long", call, "");
     one.links.detach(peer, "long", calls[1]!);
     expect(dismissed).toEqual(["live"]);
   });
