@@ -8,7 +8,7 @@
  * A member that is cut off cannot know whether the others are any better off, or whether a client knows them. So a call that keeps coming
  * back waits here between its attempts, and ends as it would have ended without redirects.
  */
-import { StoreError, storeError } from "../../../base/etcd/errors.js";
+import { isStoreError, StoreError, storeError } from "../../../base/etcd/errors.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { Gate, Health } from "../../../member/contract.js";
 import { wantsLeader } from "../leader-loss.js";
@@ -121,13 +121,15 @@ export class DegradedPolicy implements RoutingPolicy {
     return hasTarget || (isForwarded && this.isStalled) ? resumeWatches : undefined;
   }
 
-  /** clientv3 logs in before it reopens a watch stream, and closes the watches if that times out. */
+  /** Replaces the errors after which clientv3 closes its watches. */
   finalError(routed: RoutedCall, error: unknown): unknown {
+    if (!isGoClient(routed.call)) return error;
+    // The cluster has a leader, which has admitted this member and may not have reached it yet.
+    if (isStoreError(error, "NoLeader") && this.deps.isJoining?.() === true) return noConnection;
     // That of a target is a status.
     const text = error instanceof StoreError ? error.shown[1] : String(error);
-    return text.includes("etcdserver: request timed out") && isLogin(routed) && isGoClient(routed.call)
-      ? noConnection
-      : error;
+    // It logs in before it reopens a stream.
+    return text.includes("etcdserver: request timed out") && isLogin(routed) ? noConnection : error;
   }
 
   /** At the target, a stream would depend on two members, and its token would expire while its client uses it here. */

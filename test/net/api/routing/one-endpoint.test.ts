@@ -1,7 +1,7 @@
 /** A Go client that knows only a member which is cut off. If this fails, redirects use up its attempts, and it fails where it used to wait. */
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
-import { isStoreError } from "../../../../src/base/etcd/errors.js";
+import { isStoreError, storeError } from "../../../../src/base/etcd/errors.js";
 import type { Clock } from "../../../../src/core/ports/clock.js";
 import type { MethodPath } from "../../../../src/gen/descriptors.js";
 import type { Health } from "../../../../src/member/contract.js";
@@ -71,7 +71,8 @@ function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {
       (error: unknown) => policy.finalError(routed, error),
     );
   };
-  return { time, attempt, failForward: () => policy.redirect(last) };
+  const finalError = (error: unknown) => policy.finalError(last, error);
+  return { time, attempt, failForward: () => policy.redirect(last), finalError };
 }
 
 test.each([undefined, 60_000])(
@@ -188,3 +189,13 @@ test("a joining member that can forward redirects first, and forwards a call tha
   await failForward();
   expect(time.nowMs, "without a wait, the router would spin").toBeGreaterThan(failedMs);
 });
+
+test.each([true, false])(
+  "only a member that has joined says that it has no leader (joining: %s)",
+  async (isJoining) => {
+    const { attempt, finalError } = cutOff({ isJoining, hasLeader: "true" });
+    await attempt(2_000);
+    const noLeader = storeError("NoLeader");
+    expect(finalError(noLeader)).toBe(isJoining ? noConnection : noLeader);
+  },
+);
