@@ -4,7 +4,7 @@ import type { Archive } from "../../storage/backups/archive.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { type Restorable, readablePosition } from "./choose-series.js";
-import { inLogOrder, LaterWriters } from "./log-order.js";
+import { inLogOrder, LaterWriters, lastPlain } from "./log-order.js";
 import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 
 export type RestoreTarget =
@@ -90,7 +90,10 @@ export class Candidates {
     // The log after such a snapshot is followed from there, or from a later one.
     const nearer = new Set(this.splits.flatMap((split) => split.before.filter(hasSnapshot)));
     const count = later.findIndex((other) => nearer.has(other));
-    const passing = own.slice(0, at).filter(({ name }) => name === series.endBackup);
+    const earlier = own.slice(0, at);
+    // Its own snapshot would not do: release 0.3 archives the writes of the encrypted backups again, with late times.
+    const plain = this.target.kind !== "newest" && files.series !== undefined && lastPlain(earlier);
+    const passing = earlier.filter((other) => other === plain || other.name === series.endBackup);
     return {
       files,
       snapshot: files.snapshot!,

@@ -14,7 +14,7 @@ import { type EntryId, isSameEntry, type SeriesOrigin } from "../../storage/back
 import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
 import { type EndOfLog, endOfLog } from "./log-end.js";
-import { inLogOrder } from "./log-order.js";
+import { inLogOrder, lastPlain } from "./log-order.js";
 import {
   backupsIn,
   hasSnapshot,
@@ -122,7 +122,8 @@ export class ClusterBackups {
     const expired = oldest === undefined ? [] : earlier.slice(0, backups.indexOf(oldest));
     await this.discard(earlier.filter((files, at) => !hasSnapshot(files) || at < expired.length));
     await this.tryTo("delete old backups", async () => {
-      for (const files of expired) await archive.remove(files);
+      const needed = oldest && (await this.passing(oldest, expired, own));
+      for (const files of expired) if (files !== needed) await archive.remove(files);
     });
     const counted = new Set(backups);
     const others = backupsIn(all).filter((files) => !counted.has(files));
@@ -137,6 +138,18 @@ export class ClusterBackups {
   /** Removes what a crash of `member` has left of a snapshot. */
   removeUnfinished({ backups }: OwnSeries, member: string): Promise<void> {
     return this.discard(backups.filter((files) => files.member === member && !hasSnapshot(files)));
+  }
+
+  /** The expired backup whose log passes that of `oldest`, which stays. The states in between are in no other backup. */
+  private async passing(
+    oldest: BackupFiles,
+    expired: readonly BackupFiles[],
+    own: Series,
+  ): Promise<BackupFiles | undefined> {
+    const plain = oldest.series === undefined ? undefined : lastPlain(expired);
+    if (plain === undefined || !own.backups.includes(plain)) return undefined;
+    const end = await endOfLog([plain, oldest], this.deps.archive);
+    return end?.backup === plain.name ? plain : undefined;
   }
 
   private discard(backups: readonly BackupFiles[]): Promise<void> {

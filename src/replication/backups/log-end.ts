@@ -5,7 +5,7 @@ import type { Archive } from "../../storage/backups/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
 import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
-import { inLogOrder, LaterWriters } from "./log-order.js";
+import { inLogOrder, LaterWriters, lastPlain, writerKey } from "./log-order.js";
 
 export interface EndOfLog {
   /** Name of the backup whose log goes furthest. */
@@ -33,12 +33,12 @@ export async function endOfLog(
   search: Search = {},
 ): Promise<EndOfLog | undefined> {
   const later = new LaterWriters();
-  // After a correction of the clock, release 0.4 continues this one, although it has written to a later one.
-  const [latestByName] = newestFirst(backups);
+  // After a correction of the clock, release 0.4 continues the latest by its name, although it has written to a later one.
+  const continued = [newestFirst(backups)[0], lastPlain(backups)];
   let isSettled = false;
   let furthest: EndOfLog | undefined;
   for (const files of inLogOrder(backups).reverse()) {
-    if (files !== latestByName && (isSettled || !later.mayBePassedBy(files))) continue;
+    if (!continued.includes(files) && (isSettled || !later.mayBePassedBy(files))) continue;
     const end = await endOfBackup(files, archive, search);
     if (end === undefined) continue;
     if (furthest === undefined || end.last.index > furthest.last.index) furthest = end;
@@ -59,7 +59,7 @@ async function endOfBackup(
   // Two members may write for a moment, and then either of them continues.
   const finished = new Set<string>();
   for (const segment of (await archive.logOf(files)).toReversed()) {
-    const { writer } = segment;
+    const writer = writerKey(segment);
     const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, search);
     if (end === undefined) continue;
     ends.push(end);

@@ -3,7 +3,7 @@
  * a member without a quorum saved its old state under a new name.
  */
 import type { Index } from "../../base/brand.js";
-import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
+import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 
 /** The entry after which its log begins, as the names say. Undefined for a plain snapshot without a log. */
 export function startIndexOf({ summary, segments: [first] }: BackupFiles): Index | undefined {
@@ -25,8 +25,21 @@ export function inLogOrder(backups: readonly BackupFiles[]): BackupFiles[] {
 }
 
 /**
+ * The newest backup with a log that began as plain files. Release 0.3 sees no objects, so it continues this one after a rollback, and
+ * its log then passes those of the encrypted backups after it. `backups`: in the order of the log or of their times.
+ */
+export function lastPlain(backups: readonly BackupFiles[]): BackupFiles | undefined {
+  return backups.findLast(({ series, segments }) => series === undefined && segments.length > 0);
+}
+
+/** The segments with one key continue each other. The plain files and the objects of one member may overlap, as after a rollback. */
+export function writerKey({ writer, summary }: ArchiveSegment): string {
+  return `${writer} ${summary === undefined}`;
+}
+
+/**
  * For a walk back through a series. A member writes to one backup at a time. So the log of an earlier backup can pass that of a
- * later one only if it has another writer, which did not know of the later one.
+ * later one only if it has another writer, which did not know of the later one, or if it is the `lastPlain`.
  */
 export class LaterWriters {
   private readonly writers = new Set<string>();

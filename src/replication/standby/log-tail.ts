@@ -16,6 +16,7 @@ import {
   type SegmentPosition,
   type SegmentReader,
 } from "../../storage/backups/segment-reader.js";
+import { lastPlain, writerKey } from "../backups/log-order.js";
 import { type Followed, LogGone } from "./source.js";
 
 /** How far a segment was read. */
@@ -101,7 +102,7 @@ export class LogTail {
   /**
    * The backups that may have the next entry, with their segments up to it. That is the newest backup that begins early enough, because a restored cluster begins
    * another one. When the network between the members was broken, two of them write the same log for a moment, and then either of them continues. So
-   * the last segment of each writer counts. Backups that are dated ahead may be newer or older than that one.
+   * the last segment of each writer counts. Backups that are dated ahead may be newer or older than that one, and a rollback continues the `lastPlain`.
    */
   private backupsNow(backups: readonly BackupFiles[]): readonly BackupFiles[] {
     const inTime = newestFirst(backups)
@@ -111,7 +112,8 @@ export class LogTail {
         segments: files.segments.filter((segment) => this.beginsInTime(segment)),
       }))
       .filter(({ segments }) => segments.length > 0);
-    return inTime.filter(({ isDatedAhead }, at) => at === 0 || isDatedAhead);
+    const plain = lastPlain(inTime.toReversed());
+    return inTime.filter((files, at) => at === 0 || files.isDatedAhead || files === plain);
   }
 
   /**
@@ -212,5 +214,5 @@ export class LogTail {
 
 /** A head does not stand in for a plain file, which may have entries at the same position. */
 function lastOfEachWriter({ segments }: BackupFiles): ArchiveSegment[] {
-  return [...new Map(segments.map((one) => [`${one.writer} ${one.summary === undefined}`, one])).values()];
+  return [...new Map(segments.map((one) => [writerKey(one), one])).values()];
 }
