@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { bypassesProxy, proxyAgent } from "../../../src/storage/backups/s3/https-proxy.js";
 import { makeAuthority } from "../../support/certificates.js";
 import { describeInOwnNetwork } from "../../support/own-network.js";
-import { type Handler, startS3Proxy } from "../../support/s3-proxy.js";
+import { type Handler, s3Error, startS3Proxy } from "../../support/s3-proxy.js";
 import { withoutSharedFiles } from "../../support/s3-servers.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { openWith, put } from "./s3-objects.js";
@@ -37,7 +37,10 @@ const serve: Handler = ({ headers }) => ({
 
 async function startSite() {
   const authority = makeAuthority();
-  const pair = authority.issue("server", "subjectAltName=DNS:s3.test,DNS:sts.test,DNS:sso.test,IP:127.0.0.1");
+  const pair = authority.issue(
+    "server",
+    "subjectAltName=DNS:s3.test,DNS:sts.test,DNS:sso.test,IP:127.0.0.1,IP:0.0.0.0",
+  );
   authority.close();
   const [server, directory] = await Promise.all([startS3Proxy("", pair), makeTempDir("https-proxy")]);
   server.handler = serve;
@@ -100,13 +103,44 @@ function testTunnels(): void {
   test("is named when it fails, without its password", async () => {
     const { putTwice, address } = await startSite();
     const HTTPS_PROXY = `http://user:wrong@${address}`;
-    await expect(putTwice({ ...keys, HTTPS_PROXY })).rejects.toThrow(
-      /bucket: HTTPS_PROXY opened no tunnel to s3.test:443: HTTP 407$/,
-    );
+    const hint = `(HTTPS_PROXY sends requests for s3.test through ${address}; to bypass it, add s3.test to NO_PROXY)`;
+    await expect(putTwice({ ...keys, HTTPS_PROXY })).rejects.toMatchObject({
+      message: `cannot put a in s3://bucket: HTTPS_PROXY opened no tunnel to s3.test:443: HTTP 407 ${hint}`,
+    });
+    await expect(putTwice({ ...keys, HTTPS_PROXY: `http://user:w/r@ng@${address}` })).rejects.toThrow(hint);
     await expect(putTwice({ ...keys, HTTPS_PROXY: `"${HTTPS_PROXY}"` })).rejects.toThrow(
       "HTTPS_PROXY must be a URL",
     );
   });
+
+  test.each([
+    { proxy: "HTTPS_PROXY", list: "NO_PROXY" },
+    { proxy: "https_proxy", list: "no_proxy" },
+  ])(
+    "is named in $proxy if the bucket refuses what it carries, and the advice helps",
+    async ({ proxy, list }) => {
+      const { putTwice, server, address, tunnels } = await startSite();
+      server.handler = (...request) =>
+        tunnels.length > 0 ? s3Error(403, "AccessDenied") : serve(...request);
+      // This address leads to the mock on loopback, but is not exempt from the proxy.
+      const AWS_ENDPOINT_URL = server.endpoint.replace("127.0.0.1", "0.0.0.0");
+      const env = {
+        ...keys,
+        AWS_ENDPOINT_URL,
+        HTTPS_PROXY: "",
+        [proxy]: `user:p%40ss@${address}`,
+        [list]: "other",
+      };
+      const text = await putTwice(env).catch(String);
+      expect(text).toContain(`${proxy} sends requests for 0.0.0.0 through ${address};`);
+      const [, host, variable] = /add (\S+) to (\w+)/.exec(text!)!;
+      expect(variable).toBe(list);
+      tunnels.length = 0;
+      await putTwice({ ...env, [variable!]: `other,${host}` });
+      server.handler = () => s3Error(403, "AccessDenied");
+      await expect(putTwice({ ...env, [variable!]: host })).rejects.toThrow(/AccessDenied$/);
+    },
+  );
 
   test("has an agent that gives up a silent tunnel", async () => {
     const proxy = createServer().on("connect", (_, socket) => socket.write("HTTP/1.1 200 OK\r\n\r\n"));

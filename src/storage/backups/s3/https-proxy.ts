@@ -13,6 +13,19 @@ const loopback = "localhost,127.0.0.0/8,::1";
 /** The proxy has opened no tunnel. The text has no secret. */
 export class ProxyError extends Error {}
 
+/** The host of this thread's last connection, if that went to the proxy. */
+let proxiedHost: string | undefined;
+
+/** For the error of a request: the proxy is a likely cause even if it opens the tunnel. Undefined if it was not used. Has no secret. */
+export function proxyHint(env: NodeJS.ProcessEnv): string | undefined {
+  if (proxiedHost === undefined) return undefined;
+  const variable = env.HTTPS_PROXY ? "HTTPS_PROXY" : "https_proxy";
+  const exceptions = env.no_proxy && !env.NO_PROXY ? "no_proxy" : "NO_PROXY";
+  // A parser of URLs would take a password with a slash for a port.
+  const [, address] = /^(?:.*@|.*:\/\/)?([\w.:[\]-]*)/s.exec(env[variable]!)!;
+  return `${variable} sends requests for ${proxiedHost} through ${address || "a proxy"}; to bypass it, add ${proxiedHost} to ${exceptions}`;
+}
+
 /** Undefined without a proxy. */
 export function proxyAgent(env: NodeJS.ProcessEnv, options: Options): HttpsProxyAgent<string> | undefined {
   const proxy = env.HTTPS_PROXY || env.https_proxy;
@@ -41,7 +54,8 @@ class ProxyAgent extends HttpsProxyAgent<string> {
     // The library applies its own options only to the connection to the proxy.
     const options = { ...target, ...this.socketOptions };
     const { host = "", port } = target;
-    if (bypassesProxy(host, Number(port), this.noProxy)) return connect(options);
+    proxiedHost = bypassesProxy(host, Number(port), this.noProxy) ? undefined : host;
+    if (proxiedHost === undefined) return connect(options);
     if (!/^https?:$/.test(this.proxy.protocol))
       throw new ProxyError("HTTPS_PROXY must be a URL such as http://host:port, without quotes");
     // The library would pass a refusal on as the response of the bucket.

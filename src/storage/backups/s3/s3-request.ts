@@ -1,7 +1,7 @@
 /** One request to S3. The SDK retries transient failures; this file adds rotated credentials, and errors without secrets. */
 import type { S3Client } from "@aws-sdk/client-s3";
 import { fileErrorText } from "../../../base/file-error.js";
-import { ProxyError } from "./https-proxy.js";
+import { ProxyError, proxyHint } from "./https-proxy.js";
 import { makeClient } from "./s3-client.js";
 import { settingMistakes } from "./setting-mistakes.js";
 
@@ -25,6 +25,8 @@ export async function request<Output>(send: (client: S3Client) => Promise<Output
       return await send(client);
     } catch (thrown) {
       const error = thrown as SdkError;
+      // Before a source of credentials gets a connection.
+      const hint = proxyHint(process.env);
       // The SDK may have renewed them between its attempts.
       used.push(credentials, await credentialsOf(client));
       const status = error.$metadata?.httpStatusCode;
@@ -33,7 +35,7 @@ export async function request<Output>(send: (client: S3Client) => Promise<Output
       // A client keeps the keys and CAs that it has read, and their files may have changed.
       shared = undefined;
       if (isRepeat || !isRefused || areSame(credentials, await credentialsOf(await sharedClient())))
-        throw withMistakes(withoutSecrets(error, used));
+        throw withMistakes(withoutSecrets(error, used), hint);
     }
   }
 }
@@ -56,12 +58,13 @@ async function credentialsOf(client: S3Client): Promise<Credentials> {
     return await client.config.credentials();
   } catch (error) {
     shared = undefined;
-    throw withMistakes(new Error(`no credentials: ${credentialsFailure(error as SdkError)}`));
+    const failure = new Error(`no credentials: ${credentialsFailure(error as SdkError)}`);
+    throw withMistakes(failure, proxyHint(process.env));
   }
 }
 
-function withMistakes(error: Error): Error {
-  const mistakes = settingMistakes(process.env);
+function withMistakes(error: Error, hint: string | undefined): Error {
+  const mistakes = settingMistakes(process.env).concat(hint ?? []);
   if (mistakes.length > 0) error.message += ` (${mistakes.join("; ")})`;
   return error;
 }
