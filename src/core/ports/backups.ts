@@ -9,6 +9,8 @@ export interface BackupStatus {
   readonly logAgeSeconds?: number | undefined;
   /** Why this member cannot save backups; undefined if nothing is wrong. */
   readonly problem: string | undefined;
+  /** True if the problem has hit a backup, and not only a check of the access. */
+  readonly hasFailed?: boolean;
 }
 
 /** The archive of the log, as the member sees it. */

@@ -19,6 +19,7 @@ import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import type { ArchiveWriter } from "../../storage/backups/archive-writer.js";
 import { isDatedAhead, nameResolutionMs } from "../../storage/backups/backup-files.js";
+import { AccessCheck } from "./access-check.js";
 import { checkSpace } from "./check-space.js";
 import { chooseSaver } from "./choose-saver.js";
 import {
@@ -29,6 +30,7 @@ import {
   type Retention,
 } from "./cluster-backups.js";
 import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
+import { archiveLimits } from "./limits.js";
 import { LogArchiver } from "./log-archiver.js";
 import { LogCheck } from "./log-check.js";
 import { saveSnapshot } from "./save-snapshot.js";
@@ -70,8 +72,7 @@ const retryMs = 600_000;
 const answerMsMax = 2_000;
 /** A member stops in time although its archive hangs. An upload gets as long as it has in normal work. */
 const stopMsMax = 500;
-/** Entries wait as long for a disk that works. */
-const behindMsMax = 60_000;
+const { behindMsMax } = archiveLimits;
 /** After a stall of this length, another member takes over. A shorter one is not worth a snapshot in another directory. */
 const stalledMsMax = 15_000;
 
@@ -81,6 +82,7 @@ export class Backups implements MemberBackups {
   private readonly hashes: HashSchedule;
   private readonly attempts: SnapshotAttempts;
   private readonly logCheck: LogCheck;
+  private readonly access: AccessCheck;
   private readonly looks: RepeatedTask;
   private saves = false;
   private stopped = false;
@@ -111,6 +113,9 @@ export class Backups implements MemberBackups {
     this.archivedMs = clock.monotonicMs();
     this.heardUntilMs = clock.nowMs();
     this.logCheck = new LogCheck(deps);
+    this.access = new AccessCheck(deps, () => {
+      if (!this.saves) this.failure = undefined;
+    });
     this.own = new ClusterBackups(deps);
     this.seen = this.history;
     const look = async (): Promise<void> => {
@@ -136,7 +141,10 @@ export class Backups implements MemberBackups {
   async stop(): Promise<void> {
     this.stopped = true;
     this.looks.stop();
-    await atMost(stopMsMax + this.deps.writer.pace.writeMs, this.archiver.stop(), this.deps.clock);
+    this.access.reset();
+    const { clock, writer } = this.deps;
+    const checked = atMost(stopMsMax, this.access.ended, clock);
+    await Promise.all([checked, atMost(stopMsMax + writer.pace.writeMs, this.archiver.stop(), clock)]);
   }
 
   report(): BackupReport {
@@ -144,7 +152,7 @@ export class Backups implements MemberBackups {
     return {
       dataId: this.deps.dataId,
       saves,
-      isAble: this.isAble,
+      isAble: this.isAble && this.access.problem === undefined,
       savedMs,
       archivedIndex: archiver.archivedIndex,
       archivedUntilMs: archiver.archivedUntilMs || this.heardUntilMs,
@@ -154,14 +162,13 @@ export class Backups implements MemberBackups {
   status(): BackupStatus {
     const nowMs = this.deps.clock.nowMs();
     const times = [this.savedMs, ...this.reports().map(({ savedMs }) => savedMs)];
-    const { behindMs } = this.archiver;
-    const problem =
-      behindMs > behindMsMax ? `the backup disk is ${Math.round(behindMs / 1_000)} s behind` : undefined;
+    const { problem } = this;
     const untilMs = [this.archiver.archivedUntilMs, this.heardUntilMs];
     return {
       ageSeconds: secondsSinceNewest(times, nowMs),
       logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
-      problem: problem ?? this.failure?.text ?? (this.saves ? this.logCheck.problem : undefined),
+      problem: problem ?? this.access.problem,
+      hasFailed: problem !== undefined,
     };
   }
 
@@ -182,6 +189,15 @@ export class Backups implements MemberBackups {
 
   beforeLogCompaction(index: Index): Promise<void> {
     return this.archiver.beforeLogCompaction(index);
+  }
+
+  /** What has gone wrong while this member saved. */
+  private get problem(): string | undefined {
+    const { behindMs } = this.archiver;
+    if (behindMs > behindMsMax) return `the backup disk is ${Math.round(behindMs / 1_000)} s behind`;
+    if (this.saves) return this.failure?.text ?? this.logCheck.problem;
+    // A snapshot needs more than the check tries, such as free space for the whole store.
+    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure?.text;
   }
 
   private get history(): History {
@@ -212,6 +228,8 @@ export class Backups implements MemberBackups {
   /** The cluster is a standby. The primary has its own backups. */
   private standDown(): void {
     this.saves = false;
+    this.failure = undefined;
+    this.access.reset();
     this.heardUntilMs = this.deps.clock.nowMs();
     this.archiver.leaveTo(0);
   }
@@ -256,6 +274,7 @@ export class Backups implements MemberBackups {
     if (!this.saves) this.archiver.leaveTo(archivedIndex);
     if (archivedIndex > 0 || this.archiver.isActive) this.archivedMs = clock.monotonicMs();
     if (!this.saves && this.isAble) this.failure = undefined;
+    if (!this.stopped && (!this.saves || this.access.problem !== undefined)) this.access.beginIfDue();
   }
 
   private async saveDue(): Promise<void> {
@@ -359,6 +378,7 @@ export class Backups implements MemberBackups {
   /** Logs a failure once, and again while it lasts. */
   private fail(error: unknown): void {
     if (this.stopped) return;
+    this.access.doubt();
     const atMs = this.deps.clock.monotonicMs();
     const text = error instanceof Error ? error.message : String(error);
     const isKnown = this.failure?.text === text && atMs - this.failure.atMs < retryMs;

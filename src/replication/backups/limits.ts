@@ -4,6 +4,8 @@ const kib = 1024;
 export const archiveLimits = {
   /** Part of the backup disk that backups leave free. */
   sparePart: 0.02,
+  /** A backup disk or a bucket that works takes no longer for a write. */
+  behindMsMax: 60_000,
   /** Bytes of entries that are encoded in one step: below a millisecond. */
   chunkBytes: 256 * kib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */

@@ -42,6 +42,11 @@ export interface ObjectStore {
   close(): void;
 }
 
+/** As `put` takes them. */
+export async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+}
+
 /** True for any scheme, so that a mistyped URL is refused and does not become a directory. */
 export function isUrl(location: string): boolean {
   return /^[a-z][a-z0-9+.-]*:\/\//i.test(location);

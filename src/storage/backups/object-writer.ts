@@ -4,6 +4,7 @@ import type { Archive } from "./archive.js";
 import type { ArchiveWriter, Pace } from "./archive-writer.js";
 import { backupName } from "./backup-files.js";
 import { headObjectName, segmentObjectName, snapshotObjectName } from "./object-names.js";
+import { streamOf } from "./object-store.js";
 import { encodeSegmentStart } from "./segment-format.js";
 
 /** Requests cost money: these times give 15 a minute under load, and less than one without. An upload has 6 of the 10 s that may be lost. */
@@ -63,8 +64,4 @@ export function objectWriter(archive: Archive): ArchiveWriter {
       };
     },
   };
-}
-
-async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  yield* chunks;
 }

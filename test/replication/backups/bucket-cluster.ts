@@ -7,7 +7,10 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { nextTurn } from "../../../src/base/next-turn.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import type { MemberRecord } from "../../../src/core/membership/member-record.js";
+import type { BackupReport, PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import type { AccessCheck } from "../../../src/replication/backups/access-check.js";
 import { type BackupOptions, Backups } from "../../../src/replication/backups/backups.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { listRestorable } from "../../../src/replication/backups/restorable-ranges.js";
@@ -21,6 +24,7 @@ import { makeTempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, stateOf } from "./archived-member.js";
 
 export const hourMs = 3_600_000;
+const idle = { dataId: "", savedMs: 0, archivedIndex: 0, archivedUntilMs: 0 };
 const random = seededRandom(1);
 
 export async function tempPath(): Promise<string> {
@@ -41,6 +45,9 @@ export class BucketCluster {
   /** Requests that fail. "reply NAME" loses the reply to a put. */
   refused: RegExp | undefined;
   refusalCode = "ServiceUnavailable";
+  /** What a second member reports, if there is one. */
+  other: Pick<BackupReport, "saves" | "isAble"> | undefined;
+  readonly errors: string[] = [];
   dataId: string;
   archive!: Archive;
   backups!: Backups;
@@ -85,9 +92,15 @@ export class BucketCluster {
         stalledMs: () => 0,
         role: () => log.state.standby,
         timers: { heartbeatMs: 100, electionTicks: 10 },
-        cluster: { leader: log.memberId, members: () => [] },
-        peers: { ask: () => Promise.reject(new Error("no peers")) },
-        logger: { ...silentLogger, warn: (_caller, text) => void this.warnings.push(text) },
+        cluster: { leader: log.memberId, members: () => (this.other ? [{ id: 9n } as MemberRecord] : []) },
+        peers: {
+          ask: (async () => ({ backups: { ...idle, ...this.other } })) as unknown as PeerAsker["ask"],
+        },
+        logger: {
+          ...silentLogger,
+          warn: (_caller, text) => void this.warnings.push(text),
+          error: (_caller, text) => void this.errors.push(text),
+        },
       },
     );
     onTestFinished(this.backups.stop.bind(this.backups));
@@ -114,6 +127,7 @@ export class BucketCluster {
     this.log.nowMs += ms;
     await this.backups.look();
     await this.hashed;
+    await (this.backups as unknown as { access: AccessCheck }).access.ended;
     // The first tick may only note that nothing was written.
     for (const fire of [...this.timers, ...this.timers]) {
       fire();

@@ -1,0 +1,121 @@
+/**
+ * A member that could not save while another one does. If these fail, backups stop without warning when the last member that works
+ * goes, a healthy cluster reports a problem, or the checks cost too many requests.
+ */
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { Later } from "../../../src/base/later.js";
+import { hasBackups } from "../../../src/replication/backups/restore.js";
+import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
+
+const saver = { saves: true, isAble: true };
+const idle = { saves: false, isAble: true };
+const refusal = "the bucket refuses";
+
+async function besideSaver(refused?: RegExp): Promise<BucketCluster> {
+  return Object.assign(await BucketCluster.create(), { other: saver, refused }).start();
+}
+
+async function passMinutes(cluster: BucketCluster, minutes: number): Promise<void> {
+  for (let looks = 0; looks < minutes * 12; looks++) await cluster.pass(5_000);
+}
+
+test("with access, it reports nothing, leaves nothing, and makes four requests in ten minutes", async () => {
+  const cluster = await besideSaver();
+  await passMinutes(cluster, 19);
+  expect([cluster.backups.status().problem, cluster.errors, await cluster.paths(/./)]).toEqual([
+    undefined,
+    [],
+    [],
+  ]);
+  expect(cluster.requests).toHaveLength(8);
+});
+
+test.each([/^list/, /^put/, /^get/])(
+  "without %s, it says so at once and until that works",
+  async (refused) => {
+    const cluster = await besideSaver(refused);
+    expect(cluster.backups.status()).toMatchObject({ problem: refusal, hasFailed: false });
+    expect(cluster.backups.report().isAble).toBe(false);
+    await passMinutes(cluster, 2);
+    cluster.requests.length = 0;
+    await passMinutes(cluster, 10);
+    expect(cluster.requests.filter((request) => refused.test(request))).toHaveLength(10);
+    expect([cluster.backups.status().problem, cluster.errors]).toEqual([
+      refusal,
+      ["this member cannot save backups"],
+    ]);
+    cluster.refused = undefined;
+    await passMinutes(cluster, 1);
+    expect([cluster.backups.status().problem, cluster.backups.report().isAble]).toEqual([undefined, true]);
+    expect(await cluster.paths(/./)).toEqual([]);
+  },
+);
+
+test("a bucket that refuses deletes is no problem, and keeps one object that is no backup", async () => {
+  const cluster = await besideSaver(/^delete/);
+  for (let hours = 0; hours < 3; hours++) await cluster.pass(hourMs);
+  expect([cluster.backups.status().problem, (await cluster.paths(/./)).length]).toEqual([undefined, 1]);
+  expect(await hasBackups(cluster.log.directory)).toBe(false);
+  cluster.refused = undefined;
+  await cluster.start();
+  expect(await cluster.paths(/./)).toEqual([]);
+});
+
+test("it notices a directory that becomes unusable", async () => {
+  const path = join(await tempPath(), "backups");
+  const cluster = await Object.assign(await BucketCluster.create(path), { other: saver }).start({
+    isDirectory: true,
+  });
+  await rm(path, { recursive: true });
+  await writeFile(path, "");
+  await cluster.pass(60_000);
+  expect(cluster.backups.status().problem).toContain(path);
+});
+
+test("a check that hangs is reported, and delays no takeover", async () => {
+  const cluster = await besideSaver();
+  const answer = new Later<[]>();
+  const list = vi.spyOn(cluster.archive.store, "list").mockImplementationOnce(async () => answer);
+  for (const ms of [hourMs, 61_000]) {
+    cluster.log.nowMs += ms;
+    await cluster.backups.look();
+  }
+  expect(cluster.backups.status().problem).toContain("does not answer");
+  expect(list).toHaveBeenCalledOnce();
+  cluster.other = undefined;
+  await cluster.backups.look();
+  expect(await cluster.ranges()).toEqual(["2-2"]);
+  answer.resolve([]);
+  await cluster.pass(0);
+  expect(cluster.backups.status().problem).toBeUndefined();
+});
+
+test.each([0, 1])(
+  "the report of a saver that was replaced ends with an outage of %i minutes",
+  async (minutes) => {
+    const cluster = await Object.assign(await BucketCluster.create(), { other: idle }).start();
+    cluster.refused = /./;
+    await cluster.write(1);
+    await passMinutes(cluster, minutes);
+    expect(cluster.backups.status()).toMatchObject({ problem: refusal, hasFailed: true });
+    Object.assign(cluster, { other: saver, refused: undefined });
+    await passMinutes(cluster, 1);
+    expect(cluster.backups.status().problem).toBeUndefined();
+  },
+);
+
+test("a failed snapshot stays reported, although the check passes", async () => {
+  const cluster = await Object.assign(await BucketCluster.create(), { other: idle, refused: /\.db/ }).start();
+  await passMinutes(cluster, 1);
+  expect([cluster.backups.report().saves, cluster.backups.status().problem]).toEqual([false, refusal]);
+});
+
+test.each([saver, undefined])("a standby needs no access, and forgets what failed before", async (other) => {
+  const cluster = await Object.assign(await BucketCluster.create(), { other, refused: /./ }).start();
+  vi.spyOn(cluster.log.state.standby, "follows", "get").mockReturnValue(true);
+  cluster.requests.length = 0;
+  await cluster.pass(hourMs);
+  expect([cluster.backups.status().problem, cluster.requests]).toEqual([undefined, []]);
+});
