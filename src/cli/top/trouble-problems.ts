@@ -85,7 +85,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: name,
         text: `${name} cannot save backups`,
-        advice: `Look at --backup-dir and its disk. It says: ${kind.value}`,
+        advice: `Look at --backup-dir and its disk or bucket. A new environment needs a restart. It says: ${kind.value}`,
       };
     case "rival": {
       const other = kind.value.endpoints.join(",");

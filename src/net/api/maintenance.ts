@@ -115,7 +115,11 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
   const memory = member.upkeep.memoryShortage("keys");
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });
-  if (backup?.problem !== undefined) kinds.push({ $case: "backup", value: backup.problem });
+  if (backup?.problem !== undefined) {
+    const kind = { $case: "backup", value: backup.problem } as const;
+    if (backup.hasFailed) kinds.push(kind);
+    else troubles.push({ kind });
+  }
   const response = {
     header: generatedHeader(member),
     version: serverVersion,

@@ -19,8 +19,11 @@ interface AccessCheckDeps {
   readonly logger: Logger;
 }
 
-/** Requests to a bucket cost money. */
-const intervalMs = { directory: 60_000, bucket: 600_000 } as const;
+/** Requests to a bucket cost money. Its client gives up after five silent connections of 15 s each, but one can be an accident. */
+const paces = {
+  directory: { intervalMs: 60_000, answerMsMax: archiveLimits.behindMsMax },
+  bucket: { intervalMs: 600_000, answerMsMax: 20_000 },
+} as const;
 /** The wait after a failed check is as long as checks have failed, up to this time. */
 const retryMsMax = 60_000;
 const content = utf8Bytes("A quorate member has checked its access. You can delete this file.\n");
@@ -63,7 +66,7 @@ export class AccessCheck {
           this.running = undefined;
         });
     }
-    const isOverdue = sinceMs - (this.running?.sinceMs ?? sinceMs) > archiveLimits.behindMsMax;
+    const isOverdue = sinceMs - (this.running?.sinceMs ?? sinceMs) > this.pace.answerMsMax;
     if (isOverdue && this.failure === undefined) this.fail(new Error(`${archive.location} does not answer`));
   }
 
@@ -79,6 +82,10 @@ export class AccessCheck {
     if (this.running !== undefined) this.running.isWanted = false;
     this.failure = undefined;
     this.doubt();
+  }
+
+  private get pace() {
+    return this.deps.archive.disk === undefined ? paces.bucket : paces.directory;
   }
 
   private async tryAccess(): Promise<void> {
@@ -106,7 +113,7 @@ export class AccessCheck {
   private pass(): void {
     const { archive, clock, logger } = this.deps;
     this.hasPassed = true;
-    this.dueMs = clock.monotonicMs() + intervalMs[archive.disk === undefined ? "bucket" : "directory"];
+    this.dueMs = clock.monotonicMs() + this.pace.intervalMs;
     if (this.failure === undefined) return;
     this.failure = undefined;
     logger.info(caller, "this member can save backups again", { "backup-dir": archive.location });

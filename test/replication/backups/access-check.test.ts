@@ -78,7 +78,7 @@ test("a check that hangs is reported, and delays no takeover", async () => {
   const cluster = await besideSaver();
   const answer = new Later<[]>();
   const list = vi.spyOn(cluster.archive.store, "list").mockImplementationOnce(async () => answer);
-  for (const ms of [hourMs, 61_000]) {
+  for (const ms of [hourMs, 21_000]) {
     cluster.log.nowMs += ms;
     await cluster.backups.look();
   }
