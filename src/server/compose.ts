@@ -50,8 +50,8 @@ export interface RunningServer {
   readonly failed: Promise<Error>;
   /** Resolves only if the member was removed from the cluster: with undefined if it does not come back. */
   readonly removed: Promise<Restart | undefined>;
-  /** Resolves if an operator has asked for a restart with --force-new-cluster. */
-  readonly forced: Promise<void>;
+  /** Resolves if the member must start again in order to force a new cluster. */
+  readonly forced: Promise<Restart>;
   /** Closes everything at once. To the other members and the clients it looks like a crash. */
   abort(): Promise<void>;
   /** Ignores clients and other members until `resume`. The timers stop only if the clock of the host does. */
@@ -166,7 +166,7 @@ async function openAll(
   // A failure or a stop ends a wait; the caller handles both.
   const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
   // Its first answer must tell the others, which may have the same flag, that they are removed.
-  if (start.isForced && restart === undefined && config.bootstrap.state === "auto")
+  if (start.isForced && restart?.kind !== "forced" && config.bootstrap.state === "auto")
     await Promise.race([replayLog(member.parts.core, member.requests, true), failed, stopped]);
   await network.waitingPorts.close({ graceMs: 0 });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
@@ -209,7 +209,7 @@ async function openAll(
   return {
     ready,
     failed,
-    forced: forcing.then(),
+    forced: forcing.then((): Restart => ({ kind: "forced" })),
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.

@@ -25,6 +25,8 @@ import type { Listeners } from "./network/listeners.js";
 /** Why a process starts another member: `member force`, `member repair`, or what the last member has found out about its data. */
 export type Restart =
   | { readonly kind: "forced" }
+  /** It has ignored --force-new-cluster for data that have turned out to be damaged. */
+  | { readonly kind: "undecided" }
   | { readonly kind: "repaired"; readonly start: Start }
   | { readonly kind: "unusable"; readonly cause: DamageError | Disk };
 

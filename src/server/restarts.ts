@@ -1,6 +1,9 @@
 /** A process outlives its member: after a repair, `member force`, or a self-managed member's removal or damage, it starts the next one. */
 import { DamageError, isStoreError } from "../base/etcd/errors.js";
+import { Later } from "../base/later.js";
 import type { Logger } from "../base/logger.js";
+import { isLeftWithDamage } from "../core/lifecycle/force.js";
+import { noMember } from "../core/raft/message.js";
 import { watchForRemoval } from "../member/start/survey.js";
 import { peerCalls, surveyOptions } from "./auto/peer-calls.js";
 import { type RunningServer, startServer } from "./compose.js";
@@ -17,7 +20,7 @@ export type MemberEnd =
 export function endOf(server: RunningServer, { bootstrap }: ServerConfig): Promise<MemberEnd> {
   const isManaged = bootstrap.state === "auto";
   return Promise.race([
-    server.forced.then((): MemberEnd => ({ kind: "forced" })),
+    server.forced,
     server.failed.then(
       (error): MemberEnd =>
         isManaged && error instanceof DamageError
@@ -58,17 +61,30 @@ export async function startMember(
 ): Promise<RunningServer> {
   const server = await startServer(config, host, logger, restart).catch((cause: unknown) => {
     // Damage shows only when the data are loaded. In those of a new member, it has a cause that no rebuild cures.
-    if (!(cause instanceof DamageError) || (restart !== undefined && restart.kind !== "forced")) throw cause;
+    if (!(cause instanceof DamageError) || restart?.kind === "unusable" || restart?.kind === "repaired")
+      throw cause;
     return startServer(config, host, logger, { kind: "unusable", cause });
   });
-  return config.bootstrap.state === "auto" ? watched(server, config, host) : server;
+  if (config.bootstrap.state !== "auto") return server;
+  // Only once, because a start also asks the members in the log, and may come to the same decision.
+  return watched(server, config, host, config.member.forceNewCluster && restart === undefined);
 }
 
 /** A self-managed member also listens to the processes in its flags, which its log may not name. */
-function watched(server: RunningServer, config: ServerConfig, { clock }: Host): RunningServer {
+function watched(
+  server: RunningServer,
+  config: ServerConfig,
+  { clock }: Host,
+  mayForce: boolean,
+): RunningServer {
   const options = surveyOptions(config);
   const ports = { ...peerCalls(config, server.dialers), clock };
-  const stopWatching = watchForRemoval(server.member, options, ports);
+  const { core, identity } = server.member.parts;
+  const undecided = new Later<Restart>();
+  const stopWatching = watchForRemoval(server.member, options, ports, (answers) => {
+    if (!mayForce || core.raft.state.leader !== noMember || identity.isTwin) return;
+    if (isLeftWithDamage(answers, identity.origin.dataId)) undecided.resolve({ kind: "undecided" });
+  });
   server.ready.then(stopWatching, stopWatching);
-  return server;
+  return { ...server, forced: Promise.race([server.forced, undecided]) };
 }

@@ -140,3 +140,15 @@ test("after each loss of all volumes, the same flags restore the newest encrypte
   await cluster.ready();
   expect(await cluster.value(2)).toBe("third");
 });
+
+test("a member that is listed by a name for its address is rebuilt", async () => {
+  const cluster = await planned();
+  const urls = cluster.members.map((member) => `${member.name}=http://localhost:${member.peerPort}`);
+  const list = `--initial-cluster=${urls.join()}`;
+  for (const at of [0, 1, 2]) cluster.start(at, list);
+  await cluster.ready();
+  await cluster.clients[0]!.kv.put("key", "kept");
+  await cluster.wipe(2);
+  await cluster.start(2, list).ready();
+  expect(await cluster.value(2)).toBe("kept");
+});

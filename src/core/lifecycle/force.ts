@@ -50,8 +50,16 @@ export function forceStep(place: StoredPlace | undefined, round: Hearing, announ
   return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
 }
 
-/** As far as that process knows: damage can show only when the data are loaded. */
-export function hasIntactData(heard: Heard): boolean {
+/**
+ * Damage can show only when the data are loaded, so a member may have ignored the flag for processes that have since found some. True if
+ * they say so, and nobody else has intact data. `dataId`: that of the member which asks.
+ */
+export function isLeftWithDamage(answers: readonly Heard[], dataId: string): boolean {
+  const others = answers.filter((one) => one.kind !== "member" || one.directory.origin?.dataId !== dataId);
+  return others.some((one) => one.kind === "waiting" && one.process.isDamaged) && !others.some(hasIntactData);
+}
+
+function hasIntactData(heard: Heard): boolean {
   if (heard.kind !== "waiting") return heard.kind === "member";
   return heard.process.hasData && !heard.process.isDamaged;
 }

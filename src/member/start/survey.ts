@@ -1,7 +1,7 @@
 /** Asks everybody whom the flags of a self-managed member name. */
 
 import { isAtInitialUrl } from "../../core/lifecycle/size.js";
-import type { Heard, PeerAddress, PeerAnswer } from "../../core/lifecycle/waiting.js";
+import { clustersIn, type Heard, type PeerAddress, type PeerAnswer } from "../../core/lifecycle/waiting.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { InitialAddress } from "../../core/ports/lifecycle.js";
 import type { RunningMember } from "../member.js";
@@ -55,19 +55,22 @@ function silence(name: string | undefined, at: PeerAddress, error: Error): Heard
 
 /**
  * A member hears of its removal from the peers in its log. A learner whose log is still empty has none, and those of an old volume may be
- * gone. So until its first leader has made it ready, it also asks those in its flags. Call the result to end that.
+ * gone. So until its first leader has made it ready, it also asks those in its flags. `onRound` gets their answers too.
+ * Call the result to end that.
  */
 export function watchForRemoval(
   { parts }: Pick<RunningMember, "parts">,
   options: SurveyOptions,
   ports: SurveyPorts & { readonly clock: Clock },
+  onRound: (answers: readonly Heard[]) => void,
 ): () => void {
   let isAsking = false;
   return ports.clock.every(stretched(surveyIntervalMs, options), async () => {
     if (isAsking) return;
     isAsking = true;
-    for (const heard of await survey(options, ports))
-      if (heard.kind === "member") parts.identity.readRemoval(heard.directory);
+    const answers = await survey(options, ports);
+    for (const cluster of clustersIn(answers)) parts.identity.readRemoval(cluster);
+    onRound(answers);
     isAsking = false;
   });
 }

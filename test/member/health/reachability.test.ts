@@ -10,10 +10,10 @@ const linked: PeerState = { isActive: true, activeMs: 1, isCalled: true };
 const waits = "waiting for direct connections to and from m3";
 
 /** m1 has just started, and m2 leads. `third`: the link to m3. */
-function setUp(third: PeerState, isAdvertised = true) {
+function setUp(third: PeerState, advertised = "http://u1") {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const members = [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [`u${id}`], isLearner: false }));
+  const members = [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [`http://u${id}`], isLearner: false }));
   const links = { second: linked, third, brokenAtSecond: [] as bigint[] };
   const cluster = {
     leader: 2n,
@@ -32,7 +32,7 @@ function setUp(third: PeerState, isAdvertised = true) {
     clock: { monotonicMs: Date.now, every },
     identity: { origin: { dataId: "own" }, readOwnUrl() {} },
   } as never);
-  member.start(() => isAdvertised);
+  member.start((url) => url === advertised);
   return { member, members, links, cluster, describeAt };
 }
 
@@ -71,19 +71,29 @@ test("a probe before the first leader does not end the wait", async () => {
 });
 
 test("a member that advertises another URL is not ready until it answers at the stored one", async () => {
-  const { member, cluster, describeAt } = setUp(linked, false);
+  const { member, cluster, describeAt } = setUp(linked, "http://new");
   cluster.leader = 1n;
   describeAt.mockResolvedValue({ origin: { dataId: "other" } });
   await advanceAlone(90_000);
-  expect(await member.unready()).toMatch(/stored peer URL u1, .*another member answers/);
+  expect(await member.unready()).toMatch(/stored peer URL http:\/\/u1, .*another member answers/);
   expect(member.hasOtherScheme, "a survivor on a new host needs the advice to force it").toBe(false);
   describeAt.mockResolvedValue({ origin: { dataId: "own" } });
   await advanceAlone(2_000);
   expect([await member.unready(), member.urlProblem, vi.getTimerCount()]).toEqual([undefined, undefined, 0]);
 });
 
+test.each([
+  ["http://inside", "u1", true],
+  ["http://inside", "inside", false],
+  ["https://u1", "u1", false],
+])("a member that advertises %s and is called at %s is ready without calling itself: %s", async (url, dialled, isReady) => {
+  const { member } = setUp(linked, url);
+  member.noteCall(dialled);
+  expect((await member.unready()) === undefined).toBe(isReady);
+});
+
 test("the only member needs no peer URL", async () => {
-  const { member, members } = setUp(withoutLink, false);
+  const { member, members } = setUp(withoutLink, "http://new");
   members.length = 1;
   expect(await member.unready()).toBeUndefined();
 });

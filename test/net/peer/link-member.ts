@@ -84,6 +84,7 @@ const served = (id: MemberId): MemberRecord => ({
 export interface MemberOptions {
   /** The id of its data. */
   readonly dataId?: string;
+  readonly processId?: string | undefined;
   /** The feature version that its log needs. */
   readonly logFeatureVersion?: number;
   readonly port?: number;
@@ -105,6 +106,7 @@ export class Member {
   readonly gone = new Mailbox<MemberId>();
   /** One for each time that another member called this one removed. */
   readonly removals = new Mailbox<undefined>();
+  readonly twinStops = new Mailbox<undefined>();
   readonly resumptions = new Mailbox<undefined>();
   /** From its log: why it refuses others, and why others refuse it. */
   readonly refusals = new Mailbox<string>();
@@ -140,7 +142,7 @@ export class Member {
     const metrics = new PeerMetrics(this.id, this.registry);
     const isRemoved = (id: MemberId): boolean => this.removed.has(id);
     const lineage = { dataId: options.dataId ?? this.id.toString(16), backupId: "", inLog: true, known: {} };
-    const knownPeers = new KnownPeers(lineage, () => {});
+    const knownPeers = new KnownPeers(lineage, () => {}, options.processId);
     const common = {
       clusterId: cluster,
       memberId: this.id,
@@ -261,7 +263,7 @@ export class Member {
           unreachable: (peer) => this.unreachable.put(peer),
           gone: (peer) => this.gone.put(peer),
           removed: () => this.removals.put(undefined),
-          twin() {},
+          twin: () => this.twinStops.put(undefined),
           resumed: () => this.resumptions.put(undefined),
         },
       },
@@ -335,6 +337,7 @@ export class Member {
         isSettled: true,
         switchedTo: "",
         backups: this.backups,
+        origin: this.links.origin.processId === undefined ? undefined : this.links.origin,
       }),
       knows: (id) => this.members.has(id),
       join: () => ({ kind: "notLeader", leaderUrls: [] }),

@@ -28,6 +28,8 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "trusted-sole-voter": { auto: true, setup: "plain", faults: ["oldSoleVoter"], foundBy: "one cluster" },
   "trusted-old-minority": { auto: true, setup: "plain", faults: ["oldMinority"], foundBy: "one cluster" },
   "forces-all": { auto: true, setup: "plain", faults: ["forceFlagOnAll"], foundBy: "one cluster" },
+  "unforced-copy": { auto: true, setup: "plain", faults: ["forcedCopy"], foundBy: "copy" },
+  "ignored-twin": { auto: true, setup: "plain", faults: ["unforcedCopy"], foundBy: "copy" },
   "unchecked-replace": { auto: true, setup: "plain", faults: ["replaceTwo"], foundBy: "one cluster" },
   "printed-existing": { auto: true, setup: "plain", faults: ["replaceTwo"], foundBy: "advice" },
   "ignored-caller": { members: 1, setup: "plain", faults: ["wipeFirst"], foundBy: "advice" },

@@ -64,6 +64,13 @@ export const plantedLifecycleBugs = {
   "forces-all": [
     beginning("core/lifecycle/force.ts", "forceStep", 'return { kind: "start", isForced: true }'),
   ],
+  /** A copy ignores --force-new-cluster, because the old members answer. */
+  "unforced-copy": [beginning("core/lifecycle/force.ts", "forceStep", "place = undefined")],
+  /** A copy runs as its member. */
+  "ignored-twin": [
+    beginning("core/identity/origin.ts", "isTwin", "return false"),
+    { file: "net/peer/peer-process.ts", from: /this\.id !== id/, to: "false" },
+  ],
   /** `member replace` makes a quorum without an initial member. */
   "unchecked-replace": [beginning("core/lifecycle/size.ts", "changeRefusal", "return undefined")],
   /** `member replace` prints the state `existing` in a self-managed cluster. */

@@ -4,7 +4,7 @@ import { Violation } from "../../violation.js";
 import { noticeSeconds } from "../accidents.js";
 import { stepsIn } from "../advice.js";
 import { type AutoAccident, hasBackups } from "../options.js";
-import type { File, Folder } from "../system/volume.js";
+import type { Folder } from "../system/volume.js";
 import type { World } from "../world.js";
 import type { Checks } from "./checks.js";
 import type { Pod } from "./pod.js";
@@ -90,14 +90,14 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
 
   async corruptOne(): Promise<void> {
     const pod = this.world.dice.pick(this.set.hosts);
-    this.corrupt(pod);
+    pod.corrupt();
     await this.rebuild(pod);
   }
 
   /** Nothing may be touched, so that an expert can still repair the files. */
   async corruptAll(): Promise<void> {
     const { set, checks } = this;
-    const mends = set.hosts.map((pod) => this.corrupt(pod));
+    const mends = set.hosts.map((pod) => pod.corrupt());
     set.start();
     await checks.noNewCluster();
     for (const mend of mends) mend();
@@ -202,20 +202,6 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
     await Promise.all(
       set.hosts.map((pod) => world.pause(world.dice.exponential(meanSeconds)).then(() => pod.start())),
     );
-  }
-
-  /** Stops the member, and flips a bit in one of its files. Call the result to undo that. */
-  private corrupt(pod: Pod): () => void {
-    const { dice, trace } = this.world;
-    pod.stop();
-    const pattern = dice.pick([/^store\/active$/, /^lineage$/, /\.wal$/]);
-    const [path, file] = [...pod.data.walk()].findLast(([name]) => pattern.test(name))!;
-    trace.event(`${pod.label} has a corrupt ${path}`);
-    const flip = (): void => {
-      (file as File).bytes[9]! ^= 1;
-    };
-    flip();
-    return flip;
   }
 
   /** The operator must give up a volume of an earlier cluster, and one whose member has continued its log alone. */

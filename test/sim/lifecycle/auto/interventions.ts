@@ -5,7 +5,7 @@ import { printedFlags } from "../advice.js";
 import type { Output } from "../host.js";
 import { Operator } from "../operator.js";
 import type { Intervention } from "../options.js";
-import { initialCluster } from "../site.js";
+import { initialCluster, Site } from "../site.js";
 import type { World } from "../world.js";
 import type { Checks } from "./checks.js";
 import type { Pod } from "./pod.js";
@@ -94,6 +94,31 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     return this.startForced(this.set.hosts);
   }
 
+  /** All start with the flag, and only one has intact data. */
+  async forceBesideDamage(): Promise<void> {
+    const { world, set, checks } = this;
+    const damaged = this.anyTwo;
+    const survivor = set.initial.find((pod) => !damaged.includes(pod))!;
+    checks.mayLoseLatest();
+    set.stop();
+    for (const pod of damaged) pod.corrupt();
+    for (const pod of set.hosts) pod.start(["--force-new-cluster"]);
+    if (!(await world.soon(4 * noticeSeconds, async () => (await set.write(survivor)) !== undefined)))
+      throw new Violation("full size", `${survivor.label} ignores the flag for damaged data`);
+    for (const pod of damaged) pod.mount();
+    survivor.crash();
+    set.start();
+  }
+
+  async forcedCopy(): Promise<void> {
+    if (!(await this.writeAtCopy(["--force-new-cluster"])))
+      throw new Violation("copy", "a forced copy accepts no write");
+  }
+
+  async unforcedCopy(): Promise<void> {
+    if (await this.writeAtCopy([])) throw new Violation("copy", "a copy serves beside its member");
+  }
+
   restoreOne(): Promise<void> {
     return this.restore([this.anyPod]);
   }
@@ -157,6 +182,26 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     await world.pause(noticeSeconds + 1);
     await checks.oneCluster();
     for (const pod of pods) pod.crash();
+  }
+
+  /** Starts a copy of a running member's volume, with its own URLs and list. False if that accepts no write. */
+  private async writeAtCopy(flags: readonly string[]): Promise<boolean> {
+    const { world, set } = this;
+    const manifest = { subnet: "10.9.0", members: 1, flags: [autoFlags[0]!, ...flags] };
+    const staging = new Site(world, "c", set.namespace, manifest);
+    const [host, original] = [staging.hosts[0]!, this.anyPod];
+    await world.pause(noticeSeconds);
+    host.mount(original.volume.copy());
+    host.start();
+    await world.soon(2 * noticeSeconds, async () => (await staging.write(host)) !== undefined);
+    host.stop();
+    const leaked = (await set.read(original))?.find((key) => staging.written.includes(key));
+    if (leaked !== undefined)
+      throw new Violation("copy", `${original.label} has ${leaked}, a write of its copy`);
+    // A staging cluster is thrown away.
+    for (const key of staging.written) world.copies.owed.delete(key);
+    host.mount();
+    return staging.written.length > 0;
   }
 
   private async restore(pods: readonly Pod[]): Promise<void> {

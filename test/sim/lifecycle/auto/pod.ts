@@ -64,6 +64,20 @@ export class Pod extends Host {
     this.unpublish();
   }
 
+  /** Stops the member, and flips a bit in one of its files. Call the result to undo that. */
+  corrupt(): () => void {
+    const { dice, trace } = this.world;
+    this.stop();
+    const pattern = dice.pick([/^store\/active$/, /^lineage$/, /\.wal$/]);
+    const [path, file] = [...this.data.walk()].findLast(([name]) => pattern.test(name))!;
+    trace.event(`${this.label} has a corrupt ${path}`);
+    const flip = (): void => {
+      (file as File).bytes[9]! ^= 1;
+    };
+    flip();
+    return flip;
+  }
+
   mountSize(size: number): void {
     this.root.set(sizeFile, Object.assign(new File(), { bytes: Buffer.from(`${size}\n`) }));
   }
