@@ -1,17 +1,20 @@
 /** When a member opens its links. If these fail, a copy speaks as its member, or a restart waits for its own URL. */
 import { expect, test, vi } from "vitest";
 import { nextTurn } from "../../src/base/next-turn.js";
+import { ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
+import { encodeConfChange } from "../../src/core/raft/codec.js";
+import { EntryType } from "../../src/core/raft/types.js";
 import { MemberLinks } from "../../src/member/cluster/member-links.js";
 
 /** m1 of two, whose call at its own URL hangs until `answer` or `refuse`. */
-function started(brokenLinks: readonly bigint[]) {
+function started(brokenLinks: readonly bigint[], ahead: readonly object[] = []) {
   const members = [1n, 2n].map((id) => ({ id, peerUrls: [`u${id}`] }));
   const membership = { members: () => members, member: () => members[0], isRemoved: () => false };
   const peers = { setPeers: vi.fn(), close: async () => {}, probeUnlinked: async () => ({ brokenLinks }) };
   const own = { answer: (_answer: object) => {}, refuse: () => {}, probe: () => {}, changed: () => {} };
   const identity = {
     isTwin: false,
-    origin: { forcedId: "" },
+    origin: { forcedId: "f" },
     onChange: (changed: () => void) => Object.assign(own, { changed }),
     readOwnUrl() {
       identity.isTwin = true;
@@ -23,7 +26,12 @@ function started(brokenLinks: readonly bigint[]) {
     return () => {};
   };
   const links = new MemberLinks({ memberId: 1n, heartbeatMs: 100, electionTicks: 10 }, {
-    ...{ core: { applied: 9, state: { membership } }, driver: { on() {} }, peers, identity },
+    ...{
+      core: { applied: 9, ahead, state: { membership }, raft: { state: { log: { committed: 10 } } } },
+      driver: { on() {} },
+      peers,
+      identity,
+    },
     ...{ clock: { every }, fail: expect.unreachable },
     describeAt: () => new Promise((answer, refuse) => Object.assign(own, { answer, refuse })),
   } as never);
@@ -43,4 +51,12 @@ test.each<[string, bigint[], (given: ReturnType<typeof started>) => void, boolea
   happen(given);
   await nextTurn();
   expect(given.peers.setPeers).toHaveBeenCalledTimes(Number(isLinked));
+});
+
+test("a forced member opens no link to one that the end of its log removes", () => {
+  const change = { version: 1, id: 0n, type: ConfChangeType.RemoveNode, nodeId: 2n } as const;
+  const data = encodeConfChange({ ...change, context: new Uint8Array() });
+  const { links, peers } = started([], [{ index: 10, type: EntryType.ConfChange, data }]);
+  links.admit();
+  expect(peers.setPeers).not.toHaveBeenCalled();
 });

@@ -121,9 +121,9 @@ export class ClusterReader {
   }
 
   private view(all: readonly Answer[]): TopView {
-    const answers = new Map(
-      all.filter((answer) => this.isOwn(answer)).map((answer) => [idOf(answer), answer]),
-    );
+    const own = all.filter((answer) => this.isOwn(answer));
+    // A copy of a member has its id. It was asked on purpose, and may be the only one that knows of the two.
+    const answers = new Map([...own, ...own.filter(isTwin)].map((answer) => [idOf(answer), answer]));
     const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
@@ -180,6 +180,11 @@ function maxOf(a: bigint, b: bigint): bigint {
 
 function idOf({ status }: Answer): bigint {
   return status.header!.memberId;
+}
+
+function isTwin(answer: Answer): boolean {
+  const id = idOf(answer).toString(16);
+  return answer.status.troubles.some(({ kind }) => kind?.$case === "twin" && kind.value.member === id);
 }
 
 /** The id of the cluster to which most belong. */

@@ -135,7 +135,7 @@ export const unsafeFlags: FlagGroup = {
       "force-new-cluster",
       "bool",
       "false",
-      "Start a new one-member cluster from this member's data, to recover from a lost quorum. With the state auto, it is ignored if another member answers with data.",
+      "Start a new one-member cluster from this member's data, to recover from a lost quorum. With the state auto, a member at its stored peer URL ignores it if another one answers with intact data.",
     ),
     flag(
       "discard-data",
