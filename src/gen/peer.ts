@@ -211,6 +211,7 @@ export interface VitalsResponse {
   wasDegraded: boolean;
   /** The members that it does not reach directly. Empty before release 0.3.1. */
   brokenLinks: bigint[];
+  diskMs?: number | undefined;
 }
 
 /** See src/member/space/quorum-space.ts. */
@@ -2028,6 +2029,7 @@ function createBaseVitalsResponse(): VitalsResponse {
     degradation: "",
     wasDegraded: false,
     brokenLinks: [],
+    diskMs: undefined,
   };
 }
 
@@ -2063,6 +2065,9 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    if (message.diskMs !== undefined) {
+      writer.uint32(64).uint32(message.diskMs);
     }
     return writer;
   },
@@ -2145,6 +2150,14 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
             }
 
             break;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.diskMs = reader.uint32();
+            continue;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {

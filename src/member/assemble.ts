@@ -107,7 +107,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   // Requests of clients.
   const electionMs = options.electionTicks * options.heartbeatMs;
   const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(context);
-  const requests = new MemberRequests(own, { ...context, leaders, space, output });
+  const quorumDiskMs = (nowMs: number): number => monitor.quorumDiskMs(nowMs);
+  const requests = new MemberRequests(own, { ...context, leaders, space, quorumDiskMs });
   const leases = new LeaseRouter(own, { ...context, leaders, requests });
   const leaseTiming = new LeaseTiming(own, context);
   const hub = openWatchHub({ ...context, keeper });

@@ -41,6 +41,8 @@ export interface Surroundings {
   readonly cpuTimeMs: () => number;
   /** Time in which its event loop has had nothing to do, ms. */
   readonly idleMs: () => number;
+  /** Turns that its event loop has made. Always 0 where Node.js does not count them. */
+  readonly turnCount: () => number;
   /** For how long clients that keep their connections have queued for TLS handshakes (http2/handshake-queue.ts); 0 if none waits. */
   readonly handshakeBacklogMs: () => number;
   /** Must give other numbers at each start. */

@@ -11,7 +11,7 @@ import type { DurableLog, SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
-import { RecentSamples } from "./health/gauges.js";
+import { DiskGauge, RecentSamples } from "./health/gauges.js";
 import type { Batch, LogBacklog } from "./log-backlog.js";
 import type { Settings } from "./settings.js";
 
@@ -22,7 +22,9 @@ export interface OutputPorts {
   readonly snapshots: { install(index: Index): Promise<void> };
 }
 
-export interface RaftOutputDeps extends OutputPorts, PartContext<"core" | "driver" | "flush" | "clock"> {
+export interface RaftOutputDeps
+  extends OutputPorts,
+    PartContext<"core" | "driver" | "flush" | "clock" | "idleMs" | "turnCount"> {
   readonly backlog: LogBacklog;
 }
 
@@ -32,12 +34,14 @@ export class RaftOutput {
   private drained = (): void => {};
   /** Of the writes that needed a sync. */
   readonly syncsMs = new RecentSamples();
+  readonly disk: DiskGauge;
 
   constructor(
     private readonly options: Settings<"memberId" | "fsync">,
     private readonly deps: RaftOutputDeps,
   ) {
     const { driver, peers, backlog } = deps;
+    this.disk = new DiskGauge(deps);
     driver.on("send", ({ messages }) => {
       if (messages.length > 0) peers.send(messages);
     });
@@ -87,6 +91,7 @@ export class RaftOutput {
       if (!this.isWriting) this.drained();
       return;
     }
+    if (backlog.writing.length === 1) this.disk.begin(this.deps.clock.monotonicMs());
     const failed = (error: unknown): void => {
       backlog.fail();
       driver.break(error);
@@ -183,10 +188,13 @@ export class RaftOutput {
   private endWrite({ appends, isOneSync, startedMs }: Batch): void {
     const { backlog, clock } = this.deps;
     assert(backlog.writing[0]?.appends === appends, "responses leave in the order of their writes");
+    const nowMs = clock.monotonicMs();
     if (isOneSync && startedMs !== undefined) {
-      const nowMs = clock.monotonicMs();
       this.syncsMs.add(nowMs - startedMs, nowMs);
+      this.disk.end(nowMs);
     }
+    // The sync of a batch that was written beside this one begins only now.
+    if (backlog.writing.length > 1) this.disk.begin(nowMs);
     try {
       // For a snapshot, `saveSnapshot` has sent the responses.
       if (appends[0]!.snapshot === undefined) this.answer(appends);

@@ -81,6 +81,8 @@ export function memberPorts(
       return (user + system) / 1_000;
     },
     idleMs: () => performance.nodeTiming.idleTime,
+    // Node.js 22 has it only from 22.8 on.
+    turnCount: () => performance.nodeTiming.uvMetricsInfo?.loopCount ?? 0,
     handshakeBacklogMs,
     random,
     logger,

@@ -45,6 +45,8 @@ function drive(
     backlog: new LogBacklog(),
     peers: { send: () => {} },
     flush,
+    idleMs: () => 0,
+    turnCount: () => 0,
   } as unknown as Parts;
   new RaftOutput(options, { ...context, ...withFailpoints(context) });
   driver.on("answers", (effects) => turns.push(effects));

@@ -227,6 +227,8 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       clock: { monotonicMs: () => 0 },
       backlog: new LogBacklog(),
       flush: () => {},
+      idleMs: () => 0,
+      turnCount: () => 0,
       logger: silentLogger,
       headroom: ampleRoom,
       memory: testMemory,

@@ -42,6 +42,9 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
 }
 
 /** Of a log that has not been synced. */
-export const idleOutput = { syncsMs: new RecentSamples() } as Parts["output"];
+export const idleOutput = {
+  syncsMs: new RecentSamples(),
+  disk: { diskMs: (_nowMs) => 0 },
+} as Parts["output"];
 
 export const defaultTimers = { heartbeatMs: 100, electionTicks: 10 };

@@ -16,7 +16,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
@@ -31,7 +31,7 @@ function requestsOf(
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
-    output: idleOutput,
+    quorumDiskMs: () => 0,
     idleMs: () => 0,
     random: seededRandom(1),
     memory: testMemory,

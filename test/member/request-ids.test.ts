@@ -12,7 +12,7 @@ import { RequestIds } from "../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 describe("ids of requests", () => {
   test("differ between members and between starts of a member, because logs may still hold earlier ones", () => {
@@ -82,7 +82,7 @@ function startMember(wallMs: number, random: Random): Started {
     core,
     clock,
     driver,
-    output: idleOutput,
+    quorumDiskMs: () => 0,
     idleMs: () => 0,
     random,
     requestTimes,

@@ -21,7 +21,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 function setUp() {
   const cluster = new CoreCluster(3);
@@ -41,7 +41,7 @@ function setUp() {
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
-    output: idleOutput,
+    quorumDiskMs: () => 0,
     idleMs: () => 0,
     random: seededRandom(1),
     memory: testMemory,

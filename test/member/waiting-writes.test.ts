@@ -15,7 +15,7 @@ import { CoreCluster, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { changeLimits, restoreLimits } from "../support/changed-limits.js";
 import { testMemory } from "../support/test-memory.js";
-import { defaultTimers, fakeDriver, idleOutput, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 beforeAll(() => changeLimits({ proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 }));
 afterAll(restoreLimits);
@@ -37,7 +37,7 @@ function writerAt(member: TestMember, space = ampleRoom) {
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => time.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
-    output: idleOutput,
+    quorumDiskMs: () => 0,
     idleMs: () => 0,
     random: seededRandom(member.id),
   } as unknown as Parts;

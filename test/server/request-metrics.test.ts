@@ -17,7 +17,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { ReadTimes } from "../../src/net/api/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
-import { defaultTimers, fakeDriver, idleOutput, type Parts } from "../member/fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/callers.js";
 import { testMemory } from "../support/test-memory.js";
 
@@ -54,7 +54,7 @@ describe("requests that go through the log", () => {
       } as unknown as Parts["core"],
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
-      output: idleOutput,
+      quorumDiskMs: () => 0,
       idleMs: () => 0,
       random: seededRandom(1),
       memory: testMemory,

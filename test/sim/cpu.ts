@@ -25,6 +25,9 @@ interface Unread {
 
 export class Cpu {
   usedUs = 0;
+  /** A turn runs the events that were ready at its start. */
+  turnCount = 0;
+  private leftInTurn = 0;
   private busyUntilUs = 0;
   private readonly ready: (() => void)[] = [];
   private isLooping = false;
@@ -109,6 +112,11 @@ export class Cpu {
     this.isLooping = this.ready.length > 0;
     if (!this.isLooping) return;
     this.scheduler.after(this.busyUs, undefined, () => {
+      if (this.leftInTurn === 0) {
+        this.turnCount++;
+        this.leftInTurn = this.ready.length;
+      }
+      this.leftInTurn--;
       this.run(this.ready.shift()!);
       this.loop();
     });

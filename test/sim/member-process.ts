@@ -240,6 +240,7 @@ export class MemberProcess implements Process {
       logger: this.logger(),
       flush: () => {},
       idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
+      turnCount: () => this.cpu?.turnCount ?? 0,
       handshakeBacklogMs: () => 0,
       cpuTimeMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
       hashPassword: String,

@@ -31,8 +31,8 @@ export interface Round {
   /** The entries of all members that were applied while one of them was in flight, on average. */
   readonly clusterWrites: number;
   readonly voterCount: number;
-  /** The shortest recent sync of the log. Long turns add to it. */
-  readonly syncMs: number;
+  /** The time that the disks of a quorum take for a sync. No queue adds to it. */
+  readonly diskMs: number;
   /** The part of the round in which this member had nothing to do. */
   readonly idlePart: number;
 }
@@ -61,16 +61,20 @@ export function nextWindow(window: Window, round: Round): Window {
   let bestMs = window.bestMs ?? round.delayMs;
   if (round.delayMs < bestMs) bestMs = (bestMs + round.delayMs) / 2;
   else if (isClusterQuiet) bestMs += Math.max(0, delayMs - bestMs) * learningRate;
-  bestMs = Math.max(bestMs, slack * round.syncMs);
-  const syncsMs = Math.min(2 * round.syncMs, bestMs);
-  const targetMs = bestMs + Math.max(queueMs, bestMs / 2, syncsMs, slack * idleDelays * bestMs);
+  // Slow disks count at once, and only while they are slow: a best delay that rose under load would not fall again.
+  const baseMs = Math.max(bestMs, round.diskMs);
+  const targetMs = baseMs + Math.max(queueMs, baseMs / 2, 2 * round.diskMs, slack * idleDelays * baseMs);
 
   let { cost } = window;
   // Half empties the queue, which shows whether the best delay is lower than thought. A member keeps half an equal part of the cluster's
   // throughput, also beside others that hold back less.
   if (delayMs > targetMs) cost = Math.max(costMin, usedCost / 2, (fairCost * targetMs) / round.delayMs);
   else if (2 * usedCost < cost) cost = Math.max(2 * usedCost, burstCostMin, burstCostPerMs * bestMs);
-  else if (round.delayMs < targetMs) cost = Math.max(cost, usedCost * Math.min(targetMs / round.delayMs, 2));
+  else if (round.delayMs < targetMs) {
+    // With slow disks a round takes so long that calls would miss their deadlines before the window has grown.
+    const syncCost = (burstCostPerMs * round.diskMs) / round.voterCount;
+    cost = Math.max(cost, syncCost, usedCost * Math.min(targetMs / round.delayMs, 2));
+  }
   assert(cost >= costMin, "some writes are always admitted");
   return { cost, bestMs, lastMs: round.delayMs, delayMs };
 }

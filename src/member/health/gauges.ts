@@ -1,4 +1,4 @@
-/** Measures this member's disk and CPU for the health detector. */
+/** Measures this member's disk and CPU for the health detector and for admission control. */
 import type { PartContext } from "../context.js";
 
 /** Samples that a figure is made of. One outlier changes neither their median nor their minimum. */
@@ -38,6 +38,42 @@ export class RecentSamples {
 
   private isComplete(nowMs: number): boolean {
     return this.values.length === sampleCount && nowMs - this.newestMs <= sampleAgeMsMax;
+  }
+}
+
+/** A write to the log and its sync each come back from the thread pool in a later turn. */
+const handovers = 2;
+
+/**
+ * Measures how long the disk takes for a write to the log, without the turns in which a busy event loop could not see its end.
+ *
+ * Example: two writes take 300 ms at a member that is never idle. One spans 2 turns, so the disk may have taken no time at all. The other
+ * spans 30, so it took 280 ms.
+ */
+export class DiskGauge {
+  private readonly samplesMs = new RecentSamples();
+  private readonly began = { atMs: 0, idleMs: 0, turnCount: 0 };
+
+  constructor(private readonly deps: PartContext<"idleMs" | "turnCount">) {}
+
+  /** Of a typical recent write. */
+  diskMs(nowMs: number): number {
+    return this.samplesMs.median(nowMs) ?? this.samplesMs.last;
+  }
+
+  begin(nowMs: number): void {
+    const { began, deps } = this;
+    began.atMs = nowMs;
+    began.idleMs = deps.idleMs();
+    began.turnCount = deps.turnCount();
+  }
+
+  end(nowMs: number): void {
+    const { began, deps } = this;
+    const tookMs = nowMs - began.atMs;
+    const busyMs = tookMs - (deps.idleMs() - began.idleMs);
+    const turns = Math.max(handovers, deps.turnCount() - began.turnCount);
+    this.samplesMs.add(tookMs - (handovers * busyMs) / turns, nowMs);
   }
 }
 

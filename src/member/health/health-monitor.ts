@@ -84,12 +84,22 @@ export class HealthMonitor {
     const leader = this.probes.peer(core.raft.state.leader);
     return {
       syncMs: Math.max(output.syncsMs.median(nowMs) ?? output.syncsMs.last, this.writeAgeMs(nowMs)),
+      diskMs: output.disk.diskMs(nowMs),
       cpuWaitMs: this.cpu.waitsMs.median(nowMs),
       applied: core.applied,
       hasLeader: this.hasContact && !(leader?.isCallable === true && isSilent(leader)),
       degradation: this.detector.degradation,
       wasDegraded: this.detector.wasDegraded,
     };
+  }
+
+  /** The time in which a quorum syncs a write. The voters are probed only while requests wait; until then they count as equal to this member. */
+  quorumDiskMs(nowMs: number): number {
+    const { core, output } = this.deps;
+    const { voters } = core.raft.state.tracker.config;
+    const ownMs = output.disk.diskMs(nowMs);
+    const disksMs = voters.map((id) => this.probes.peer(id)?.vitals?.diskMs ?? ownMs);
+    return disksMs.sort((a, b) => a - b)[voters.length >> 1] ?? 0;
   }
 
   /** Transfers leadership if this leader's disk has stalled, also where the disk alone is no reason. It may still lead afterwards. */

@@ -21,7 +21,6 @@ import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests, RefusedRequest } from "../../core/member/events.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
-import type { RaftOutput } from "../raft-output.js";
 import type { Settings, Timers } from "../settings.js";
 import type { OverloadReport } from "./overload-report.js";
 import type { Proposal } from "./proposal.js";
@@ -36,7 +35,7 @@ const unknownTerm = Number.POSITIVE_INFINITY;
 export interface WaitingWritesDeps
   extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "idleMs">,
     Pick<SpaceHoldDeps, "space"> {
-  readonly output: Pick<RaftOutput, "syncsMs">;
+  readonly quorumDiskMs: (nowMs: number) => number;
   readonly leaders: LeaderWatch;
   readonly overload: OverloadReport;
 }

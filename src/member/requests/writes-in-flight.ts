@@ -6,7 +6,6 @@ import { admissionFigures } from "../../core/admission/figures.js";
 import type { Capacity } from "../../core/admission/queue.js";
 import { firstWindow, nextWindow } from "../../core/admission/window.js";
 import type { PartContext } from "../context.js";
-import type { RaftOutput } from "../raft-output.js";
 import type { Settings } from "../settings.js";
 import type { Proposal } from "./proposal.js";
 
@@ -21,7 +20,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   constructor(
     private readonly options: Settings<"admissionControl">,
     private readonly deps: PartContext<"core" | "driver" | "memory" | "idleMs"> & {
-      readonly output: Pick<RaftOutput, "syncsMs">;
+      readonly quorumDiskMs: (nowMs: number) => number;
     },
   ) {}
 
@@ -79,14 +78,14 @@ export class WritesInFlight implements Capacity<Proposal> {
     if (count === 0 || 2 * cost < peakCost) return;
     // A window that holds nobody up is in no hurry.
     if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
-    const { core, output } = this.deps;
+    const { core, quorumDiskMs } = this.deps;
     this.round = this.roundFrom(nowMs);
     this.window = nextWindow(this.window, {
       delayMs: totalMs / count,
       peakCost,
       meanCost: cost / count,
       clusterWrites: entries / count,
-      syncMs: output.syncsMs.min(nowMs) ?? output.syncsMs.last,
+      diskMs: quorumDiskMs(nowMs),
       idlePart: Math.min(1, (this.round.idleMs - idleMs) / Math.max(1, nowMs - startedMs)),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });

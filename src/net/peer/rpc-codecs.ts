@@ -208,10 +208,11 @@ const forms: {
     asker: "member",
     toRequest: () => ({}),
     fromRequest: () => undefined,
-    toAnswer: ({ syncMs, cpuWaitMs, applied, degradation = "", brokenLinks, ...rest }) => ({
+    toAnswer: ({ syncMs, diskMs, cpuWaitMs, applied, degradation = "", brokenLinks, ...rest }) => ({
       ...rest,
       brokenLinks: [...brokenLinks],
       syncMs: wholeMs(syncMs),
+      diskMs: diskMs === undefined ? undefined : wholeMs(diskMs),
       cpuWaitMs: cpuWaitMs === undefined ? undefined : wholeMs(cpuWaitMs),
       applied: BigInt(applied),
       degradation,

@@ -59,18 +59,19 @@ test.for([
     meanCost,
     clusterWrites,
     voterCount: 3,
-    syncMs: 1,
+    diskMs: 1,
     idlePart: 0,
   };
   expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
 });
 
 test.for([
-  ["of an idle member are its disk's, and the window grows", 1, 2],
-  ["of a busy member are its own long turns, and the window shrinks", 0.4, 1 / 2],
-] as const)("syncs that turn slow %s", ([, idlePart, factor]) => {
-  const cost = 2 ** 21;
-  const round = { delayMs: 400, peakCost: cost, meanCost: 4_096, clusterWrites: 512, voterCount: 1 };
+  ["an idle member with slow disks grows", 1, 200, 2],
+  ["a busy member with slow disks grows", 0, 200, 1.5],
+  ["a busy member with fast disks shrinks", 0, 1, 1 / 2],
+] as const)("when writes turn slow, the window of %s", ([, idlePart, diskMs, factor]) => {
+  const cost = 2 ** 22;
+  const round = { delayMs: 400, peakCost: cost, meanCost: 4_096, clusterWrites: 1_024, voterCount: 1 };
   const window = { cost, bestMs: 1, lastMs: 400, delayMs: 400 };
-  expect(nextWindow(window, { ...round, syncMs: 200, idlePart }).cost).toBe(factor * cost);
+  expect(nextWindow(window, { ...round, diskMs, idlePart }).cost).toBe(factor * cost);
 });

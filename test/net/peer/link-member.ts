@@ -350,6 +350,7 @@ export class Member {
       vitals: () => ({
         brokenLinks: [3n],
         syncMs: 2,
+        diskMs: 1,
         cpuWaitMs: undefined,
         applied: 7,
         hasLeader: true,

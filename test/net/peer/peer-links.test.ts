@@ -650,7 +650,7 @@ describe("members of quorate", () => {
     const [one] = await pair();
     expect(await one.links.ask(2n, "vitals", undefined, 5_000)).toEqual({
       brokenLinks: [3n],
-      ...{ syncMs: 2, cpuWaitMs: undefined, applied: 7 },
+      ...{ syncMs: 2, diskMs: 1, cpuWaitMs: undefined, applied: 7 },
       ...{ hasLeader: true, degradation: "slowDisk", wasDegraded: true },
     });
   });

@@ -64,6 +64,11 @@ export class Cluster {
     return Math.max(...this.members.map(({ running }) => running!.core.raft.state.term));
   }
 
+  slowDown({ at, syncMs }: NonNullable<OverloadOptions["slowDisks"]>): void {
+    for (const { role, machine } of this.members)
+      if (at === "all" || role === at) machine.disk.conditions.syncUs = 1_000 * syncMs;
+  }
+
   /** Where work waits. */
   describe(): string {
     const parts = this.members.map(({ role, running, cpu }) => {

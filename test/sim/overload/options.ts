@@ -19,6 +19,8 @@ export interface OverloadOptions {
   /** Between members, in each direction. */
   readonly linkDelayMs: number;
   readonly syncMs: number;
+  /** The disks that turn slow one second into the flood. */
+  readonly slowDisks?: { readonly at: "all" | "follower" | "leader"; readonly syncMs: number };
   readonly cluster: Overrides;
 }
 

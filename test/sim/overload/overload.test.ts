@@ -48,6 +48,15 @@ test("a burst that takes longer than the member's timeout is served within its o
 });
 
 test.for([
+  ["all members", "all"],
+  ["the followers", "follower"],
+] as const)("a busy cluster fails no write when the disks of %s turn slow", async ([, at]) => {
+  const slowDisks = { at, syncMs: 200 };
+  const result = await simulateOverload({ times: 0.6, floodSeconds: 6, afterSeconds: 1, slowDisks });
+  expect(result.failed).toBe(0);
+});
+
+test.for([
   ["slow disks", { syncMs: 100 }],
   ["distant members", { linkDelayMs: 100 }],
 ] as const)("a cluster with %s keeps its throughput", async ([, options]) => {

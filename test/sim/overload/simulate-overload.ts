@@ -99,6 +99,8 @@ class Flood {
       timeoutMs: options.deadlineMs,
     });
     flood.openLoop(options.times * capacity, floodUs, dice);
+    const { slowDisks } = options;
+    if (slowDisks !== undefined) scheduler.after(secondUs, undefined, () => cluster.slowDown(slowDisks));
     const light = { valueBytes: 5, timeoutMs: deadlineMs };
     const bystander = this.writer({
       ...light,

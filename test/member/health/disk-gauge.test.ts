@@ -1,0 +1,18 @@
+/** If this fails, admission control takes a slow disk for a queue, or the long turns of a flood for a slow disk. */
+import { expect, test } from "vitest";
+import { DiskGauge } from "../../../src/member/health/gauges.js";
+
+test.for([
+  // name, idle time, turns, the disk's part
+  ["an idle member", 300, 2, 300],
+  ["a busy member with short turns", 0, 30, 280],
+  ["a busy member with long turns", 0, 2, 0],
+  ["a member that cannot count its turns", 100, 0, 100],
+] as const)("a write of 300 ms at %s", ([, idleMs, turnCount, diskMs]) => {
+  let loop = { idleMs: 0, turnCount: 0 };
+  const gauge = new DiskGauge({ idleMs: () => loop.idleMs, turnCount: () => loop.turnCount });
+  gauge.begin(0);
+  loop = { idleMs, turnCount };
+  gauge.end(300);
+  expect(gauge.diskMs(300)).toBe(diskMs);
+});
