@@ -63,7 +63,7 @@ const advice: Record<PlainErrorCode, string> = {
   LearnerNotReady: "Retry when the learner has caught up.",
   TooManyOps: "Split the transaction, or raise `--max-txn-ops`.",
   RequestTooLarge: "Split the request, or raise `--max-request-bytes`.",
-  RequestTooManyRequests: "Back off and retry: [limits](limits.md).",
+  RequestTooManyRequests: "Back off and retry: [limits](limits.md). A JSON call times out instead.",
   UserEmpty: "Authentication is on, and the request has no token.",
   InvalidAuthToken: "Log in again.",
   AuthOldRevision: "Users or roles have changed. Log in again.",

@@ -213,7 +213,7 @@ export const limitsPage = page(
   "Limits",
   `If a call is refused, find its error below. Raise the limit by its flag, if it has one, at all members. After \`database space exceeded\`,
 [free space](../operate/space.md). After \`too many requests\`, retry with back-off; \`quorate why\` names the busiest client. The JSON API answers
-ResourceExhausted with status 429.
+ResourceExhausted with status 429, but ends a call that overload refuses with a timeout.
 
 ## Requests
 
