@@ -9,7 +9,11 @@ import type { MemberParts } from "../../src/member/member.js";
 
 /** Whatever a part may ask for. */
 export type Parts = PartContext &
-  MemberParts & { readonly backlog: LogBacklog; readonly stall: StalledWrites };
+  MemberParts & {
+    readonly quorumDiskMs: () => number;
+    readonly backlog: LogBacklog;
+    readonly stall: StalledWrites;
+  };
 
 export interface FakeDriver extends Driver {
   /** Reports a turn with these effects to the listeners. */
