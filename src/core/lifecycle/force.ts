@@ -12,7 +12,7 @@
  */
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { type Reason, reason } from "./reasons.js";
-import { clustersIn, type Heard, type Hearing, isSelf, namesOf } from "./waiting.js";
+import { clustersIn, type Heard, type Hearing, isSelf, namesOf, waitingOf } from "./waiting.js";
 
 /** How the flags of a process compare with the member list in its data. */
 export interface StoredPlace {
@@ -43,7 +43,7 @@ export function forceStep(place: StoredPlace | undefined, round: Hearing, announ
   const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
   if (holders.length === 0)
     return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
-  const forcing = holders.filter((heard) => heard.kind === "waiting" && heard.process.isForcing);
+  const forcing = holders.filter((heard) => waitingOf(heard)?.isForcing);
   if (forcing.length > 0) return { kind: "wait", reason: reason("forcing", { members: namesOf(forcing) }) };
   const members = namesOf(holders);
   if (isAway || place?.hasOwnList) return { kind: "wait", reason: reason("force_copy", { members }) };
@@ -56,12 +56,12 @@ export function forceStep(place: StoredPlace | undefined, round: Hearing, announ
  */
 export function isLeftWithDamage(answers: readonly Heard[], dataId: string): boolean {
   const others = answers.filter((one) => one.kind !== "member" || one.directory.origin?.dataId !== dataId);
-  return others.some((one) => one.kind === "waiting" && one.process.isDamaged) && !others.some(hasIntactData);
+  return others.some((one) => waitingOf(one)?.isDamaged) && !others.some(hasIntactData);
 }
 
 function hasIntactData(heard: Heard): boolean {
-  if (heard.kind !== "waiting") return heard.kind === "member";
-  return heard.process.hasData && !heard.process.isDamaged;
+  const waiting = waitingOf(heard);
+  return waiting === undefined ? heard.kind === "member" : waiting.hasData && !waiting.isDamaged;
 }
 
 /** An answer counts more than the flags, which a copy may share. A host need not reach its own URL. */

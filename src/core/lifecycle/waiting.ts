@@ -78,7 +78,11 @@ export function listOf(texts: readonly string[]): string {
   return [...new Set(texts)].sort().join(", ");
 }
 
+export function waitingOf(heard: Heard): WaitingProcess | undefined {
+  return heard.kind === "waiting" ? heard.process : undefined;
+}
+
 /** True if the process that has asked has answered itself, so that the address leads to it. */
 export function isSelf(heard: Heard, self: WaitingProcess): boolean {
-  return heard.kind === "waiting" && heard.process.dataId === self.dataId;
+  return waitingOf(heard)?.dataId === self.dataId;
 }
