@@ -92,7 +92,7 @@ test.each([true, false])(
   },
 );
 
-test("without a rollback, the plain backup expires as any other", async () => {
+test("without a rollback, the plain backup expires as usual", async () => {
   const { cluster, options } = await rolledBack();
   await (await cluster.start({ ...options, kept: 2 })).pass(hourMs);
   expect(await cluster.paths(/\.(db|log)$/)).toEqual([]);
