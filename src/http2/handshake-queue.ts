@@ -2,8 +2,8 @@
  * Lets the TLS handshakes of clients begin one after the other, with turns of the event loop in between. A handshake costs as much as dozens
  * of calls, and a call needs several turns. With one handshake in each turn, every call and heartbeat would wait for several of them.
  *
- * The gap after a handshake ends when other work has had as much time as that handshake took. So handshakes keep their share of the time,
- * however busy the open connections are. Turns without work take microseconds, so a server that has nothing else to do loses no speed.
+ * The gap after a handshake ends when other work has had as much time as that handshake took. So where turns are long, each has a
+ * handshake, as without this queue. Turns without work take microseconds, so a server that has nothing else to do loses no speed.
  *
  * Node.js accepts one connection in each turn. Where gaps have several turns, connections therefore wait here and not in the kernel, and the
  * server sees whether their clients have given up. open-connections.ts bounds their number.

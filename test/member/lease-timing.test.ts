@@ -5,6 +5,7 @@ import { RequestField } from "../../src/core/apply/raft-request.js";
 import { expiryDelayMsMax } from "../../src/core/lease/lease-countdowns.js";
 import type { PeerState } from "../../src/core/ports/peer-transport.js";
 import { LeaseTiming } from "../../src/member/leases/lease-timing.js";
+import { rpcCodecs } from "../../src/net/peer/rpc-codecs.js";
 import { CoreCluster, electionTimeoutMs, renewalTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
@@ -142,4 +143,10 @@ test("turns that are always long keep a live holder's lease, and delay a dead on
     expect(cluster.renew(7n)).toBe(5);
   }
   expect(leader.leases.exists(8n)).toBe(false);
+});
+
+test("the leader learns the delay that a member asks for, and gives release 0.5.0, which names none, the longest", () => {
+  const { encodeRequest, decodeRequest } = rpcCodecs.delayExpiry;
+  expect(decodeRequest(encodeRequest(2_400))).toBe(2_400);
+  expect(decodeRequest(new Uint8Array())).toBe(expiryDelayMsMax);
 });
