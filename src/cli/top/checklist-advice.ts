@@ -32,12 +32,12 @@ export function checklistAdvice(members: readonly Reporting[]): readonly Problem
     ...atMembers(
       "clientTls",
       "A client port serves without TLS",
-      "Use https in --listen-client-urls, with --cert-file and --key-file",
+      "Use https in --listen-client-urls and --advertise-client-urls, with --cert-file and --key-file",
     ),
     ...atMembers(
       "peerTls",
       "A peer port serves without TLS",
-      "Use https in --listen-peer-urls, with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file",
+      "Restart each member with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file. Store a second URL for each: quorate member update NAME --peer-urls=HTTP-URL,HTTPS-URL. Only then use https in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster",
     ),
     ...fallbackAdvice(members),
   ];

@@ -1,5 +1,6 @@
 /** What is wrong with a cluster, and what to do. Pure: the dashboard runs it in a browser. */
 import { shell } from "../../base/printed-text.js";
+import { blockerAdvice } from "../../core/lifecycle/blockers.js";
 import { clockProblems } from "./clock-problems.js";
 import {
   type Alarm,
@@ -44,10 +45,6 @@ export function problemsOf(
 ): readonly Problem[] {
   const { members, alarms, newestIndex } = view;
   const problems: Problem[] = [];
-  const nameOf = (id: string): string => {
-    const member = members.find((one) => one.id === id);
-    return member === undefined ? "A removed member" : shownName(member);
-  };
   const silent = members.filter(isSilent);
   const said = troubleProblems(members);
   // The view then mixes two clusters, so the usual advice could cost the only copy.
@@ -68,12 +65,7 @@ export function problemsOf(
   ];
   problems.push(...causes);
   for (const { alarm, memberID } of alarms) {
-    if (alarm === "CORRUPT")
-      problems.push({
-        text: `${nameOf(memberID)} has other data than the others`,
-        advice: "It has stopped serving. Rebuild it from the others: quorate member repair",
-        page: "members",
-      });
+    if (alarm === "CORRUPT") problems.push({ ...corruptionProblem(memberID, members), page: "members" });
     else if (alarm === "NOSPACE")
       problems.push({
         text: "The store is full: requests that add data are refused",
@@ -107,14 +99,33 @@ export function problemsOf(
   return problems;
 }
 
+/** The alarm has the ID 0 if no majority agrees, and outlasts a `member remove`. */
+function corruptionProblem(id: string, members: readonly MemberView[]): Problem {
+  if (id === "0")
+    return {
+      text: "The data of the members differ, and no majority agrees: writes are refused",
+      advice:
+        "Compare them: quorate endpoint hashkv --cluster. Keep a member whose data are right, and rebuild each other one: quorate member repair NAME. Then end the alarm: quorate alarm disarm",
+    };
+  const member = members.find((one) => one.id === id);
+  if (member === undefined)
+    return {
+      text: "A removed member had other data than the others",
+      advice: "Writes are refused until you end its alarm: quorate alarm disarm",
+    };
+  return {
+    text: `${shownName(member)} has other data than the others`,
+    advice: `Writes are refused. Rebuild it from the others: quorate member repair ${BigInt(id).toString(16)}`,
+  };
+}
+
 /** One problem for each reason: members mostly have the same flags. */
 function exposureProblems(members: readonly MemberView[]): readonly Problem[] {
   return [...new Set(members.flatMap(({ peerExposure }) => peerExposure ?? []))].map((reason) => {
     const names = members.filter(({ peerExposure }) => peerExposure === reason).map(shownName);
     return {
       text: `The peer port of ${names.join(", ")} admits clients: ${reason}`,
-      advice:
-        "They can read and write all data there. Use peer TLS with a --peer-trusted-ca-file that signs only the certificates of members, or with --peer-cert-allowed-cn",
+      advice: `They can read and write all data there. ${blockerAdvice.peer_port}`,
     };
   });
 }
@@ -127,7 +138,8 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
     if (syncP99Ms >= slowSyncMs)
       problems.push({
         text: `${shownName(member)} waits for its disk: one write in a hundred takes more than ${Math.round(syncP99Ms)} ms`,
-        advice: "Find what else writes to this disk (iostat -x 1), or give the log its own disk: --wal-dir",
+        advice:
+          "Find what else writes to this disk (iostat -x 1), or give the log its own disk: stop the member, move member/wal there, and name it in --wal-dir",
       });
   }
   problems.push(...cpuProblems(members, callers));

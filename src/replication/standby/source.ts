@@ -162,7 +162,7 @@ export class ClusterSource implements Source {
       const isReplaced = supersedes(this.deps.remembered().timelines, histories);
       if (role === "handed over" ? isElsewhere || isReplaced : isElsewhere && isReplaced) {
         const there = `the cluster at ${endpoint} is a former primary, and the standby keeps its own data`;
-        throw new Error(`${there}; to choose another primary: quorate standby follow`);
+        throw new Error(`${there}; to choose another primary: quorate standby follow URL`);
       }
       return histories;
     }
