@@ -41,7 +41,7 @@ test("a member that was restored beside a cluster with data is not forced", asyn
   await m0.restore(await snapshot("saved"));
   await m0.start();
   await expect.poll(m0.why).toContain("m0 is not in the cluster");
-  const repair = await advised(m1.why, "rebuild it: quorate member repair …");
+  const repair = await advised(m1.why, "rebuild it: quorate member repair …", "Look at its --data-dir");
   expect(await m0.why()).not.toContain("member force");
   const { dataId } = intactLineage(join(m0.dataDir, "member"))!;
   await expect(m0.type(`member force ${dataId}`)).rejects.toThrow("has not received the data");
@@ -95,7 +95,25 @@ test("a removed member beside a cluster of its successors joins it once its data
   await m0.wipe();
   await m0.start(`--initial-cluster=${listOf(m0)}`);
   await m0.put("new");
-  const { text } = await advised(m1.why, "is not shown to be its own");
+  const { text } = await advised(m1.why, "the cluster of … is not shown to be its own");
   await m1.start(...(await advised(text, "--discard-data=…")).flags);
   await expect.poll(m1.why).toContain("the cluster has its size");
+});
+
+test("a member with authentication joins a forced cluster without it once its data are named", async () => {
+  const { all, bootstrap } = await planMembers("auto");
+  const [m0, m1, m2] = all;
+  await bootstrap("--bcrypt-cost=4");
+  await m0.stop();
+  await m1.put("later");
+  for (const line of ["user add root:pw", "auth enable"]) await m1.type(line);
+  await m2.serves("later", "--user=root:pw");
+  await stop(m1, m2);
+  await m0.start();
+  await type((await advised(m0.why, "quorate member force …")).command);
+  await m0.serves("old");
+  await m2.start();
+  const { text } = await advised(m2.why, "Anybody may have forced it");
+  await m2.start(...(await advised(text, "--discard-data=…")).flags);
+  await m2.serves("old");
 });

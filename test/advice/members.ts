@@ -1,5 +1,5 @@
 /** Members in the process of a test, with the flags of the command line. They end with the test. */
-import { rm } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
@@ -44,6 +44,14 @@ export class Member {
     server.start().catch(ended);
   }
 
+  async startDamaged(): Promise<void> {
+    await this.stop();
+    const path = join(this.dataDir, "member/store/active");
+    const bytes = await readFile(path);
+    await writeFile(path, bytes.with(9, bytes[9]! ^ 1));
+    await this.start();
+  }
+
   async stop(): Promise<void> {
     await this.server?.stop();
   }
@@ -67,6 +75,15 @@ export class Member {
     const typed = (line: string) => () => this.type([line, "--command-timeout=1s", ...flags].join(" "));
     await this.until(typed("get key --print-value-only"), value && `${value}\n`);
     await expect.poll(typed("endpoint status -w fields")).toContain('"IsLearner" : false');
+  }
+
+  /** Types a `member repair` at `other`, and starts this member once that waits for it. An embedded one does not restart by itself. */
+  async repairBy(command: readonly string[], other: Member, ...flags: readonly string[]): Promise<void> {
+    const restart = async (): Promise<void> => {
+      await expect.poll(() => other.type("member list")).toMatch(/unstarted.*true/);
+      await this.start(...flags);
+    };
+    await Promise.all([type(command, other.url), restart()]);
   }
 
   async restore(file: string): Promise<void> {

@@ -8,6 +8,7 @@ import { expect, test } from "vitest";
 import { within } from "../../cluster-test/within.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { AlarmType } from "../../src/gen/etcdserver.js";
+import { advised, whyAt } from "../support/advice.js";
 import { runToEnd } from "../support/child-process.js";
 import {
   clientEndpoint,
@@ -31,7 +32,7 @@ async function corruptMembers(client: QuorateClient): Promise<readonly bigint[]>
 }
 
 /** Resolves when the member logs what to do about `badId`. An earlier line names nobody if a member had not answered yet. */
-async function advised({ process }: RunningMember, badId: bigint): Promise<void> {
+async function logsAdvice({ process }: RunningMember, badId: bigint): Promise<void> {
   const isAdvice = (line: string): boolean =>
     line.includes("alarm CORRUPT: ") && line.includes(`member ${badId.toString(16)} differ`);
   await within(patienceMs, "the advice", process.stderr.waitFor("the advice", isAdvice));
@@ -90,7 +91,7 @@ test("the wrong member is named, also while it leads, and all work again when it
     const wrong = start(bad, initialMembers, "--corrupt-check-time=500ms");
     await wrong.healthy();
     await lead(bad);
-    await advised(wrong, badId);
+    await logsAdvice(wrong, badId);
     await expect.poll(() => corruptMembers(client)).toEqual([badId]);
 
     await expect(client.kv.put("d", "1")).rejects.toThrow("etcdserver: corrupt cluster");
@@ -113,12 +114,11 @@ test("the wrong member is named, also while it leads, and all work again when it
     await leaderLogged(started, "compaction hash mismatch");
     await expect.poll(() => corruptMembers(client)).toEqual([badId]);
 
+    const { command } = await advised(() => whyAt(clientEndpoint(good)), "Rebuild it from the others");
     // The wrong member takes the command itself. Its process goes on under another id.
     const repaired = await runToEnd(join(repositoryRoot, "bin/etcdctl"), [
       `--endpoints=${clientEndpoint(bad)}`,
-      "member",
-      "repair",
-      badId.toString(16),
+      ...command.slice(1),
     ]);
     expect(repaired.stdout + repaired.stderr).toMatch(
       /^Member +[0-9a-f]+ added as learner to cluster.*it is rebuilt/s,

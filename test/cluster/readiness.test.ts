@@ -1,5 +1,6 @@
 /** Readiness after a start. If these fail, a rollout that waits for /readyz takes the cluster down. */
 import { expect, onTestFinished, test } from "vitest";
+import { advised } from "../support/advice.js";
 import { writeTlsFiles } from "../support/certificates.js";
 import { advertisedPeerUrl, type RunningMember } from "../support/cluster.js";
 import { startLateLink } from "../support/late-link.js";
@@ -64,15 +65,24 @@ test("a member that only its flags move to TLS is not ready, and why advises no 
   const { stdout } = await quorate(first, "why");
   expect(stdout).toContain(`m3 ${unreachable}`);
   expect(stdout).not.toContain("member force");
+  await advised(stdout, "restart it with the earlier ones");
   for (const at of all) await restart(at);
   await ready();
 });
 
 test("members with both URLs in the member list move to TLS one at a time, and are rebuilt there", async () => {
   const { running, clients, certificates, http, https, withTls, restart, ...cluster } = await started();
+  const { command } = await advised(
+    (await quorate(running[0]!, "why")).stdout,
+    "Store a second URL for each",
+  );
   const update = async (urls: (at: number) => string) => {
     for (const at of all) {
-      const result = await quorate(running[0]!, "member", "update", `m${at + 1}`, `--peer-urls=${urls(at)}`);
+      const filled = command
+        .join(" ")
+        .replace("NAME", `m${at + 1}`)
+        .replace("HTTP-URL,HTTPS-URL", urls(at));
+      const result = await quorate(running[0]!, ...filled.split(" ").slice(1));
       expect(result).toMatchObject({ code: 0 });
     }
   };

@@ -7,6 +7,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { run } from "../cli/fake-host.js";
+import { advised, type } from "../support/advice.js";
 import {
   advertisedPeerUrl,
   type ClusterPlan,
@@ -117,10 +118,11 @@ test("a lost member that is restored from a backup and started beside the others
   expect(refusals).toHaveLength(1);
 
   // The command of the advice rebuilds it.
-  const [, id = ""] = /member repair (\w+)/.exec(told)!;
-  const repair = ["member", "repair", id, `--endpoints=${clientEndpoint(m1)}`];
-  const { exitCode, error } = await run(repair, { program: "quorate" });
-  expect(exitCode, error).toBe(0);
+  const { command } = await advised(
+    (await why(m3)).replaceAll("'", '"'),
+    'run "etcdctl member repair …" at a member that has kept',
+  );
+  await type(command, clientEndpoint(m1));
   await healthy(m3);
   expect(await ctl(m3, "get", "", "--prefix", "--keys-only", "--consistency=s")).toBe("a\n\nb\n\nc\n\n");
 });
@@ -138,7 +140,7 @@ test("members restored from one backup are a cluster; those restored from their 
   await restore(m1, first);
   await restore(m2, second);
   start(m1, m2);
-  await logs(m1, "was not restored from the same backup");
+  await advised(await logs(m1, "was not restored from the same backup"), "restore all members from one file");
   await stop(m1, m2);
   wipe(m1, m2);
   for (const member of plan.members) await restore(member, first);
@@ -190,8 +192,8 @@ test("a second bootstrap stops when the survivor answers, and the advice brings 
   }
   await expect(ctl(m1, "member", "repair", "m3")).rejects.toThrow("repair refused");
   await logs(m3, "restart m3 once");
-  for (const member of [m1, m3])
-    expect(await whyAt(member)).toContain("restart m3 once with --force-new-cluster");
+  await advised(await whyAt(m1), "restart … once with --force-new-cluster");
+  const force = await advised(await whyAt(m3), "once with --force-new-cluster");
   const discard = discardFlagIn(await whyAt(m1));
 
   await stop(m2, m3);
@@ -200,7 +202,7 @@ test("a second bootstrap stops when the survivor answers, and the advice brings 
   await expect(ctl(m1, "get", "new", "--consistency=s")).rejects.toThrow("earlier cluster");
 
   // The flag names no data of m3, so all members can have it.
-  await restart(m3, "--force-new-cluster", discard);
+  await restart(m3, ...force.flags, discard);
   await healthy(m3);
   await restart(m1, discard);
   await follow(await logs(m1, "bootstraps no other"));
@@ -213,7 +215,7 @@ test("a second bootstrap serves again once it has removed the survivor, which ke
   const [m1, , m3] = await bootstrapTwice();
   start(m3);
   await logs(m1, "stopped serving");
-  await follow(await whyAt(m1));
+  await type((await advised(await whyAt(m1), "quorate member remove …")).command);
   await healthy(m1);
   expect(await ctl(m1, "get", "", "--prefix")).toBe("new\n1\n");
   await expect.poll(() => whyAt(m3)).toContain("The data of m3 belong to another cluster");

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { waitingProblems } from "../../src/cli/top/waiting-problems.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
+import { advised } from "../support/advice.js";
 import { planEmbedded } from "../support/embedded-plan.js";
 import { freePorts } from "../support/ports.js";
 
@@ -138,6 +139,9 @@ test("a lost primary restores itself only if an operator names the revision, bec
   await standby.stop();
   await primary.stop();
   await rm(path("m0"), { recursive: true });
-  expect(await reason({ ...flags, restoreAsPrimary: "1" })).toContain(`another site (${endpoint})`);
+  const said = await reason({ ...flags, restoreAsPrimary: "1" });
+  expect(said).toContain(`another site (${endpoint})`);
+  const advice = await advised(said, "start all with --restore-as-primary=…");
+  expect(advice.flags).toEqual([`--restore-as-primary=${revision}`]);
   await create(0, { ...flags, restoreAsPrimary: String(revision) }).start();
 });

@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { RawClient } from "../net/api/raw-client.js";
+import { advised } from "../support/advice.js";
 import { runToEnd, TestProcess } from "../support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { isLeftOut } from "../support/leave-out.js";
@@ -105,11 +106,10 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await logs(members[2]!, "paused replication");
     // It notices that without a request that waits, so that its watches move.
     await expect.poll(async () => (await members[2]!.get("/metrics")).body).toContain('{cause="lagging"} 1');
-    const advised = /revision\s+from\s+etcdctl\s+([^.]+)/;
+    const { command } = await advised(() => quorate(roomy, "why"), "etcdctl get any -w fields");
     await expect
       .poll(async () => {
-        const command = advised.exec(await quorate(roomy, "why"))![1]!.split(/\s+/);
-        const fields = await quorate(members[2]!, ...command);
+        const fields = await quorate(members[2]!, ...command.slice(1));
         return fields.includes(`"Revision" : ${await statusField(roomy, "Revision")}\n`);
       })
       .toBe(true);

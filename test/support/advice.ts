@@ -29,7 +29,7 @@ export async function advised(
     expect(text).toMatch(pattern);
   }
   const [rest = ""] = text.slice(text.search(patternOf(phrase))).split("\n");
-  const [clause = ""] = rest.split(/[.;)](?: |$)/);
+  const [clause = ""] = rest.split(/(?!^)[.;)](?: |$)/);
   return {
     text,
     command: stepsIn(rest).find((step) => step.kind === "command")?.words ?? [],

@@ -25,12 +25,12 @@ export async function planEmbedded(count: number) {
     servers.push(server);
     return server;
   };
-  /** Starts m0, and stops it when it waits. */
+  /** Starts m0, and stops it when it waits. Returns the reason and the advice. */
   const reason = async (flags: Partial<ServerOptions> = {}): Promise<string> => {
     let said = "";
-    const warn = (_caller: string, text: string): void => {
+    const warn = (_caller: string, text: string, fields?: { readonly advice?: unknown }): void => {
       if (!text.startsWith("m0 waits") || text.includes("it is restoring")) return;
-      said = text;
+      said = `${text}\n${fields?.advice}`;
       void server.stop();
     };
     const server = create(0, { ...flags, logger: { ...silentLogger, warn } });

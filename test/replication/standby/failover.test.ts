@@ -6,6 +6,7 @@ import { LiveCopies } from "../../../src/client/live/live-copies.js";
 import type { LiveSource } from "../../../src/client/live/live-source.js";
 import { startCluster } from "../../../src/embedded/testing.js";
 import { startProxy } from "../../client/breaking-proxy.js";
+import { advised, type } from "../../support/advice.js";
 import { patienceMs } from "../../support/patience.js";
 import {
   caughtUp,
@@ -92,7 +93,8 @@ test("a standby that is down delays the start of its primary, which reports it u
   await expect
     .poll(() => typed(primary, "why"))
     .toContain(`cannot reach the other site at ${standby.endpoint}`);
-  expect(await typed(primary, "standby", "forget", standby.endpoint)).toContain("Forgot");
+  const { command } = await advised(await typed(primary, "why"), "If that site is gone for good");
+  expect(await type(command, primary.endpoint)).toContain("Forgot");
   await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
   expect(await typed(primary, "standby", "forget", standby.endpoint)).toMatch(
     /^This cluster knows no site at/,
@@ -112,11 +114,13 @@ test("a demoted cluster is reported as no standby, is not promoted, and resumes 
   expect(await (await fetch(`${first.endpoint}/metrics`)).text()).toContain(
     "quorate_standby_failover_risks 1",
   );
-  expect(await typed(standby, "standby", "promote")).toMatch(/^Error: .*quorate standby resume/);
+  const refusal = await typed(standby, "standby", "promote");
+  expect(refusal).toMatch(/^Error: /);
+  const resume = await advised(refusal, "to let it accept writes again");
   expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
   await expect.poll(() => outcomeOfPut(standby.client())).toContain("handed over");
   await first.stop();
-  expect(await typed(standby, "standby", "resume")).toContain("Writes resumed");
+  expect(await type(resume.command, standby.endpoint)).toContain("Writes resumed");
   await standby.client().kv.put("probe", "");
 });
 
@@ -175,6 +179,7 @@ test("a cluster without a login at the other site says so beforehand, and follow
   const standby = await server({ standbyOf: [primary.endpoint], standbyUser: "root:pw" });
   await replicated(primary.client(login), standby.endpoint);
   await expect.poll(() => typed(primary, "why", "--user=root:pw")).toMatch(/cannot log in.*--standby-user/s);
+  await advised(await typed(primary, "why", "--user=root:pw"), "Give both sites the same --standby flags");
 
   await standby.client(login).standby.promote({ afterLastWrite: true });
   const follow = ["standby", "follow", standby.endpoint, "--user=root:pw"];

@@ -4,6 +4,7 @@ import { switchOver } from "../../../cluster-test/standby.js";
 import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Switchover } from "../../../src/replication/standby/switchover.js";
+import { advised, type } from "../../support/advice.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {
@@ -51,10 +52,11 @@ test("the repeated command and `why` advise a promotion, however long ago the pr
   await expect
     .poll(async () => (await client.standby.status()).ageMs)
     .toBeGreaterThan(standbyLimits.nearMsMax);
-  expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain(
-    "has handed over already",
-  );
+  const refusal = await typed(standby, "standby", "promote", "--after-last-write");
+  expect(refusal).toContain("has handed over already");
   expect(await typed(standby, "why")).toContain("if no site is one, complete the switchover");
+  await type((await advised(refusal, "if no other site was promoted since")).command, standby.endpoint);
+  await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
 });
 
 test.for([

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
+import { advised, type } from "../../support/advice.js";
 import { caughtUp, lastingSite, outcomeOfPut, replicated, roleOf, server, typed } from "./sites.js";
 
 /** A primary and its standby with the key "new", and a snapshot without it. */
@@ -44,10 +45,11 @@ async function typeAdvice(
   loss = "lacks 1 of this standby's writes",
 ): Promise<void> {
   await expect.poll(() => typed(standby, "standby", "status")).toContain(loss);
-  const advice = new RegExp(`quorate (standby ${verb} .*?endpoints=\\S*\\d)`).exec(
-    await typed(standby, "why"),
-  );
-  expect(await run(advice![1]!.split(" "), { program: "quorate" })).toMatchObject({ exitCode: 0 });
+  const why = await typed(standby, "why");
+  const { command } = await (verb === "follow"
+    ? advised(why.replace(/.*promote --endpoints/s, ""), "quorate standby follow … --endpoints=…")
+    : advised(why, ": quorate standby promote --endpoints=…"));
+  await type(command);
 }
 
 test("a primary that returns beside its restored copy continues, until that is promoted by force", async () => {
@@ -62,6 +64,22 @@ test("a primary that returns beside its restored copy continues, until that is p
 
   await returned.client().standby.promote({ force: true });
   await returned.client().kv.put("probe", "");
+});
+
+test.for(["this", "that"] as const)("the advice for a split brain keeps %s cluster", async (choice) => {
+  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+  await Promise.all([a.stop(), b.stop()]);
+  const [copy, returned] = [await restore(atB), await server(atA)];
+  await expectSplitBrain(returned, copy);
+  const why = await typed(returned, "why");
+  const { command } = await (choice === "this"
+    ? advised(why, "To keep this one")
+    : advised(why, "To keep that one"));
+  await type(command);
+  const [kept, other] = choice === "this" ? [returned, copy] : [copy, returned];
+  await kept.client().kv.put("later", "");
+  await expect.poll(() => has(other, "later")).toBe(true);
+  expect(await has(other, "new")).toBe(choice === "this");
 });
 
 test("an abandoned failover does not stop a restored primary, and a forced promotion revokes it", async () => {
