@@ -44,20 +44,20 @@ export function queueHandshake(socket: Socket, sinceMs: number, begin: () => voi
 }
 
 /**
- * How long the oldest new connection has waited behind clients that keep their connections, as lease holders do after a restart.
- * Connections that come and go do not count, because one client can keep the queue long with them for ever. Example: in a wait of 8 s, 400
- * connections have passed, and 100 of them are still open. That counts as 2 s.
+ * How long the oldest new connection has waited, if it was mostly behind clients that keep their connections, as lease holders do after a
+ * restart. Otherwise 0, because one client can keep the queue long for ever with connections that come and go.
  */
 export function handshakeBacklogMs(): number {
   const [oldest] = waiting;
   const nowMs = performance.now();
   const sinceMs = Math.max(oldest?.sinceMs ?? acceptingSinceMs ?? nowMs, nowMs - http2Limits.dialMsMax);
-  let backlogMs = 0;
+  let stayingMs = 0;
   for (const earlier of passed) {
     if (earlier.toMs <= sinceMs) passed.delete(earlier);
-    else backlogMs += earlier.toMs - Math.max(earlier.fromMs, sinceMs);
+    else stayingMs += earlier.toMs - Math.max(earlier.fromMs, sinceMs);
   }
-  return backlogMs;
+  const waitMs = nowMs - sinceMs;
+  return 2 * stayingMs > waitMs ? waitMs : 0;
 }
 
 async function watchAccepting(): Promise<void> {

@@ -43,7 +43,7 @@ export interface Surroundings {
   readonly idleMs: () => number;
   /** Turns that its event loop has made. Always 0 where Node.js does not count them. */
   readonly turnCount: () => number;
-  /** For how long clients that keep their connections have queued for TLS handshakes (http2/handshake-queue.ts); 0 if none waits. */
+  /** How long the oldest new connection has waited for its TLS handshake; 0 unless it waits behind clients that keep their connections. */
   readonly handshakeBacklogMs: () => number;
   /** Must give other numbers at each start. */
   readonly random: Random;

@@ -65,21 +65,19 @@ test.each([
 );
 
 test.each([
-  ["all", 1, 2_000],
-  ["a quarter", 4, 500],
-  ["none", 1_000, 0],
-])(
-  "a wait of 2 s behind clients of which %s stay is a backlog of that part",
-  async (_name, every, backlogMs) => {
-    const { arrive } = busyServer(10);
-    const begun = Array.from({ length: 102 }, (_, at) => arrive(10, (at + 1) % every === 0));
-    await begun[100];
-    await nextTurn();
-    expect(Math.abs(handshakeBacklogMs() - backlogMs)).toBeLessThanOrEqual(40);
-    await Promise.all(begun);
-    expect(handshakeBacklogMs()).toBe(0);
-  },
-);
+  [4, 2_000],
+  [3, 2_000],
+  [1, 0],
+  [0, 0],
+])("a wait of 2 s behind clients of which %i in 4 stay is a backlog of %i ms", async (staying, backlogMs) => {
+  const { arrive } = busyServer(10);
+  const begun = Array.from({ length: 102 }, (_, at) => arrive(10, at % 4 < staying));
+  await begun[100];
+  await nextTurn();
+  expect(Math.abs(handshakeBacklogMs() - backlogMs)).toBeLessThanOrEqual(40);
+  await Promise.all(begun);
+  expect(handshakeBacklogMs()).toBe(0);
+});
 
 test("connections that wait in the kernel are a backlog, also while the open ones close", async () => {
   const { arrive, sockets } = busyServer(100);

@@ -99,7 +99,8 @@ describe.each([
 ])("a queue of handshakes at %s", (_name, at) => {
   test("lets a client renew late, and leaves no delay behind", () => {
     const { cluster, waitsMs, pass, lifeMs } = start();
-    for (; waitsMs[at]! < 10_000; pass(tickMs)) waitsMs[at]! += tickMs;
+    waitsMs[at] = 2 * electionTimeoutMs;
+    pass(10_000);
     waitsMs[at] = 0;
     pass(2_000);
     expect(cluster.renew(7n)).toBe(5);
@@ -110,8 +111,7 @@ describe.each([
 
   test.each([
     [electionTimeoutMs, 0],
-    [2 * electionTimeoutMs, 4 * electionTimeoutMs],
-    [expiryDelayMsMax, expiryDelayMsMax],
+    [2 * electionTimeoutMs, expiryDelayMsMax],
   ])("that always takes %i ms delays an expiry by %i ms", (waitMs, delayMs) => {
     const { waitsMs, lifeMs } = start();
     waitsMs[at] = waitMs;
@@ -127,8 +127,9 @@ test("a keep-alive that has waited in its socket during a long turn renews its l
 });
 
 test("a short backlog at one member does not cut the delay that another one needs", () => {
-  const { waitsMs, lifeMs } = start();
-  waitsMs.splice(0, 3, 1_500, 5_000, 2_000);
+  const { cluster, leader, lifeMs } = start();
+  for (const delayMs of [3_000, 10_000, 4_000])
+    leader.core.leases.delayExpiry(delayMs, cluster.nowMs + 60_000);
   expect(lifeMs(7n)).toBe(5_000 + tickMs + 10_000);
 });
 

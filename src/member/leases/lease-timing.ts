@@ -6,10 +6,10 @@ import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 
 /**
- * A wait delays expiries by this multiple of its length, however long the overload lasts. A keep-alive waits for the turn in which it
- * arrives, and for the one that forwards or answers it.
+ * Long turns delay expiries by so many of them, however long the overload lasts. A keep-alive waits for the turn in which it arrives, and
+ * for the one that forwards or answers it.
  */
-const delayPerWait = 2;
+const keepAliveTurns = 2;
 
 export class LeaseTiming {
   private readonly electionMs: number;
@@ -32,21 +32,24 @@ export class LeaseTiming {
 
   private tick(nowMs: number): void {
     const { core, handshakeBacklogMs } = this.deps;
-    // Keep-alives wait in their sockets during a long turn, and at their clients during a handshake.
-    const waitMs = Math.max(nowMs - this.tickedMs, handshakeBacklogMs());
+    const turnMs = nowMs - this.tickedMs;
     this.tickedMs = nowMs;
     const hasLeases = core.state.leases.count > 0;
     const usesWindow = hasLeases && core.raft.state.role === "leader" && this.isQuorumDistant();
     core.leases.window.resize(usesWindow ? this.lowestExtensionMs() : 0);
-    // The shortest lease has an election timeout left when its client renews it.
-    if (hasLeases && waitMs > this.electionMs) this.reportBacklog(waitMs, nowMs);
+    if (!hasLeases) return;
+    // Keep-alives wait at their clients during a handshake, and in their sockets during a long turn.
+    // The shortest lease has an election timeout left when its client renews it. The wait for a handshake does not bound the delay that
+    // its client needs: that may be its second attempt.
+    if (handshakeBacklogMs() > this.electionMs) this.reportBacklog(expiryDelayMsMax, nowMs);
+    else if (turnMs > this.electionMs)
+      this.reportBacklog(Math.min(Math.ceil(keepAliveTurns * turnMs), expiryDelayMsMax), nowMs);
   }
 
-  private reportBacklog(waitMs: number, nowMs: number): void {
+  private reportBacklog(delayMs: number, nowMs: number): void {
     const { core, peers } = this.deps;
     const { memberId, renewalTimeoutMs } = this.options;
     const { leader } = core.raft.state;
-    const delayMs = Math.min(Math.ceil(delayPerWait * waitMs), expiryDelayMsMax);
     if (leader === memberId) core.leases.delayExpiry(delayMs, nowMs);
     else if (leader !== noMember && nowMs - this.reportedMs >= this.electionMs / 2) {
       this.reportedMs = nowMs;
