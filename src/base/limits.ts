@@ -331,6 +331,8 @@ export const limits = {
   leaseRevokesInFlightMax: 2_048,
   /** Pause before a revoke that could not be applied (CORRUPT alarm) is proposed again, in ms. */
   leaseRevokeRetryMs: 5_000,
+  /** No lease ends later than this for a backlog, ms. gRPC's clients wait 20 s for a handshake, and must be able to try again. */
+  leaseExpiryDelayMsMax: 30_000,
   /**
    * Keep-alives that wait for the end of one lease. While it cannot end (CORRUPT alarm), clients try again and again. The oldest
    * are forgotten, as their time limit has passed.

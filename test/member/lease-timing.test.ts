@@ -1,8 +1,8 @@
 /** Leases at a distance and under a backlog. If this fails, live clients lose their leases, or a lease ends before its promised time. */
 import { describe, expect, test } from "vitest";
+import { limits } from "../../src/base/limits.js";
 import { encodeLeaseId } from "../../src/core/apply/lease-requests.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
-import { expiryDelayMsMax } from "../../src/core/lease/lease-countdowns.js";
 import type { PeerState } from "../../src/core/ports/peer-transport.js";
 import { LeaseTiming } from "../../src/member/leases/lease-timing.js";
 import { rpcCodecs } from "../../src/net/peer/rpc-codecs.js";
@@ -34,7 +34,8 @@ function start(about: (id: bigint) => Partial<PeerState> = () => ({})) {
   };
   const lifeMs = (id: bigint): number => {
     const sinceMs = cluster.nowMs;
-    while (leader.leases.exists(id) && cluster.nowMs - sinceMs < 2 * expiryDelayMsMax) pass(tickMs);
+    while (leader.leases.exists(id) && cluster.nowMs - sinceMs < 2 * limits.leaseExpiryDelayMsMax)
+      pass(tickMs);
     return cluster.nowMs - sinceMs;
   };
   cluster.elect(leader);
@@ -111,7 +112,7 @@ describe.each([
 
   test.each([
     [electionTimeoutMs, 0],
-    [2 * electionTimeoutMs, expiryDelayMsMax],
+    [2 * electionTimeoutMs, limits.leaseExpiryDelayMsMax],
   ])("that always takes %i ms delays an expiry by %i ms", (waitMs, delayMs) => {
     const { waitsMs, lifeMs } = start();
     waitsMs[at] = waitMs;
@@ -149,5 +150,5 @@ test("turns that are always long keep a live holder's lease, and delay a dead on
 test("the leader learns the delay that a member asks for, and gives release 0.5.0, which names none, the longest", () => {
   const { encodeRequest, decodeRequest } = rpcCodecs.delayExpiry;
   expect(decodeRequest(encodeRequest(2_400))).toBe(2_400);
-  expect(decodeRequest(new Uint8Array())).toBe(expiryDelayMsMax);
+  expect(decodeRequest(new Uint8Array())).toBe(limits.leaseExpiryDelayMsMax);
 });

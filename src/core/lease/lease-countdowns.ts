@@ -32,9 +32,6 @@ import type { LeaseMetrics } from "./lease-metrics.js";
 import type { KeptSeconds } from "./renewal.js";
 import { type RenewalAnswer, WaitingKeepAlives } from "./waiting-keep-alives.js";
 
-/** No lease ends later than this for a backlog. gRPC's clients wait 20 s for a handshake, and must be able to try again. */
-export const expiryDelayMsMax = 30_000;
-
 export class LeaseCountdowns {
   private isLeading = false;
   /** Counts how often this member became leader. Countdowns of an earlier era are void. */
@@ -163,7 +160,7 @@ export class LeaseCountdowns {
   /** `nowMs` is the time now, on a monotonic clock. `wantedDelayMs`: the delay that the backlogs since the last tick call for. */
   tick(nowMs: number, wantedDelayMs = 0): void {
     const passedMs = Math.max(0, Math.floor(nowMs) - this.nowMs);
-    const grownMs = Math.min(this.delayMs + passedMs, wantedDelayMs, expiryDelayMsMax);
+    const grownMs = Math.min(this.delayMs + passedMs, wantedDelayMs, limits.leaseExpiryDelayMsMax);
     const delayMs = this.isLeading ? Math.max(grownMs, this.delayMs - passedMs) : 0;
     this.nowMs += passedMs;
     this.dueMs = this.nowMs - delayMs;

@@ -1,5 +1,5 @@
 /** Tells the leader's core what its timing of leases depends on: how far away its quorum is, and whether the members can listen. */
-import { expiryDelayMsMax } from "../../core/lease/lease-countdowns.js";
+import { limits } from "../../base/limits.js";
 import { isDistant } from "../../core/member/leader-leases.js";
 import { noMember } from "../../core/raft/message.js";
 import type { PartContext } from "../context.js";
@@ -41,9 +41,9 @@ export class LeaseTiming {
     // Keep-alives wait at their clients during a handshake, and in their sockets during a long turn.
     // The shortest lease has an election timeout left when its client renews it. The wait for a handshake does not bound the delay that
     // its client needs: that may be its second attempt.
-    if (handshakeBacklogMs() > this.electionMs) this.reportBacklog(expiryDelayMsMax, nowMs);
+    if (handshakeBacklogMs() > this.electionMs) this.reportBacklog(limits.leaseExpiryDelayMsMax, nowMs);
     else if (turnMs > this.electionMs)
-      this.reportBacklog(Math.min(Math.ceil(keepAliveTurns * turnMs), expiryDelayMsMax), nowMs);
+      this.reportBacklog(Math.min(Math.ceil(keepAliveTurns * turnMs), limits.leaseExpiryDelayMsMax), nowMs);
   }
 
   private reportBacklog(delayMs: number, nowMs: number): void {

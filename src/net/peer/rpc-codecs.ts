@@ -2,9 +2,9 @@
  * The messages of each RPC in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
 
+import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
-import { expiryDelayMsMax } from "../../core/lease/lease-countdowns.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import { changeRefusals, type MemberChange } from "../../core/membership/change.js";
 import { fromStoredMember, toStoredMember } from "../../core/membership/member-record.js";
@@ -89,7 +89,7 @@ const forms: {
   delayExpiry: {
     asker: "member",
     toRequest: (delayMs) => ({ delayMs }),
-    fromRequest: ({ delayMs }) => delayMs || expiryDelayMsMax,
+    fromRequest: ({ delayMs }) => delayMs || limits.leaseExpiryDelayMsMax,
     toAnswer: () => ({}),
     fromAnswer: () => undefined,
   },
