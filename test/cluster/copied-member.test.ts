@@ -29,9 +29,10 @@ test.each(["auto", "new"])(
     await logged(copy, isCopy);
     await expect(clients[3]!.kv.put("key", "copy", { timeoutMs: 500 })).rejects.toThrow();
     await logged(running[0]!, `A second process, which advertises ${url(3)}, has a copy of the data of m3`);
-    for (const [asked, who] of [[running[0]!, "A second process"], [copy, "This process"]] as const) {
+    for (const asked of [running[0]!, copy]) {
       const { stdout } = await quorate(asked, "why");
-      expect(stdout).toContain(who);
+      expect(stdout).toContain("has a copy of the data of m3");
+      expect(stdout).not.toContain("does not reach the leader");
       expect(stdout).toContain(`restart it with ${force}`);
     }
 

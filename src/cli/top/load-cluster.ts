@@ -17,7 +17,7 @@ import {
 } from "./cluster-view.js";
 import { safe } from "./lines.js";
 import { busiestOf, paceOf, type Work, workBetween } from "./rates.js";
-import { isConflict } from "./trouble-problems.js";
+import { isConflict, isTwin } from "./trouble-problems.js";
 
 /** A member that hangs must not hold up the others. */
 const answerMsMax = 2_000;
@@ -123,7 +123,8 @@ export class ClusterReader {
   private view(all: readonly Answer[]): TopView {
     const own = all.filter((answer) => this.isOwn(answer));
     // A copy of a member has its id. It was asked on purpose, and may be the only one that knows of the two.
-    const answers = new Map([...own, ...own.filter(isTwin)].map((answer) => [idOf(answer), answer]));
+    const twins = own.filter((answer) => isTwin(answer.status, idOf(answer)));
+    const answers = new Map([...own, ...twins].map((answer) => [idOf(answer), answer]));
     const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
@@ -180,11 +181,6 @@ function maxOf(a: bigint, b: bigint): bigint {
 
 function idOf({ status }: Answer): bigint {
   return status.header!.memberId;
-}
-
-function isTwin(answer: Answer): boolean {
-  const id = idOf(answer).toString(16);
-  return answer.status.troubles.some(({ kind }) => kind?.$case === "twin" && kind.value.member === id);
 }
 
 /** The id of the cluster to which most belong. */

@@ -19,7 +19,7 @@ import {
   toleranceOf,
 } from "./link-problems.js";
 import { membershipProblems } from "./membership.js";
-import { isApart, isConflict, troubleProblems } from "./trouble-problems.js";
+import { isApart, isConflict, isTwin, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
 const lagEntries = 5_000;
@@ -47,6 +47,9 @@ export function problemsOf(
   const problems: Problem[] = [];
   const silent = members.filter(isSilent);
   const said = troubleProblems(members);
+  // The symptoms of a copy are not those of its member.
+  const twins = said.filter(({ kind }) => kind === "twin");
+  if (twins.length > 0 && members.some(({ status, id }) => isTwin(status, BigInt(id)))) return twins;
   // The view then mixes two clusters, so the usual advice could cost the only copy.
   const survivors = said.filter(({ kind }) => kind === "survivor");
   if (survivors.length > 0) return survivors;

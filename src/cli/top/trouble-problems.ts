@@ -36,6 +36,12 @@ export function isConflict(kind: Kind["$case"] | undefined): boolean {
   return kind === "survivor" || kind === "foreign";
 }
 
+/** True if the process that has answered as member `id` says that it is a copy of that member. */
+export function isTwin(status: Pick<MemberStatus, "troubles"> | undefined, id: bigint): boolean {
+  const troubles = status?.troubles ?? [];
+  return troubles.some(({ kind }) => kind?.$case === "twin" && kind.value.member === id.toString(16));
+}
+
 export function isApart(status: MemberStatus): boolean {
   return kindsIn(status).some(({ $case }) => $case === "apart");
 }
