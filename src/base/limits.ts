@@ -320,10 +320,7 @@ export const limits = {
   leaseTtlSecondsMax: 9_000_000_000,
   /** Leases that expire or need a checkpoint, processed in one tick: about 5 ms. The rest waits for the next tick. */
   leaseWakesPerTickMax: 10_000,
-  /**
-   * Leases whose countdown starts in one tick: under 10 ms after a change of leader. The others start one tick later and
-   * live that much longer.
-   */
+  /** Leases whose countdown starts in one tick: under 10 ms after a change of leader. The others start, and end, a tick later. */
   leaseStartsPerTickMax: 10_000,
   /** Revokes of expired leases proposed in one turn: about 4 ms to apply, so that puts do not wait long. */
   leaseRevokesPerTurnMax: 256,
