@@ -96,7 +96,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
   const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
   const lifecycle = openLifecycle(options, {
     reachability: { hasOtherScheme: false },
-    publisher: {},
+    publisher: { clientUrls: ["c"] },
     ...fakeLog(membership),
     core: { state, raft: { state: raft }, applied: 10 },
     cluster,

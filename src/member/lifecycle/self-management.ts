@@ -179,11 +179,11 @@ export class SelfManagement implements MemberLifecycle {
   }
 
   private quorumProblems(): readonly MembershipProblem[] {
-    if (!this.lacksQuorum || !this.hasData || this.deps.identity.isTwin) return [];
     const { core, identity, publisher } = this.deps;
-    const { name, memberId } = this.options;
-    // Without a quorum, the member list lacks new client URLs.
-    const clientUrls = publisher.clientUrls ?? core.state.membership.member(memberId)?.clientUrls;
+    // Without a quorum, the member list lacks new client URLs. Until these are known, no port takes the command.
+    const { clientUrls } = publisher;
+    if (clientUrls === undefined || !this.lacksQuorum || !this.hasData || identity.isTwin) return [];
+    const { name } = this.options;
     const command = forceCommand(identity.origin.dataId, clientUrls);
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;
     // The others probably run with the same mistake, and force would give up their writes.
