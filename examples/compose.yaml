@@ -5,7 +5,7 @@
 name: quorate
 
 x-member: &member
-  image: quorate/etcd:0.5.0
+  image: quorate/etcd:0.5.1
   read_only: true
   restart: unless-stopped
 
