@@ -13,7 +13,12 @@ const waits = "waiting for direct connections to and from m3";
 function setUp(third: PeerState, advertised = "http://u1") {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const members = [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [`http://u${id}`], isLearner: false }));
+  const members = [1n, 2n, 3n].map((id) => ({
+    id,
+    name: `m${id}`,
+    peerUrls: [`http://u${id}`],
+    isLearner: false,
+  }));
   const links = { second: linked, third, brokenAtSecond: [] as bigint[] };
   const cluster = {
     leader: 2n,
@@ -86,11 +91,14 @@ test.each([
   ["http://inside", "u1", true],
   ["http://inside", "inside", false],
   ["https://u1", "u1", false],
-])("a member that advertises %s and is called at %s is ready without calling itself: %s", async (url, dialled, isReady) => {
-  const { member } = setUp(linked, url);
-  member.noteCall(dialled);
-  expect((await member.unready()) === undefined).toBe(isReady);
-});
+])(
+  "a member that advertises %s and is called at %s is ready without calling itself: %s",
+  async (url, dialled, isReady) => {
+    const { member } = setUp(linked, url);
+    member.noteCall(dialled);
+    expect((await member.unready()) === undefined).toBe(isReady);
+  },
+);
 
 test("the only member needs no peer URL", async () => {
   const { member, members } = setUp(withoutLink, "http://new");
