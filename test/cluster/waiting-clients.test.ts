@@ -29,8 +29,12 @@ test("a waiting process makes the gRPC clients that it refuses connect again", a
   expect([...statuses]).toEqual(["14"]);
 });
 
-test("it keeps no connection of the JSON gateway's clients", async () => {
-  const response = await fetch((await waitingProcess()).url("/v3/kv/range"), { method: "POST", body: "{}" });
-  expect(await response.text()).toContain("m1 waits");
-  expect(response.headers.get("connection")).toBe("close");
+test("it refuses JSON calls with a code that their clients repeat elsewhere, and keeps no connection", async () => {
+  const member = await waitingProcess();
+  for (const path of ["/v3/kv/range", "/v3beta/kv/range"]) {
+    const response = await fetch(member.url(path), { method: "POST", body: "{}" });
+    expect(response.status).toBe(503);
+    expect(await response.json()).toEqual({ code: 14, message: expect.stringContaining("m1 waits") });
+    expect(response.headers.get("connection")).toBe("close");
+  }
 });

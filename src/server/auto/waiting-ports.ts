@@ -9,6 +9,7 @@ import type { HttpHandler } from "../../http2/server-contract.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
 import { withAccessControl } from "../../net/api/http/access-control.js";
 import { waitingMetrics } from "../../net/api/http/metrics.js";
+import { refuse } from "../../net/api/json/json-call.js";
 import { noConnection, repeatsUnaryCalls } from "../../net/api/routing/clients.js";
 import { waitingMethods } from "../../net/peer/waiting.js";
 import { connectionOptions } from "../compose-services.js";
@@ -62,6 +63,9 @@ function probes(loop: StartLoop): HttpHandler {
     if (endpoint === "metrics") waitingMetrics(loop.waiting.code, response);
     else if (endpoint === "livez") respondText(response, 200, "ok\n");
     else if (endpoint === "health") respondError(response, 503, JSON.stringify({ health: "false", reason }));
+    // A client of the JSON API goes by the code in the body. Without one, Patroni tries no other member, and demotes its primary.
+    else if (endpoint === "v3" || endpoint === "v3beta")
+      refuse(response, new RpcStatus(StatusCode.Unavailable, reason));
     else respondError(response, 503, reason);
   };
 }
@@ -71,7 +75,7 @@ const anyPath = "/any/Method";
 /** Never answers Unimplemented: a member would take this process for etcd, and a client would not try its next endpoint. */
 class RefusingService extends GrpcService {
   constructor(methods: readonly RpcMethod[], refusal: (call: CallContext) => RpcStatus, logger: Logger) {
-    const refuse: BidiMethod<Uint8Array, Uint8Array> = {
+    const other: BidiMethod<Uint8Array, Uint8Array> = {
       kind: "bidi",
       path: anyPath,
       decode: (bytes) => bytes,
@@ -79,7 +83,7 @@ class RefusingService extends GrpcService {
       handle: (_requests, call) => Promise.reject(refusal(call)),
     };
     const mapError = errorMapper(logger);
-    super({ methods: [...methods, refuse], mapError, receiveBytesMax: limits.peerFrameBytesMax }, undefined);
+    super({ methods: [...methods, other], mapError, receiveBytesMax: limits.peerFrameBytesMax }, undefined);
   }
 
   override find(path: string): ServedMethod | undefined {
