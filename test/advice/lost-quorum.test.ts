@@ -1,4 +1,5 @@
 /** If these fail, the operator of a self-managed cluster without a quorum is sent in a circle, or to a command that is refused. */
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
@@ -32,6 +33,21 @@ test("with passwords, the log of a restored member has the command, which only r
   await advised(m1.why, '"member repair" and "member add" work without one');
   await m0.type(`member add m1 --learner --auto-promote --peer-urls=${m1.peerUrl} --user=root:pw`);
   await m1.serves("saved", "--user=root:pw");
+});
+
+test("with --root-password-file, nobody forces a restored member whose backup has no root", async () => {
+  const { all, path, snapshot } = await planMembers("auto");
+  const [m0] = all;
+  await m0.restore(await snapshot("saved"));
+  await writeFile(path("password"), "pw");
+  const flags = [`--root-password-file=${path("password")}`, "--bcrypt-cost=4"];
+  await m0.start(...flags);
+  const { command } = await advised(m0.logged, "quorate member force …");
+  await expect.poll(m0.why).toContain("member force");
+  const refusal = await ask(command);
+  expect(refusal).toContain("restart this member once with --force-new-cluster");
+  await m0.start(...flags, "--force-new-cluster");
+  await m0.serves("saved", "--user=root:pw");
 });
 
 test("a member that was restored beside a cluster with data is not forced", async () => {

@@ -43,6 +43,8 @@ function requiringAuth(options: { readonly secret: RootSecret; readonly cost: nu
     },
     wrapMethod: (method) => {
       if (method.path === "/etcdserverpb.Auth/AuthDisable") return checked(method, refuseDisabling);
+      if (method.path === "/quorate.v1.Cluster/MemberForce")
+        return checked(method, () => setup?.isEnabled || refuseForcing());
       if (method.path !== "/etcdserverpb.Auth/Authenticate" || method.kind !== "unary") return method;
       const handle: typeof method.handle = (...args) =>
         Promise.resolve(method.handle(...args)).catch(failLogin);
@@ -62,5 +64,11 @@ function requiringAuth(options: { readonly secret: RootSecret; readonly cost: nu
 function refuseDisabling(): never {
   const text =
     "etcdserver: to disable authentication, first restart all members without --root-password-file";
+  throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
+}
+
+/** At a restored member, that command does not wait at the gate. Its backup may have no root, and then anybody would pass. */
+function refuseForcing(): never {
+  const text = `etcdserver: ${notEnabledYet}, so nobody can log in; restart this member once with --force-new-cluster instead`;
   throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
 }
