@@ -122,9 +122,14 @@ export class ClusterReader {
 
   private view(all: readonly Answer[]): TopView {
     const own = all.filter((answer) => this.isOwn(answer));
-    // A copy of a member has its id. It was asked on purpose, and may be the only one that knows of the two.
+    // A copy of a member has its id, and may have put its client URLs into the member list. It counts only if it was asked on purpose.
     const twins = own.filter((answer) => isTwin(answer.status, idOf(answer)));
-    const answers = new Map([...own, ...twins].map((answer) => [idOf(answer), answer]));
+    const named = this.endpoints.map(addressOf);
+    const counted = [
+      ...own.filter((answer) => !twins.includes(answer)),
+      ...twins.filter(({ urls }) => urls.some((url) => named.includes(addressOf(url)))),
+    ];
+    const answers = new Map(counted.map((answer) => [idOf(answer), answer]));
     const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
