@@ -10,7 +10,8 @@ import { MemberLinks } from "../../src/member/cluster/member-links.js";
 function started(brokenLinks: readonly bigint[], ahead: readonly object[] = []) {
   const members = [1n, 2n].map((id) => ({ id, peerUrls: [`u${id}`] }));
   const membership = { members: () => members, member: () => members[0], isRemoved: () => false };
-  const peers = { setPeers: vi.fn(), close: async () => {}, probeUnlinked: async () => ({ brokenLinks }) };
+  const close = vi.fn(async () => {});
+  const peers = { setPeers: vi.fn(), close, probeUnlinked: async () => ({ brokenLinks }) };
   const own = { answer: (_answer: object) => {}, refuse: () => {}, probe: () => {}, changed: () => {} };
   const identity = {
     isTwin: false,
@@ -51,6 +52,14 @@ test.each<[string, bigint[], (given: ReturnType<typeof started>) => void, boolea
   happen(given);
   await nextTurn();
   expect(given.peers.setPeers).toHaveBeenCalledTimes(Number(isLinked));
+});
+
+test("a copy that has opened links closes them when the member answers", async () => {
+  const { links, own, peers } = started([]);
+  links.admit();
+  own.answer({});
+  await nextTurn();
+  expect(peers.close).toHaveBeenCalledOnce();
 });
 
 test("a forced member opens no link to one that the end of its log removes", () => {
