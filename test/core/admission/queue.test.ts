@@ -106,6 +106,21 @@ test("a client that is being refused gets fewer turns", () => {
   expect(serve(5)).toBe("a1 b1 b2 b3 a2");
 });
 
+test.for([
+  ["grpc", true],
+  ["json", false],
+] as const)("a client of %s that keeps missing deadlines is refused on arrival: %s", ([way, isRefused]) => {
+  const { queue, add, serve, refused } = fullQueue("none");
+  for (const nowMs of [995, 1_500]) {
+    add("a", 1, { way });
+    serve(1, nowMs);
+    serve(0, nowMs);
+  }
+  const [late] = add("a1", 1, { way });
+  queue.add({ ...late!, name: "a2", link: undefined }, 1_500);
+  expect(refused.includes("a2")).toBe(isRefused);
+});
+
 test("with the feature off, all calls start in the order of their arrival", () => {
   const { add, serve } = fullQueue("none", false);
   add("a1 a2 a3 b1");

@@ -207,6 +207,8 @@ test("a standby adds no user of its own, and serves once its primary has authent
   const standby = start(0, { rootPasswordFile, standbyOf: urls[1], standbyUser: "root:secret" });
   const read = () => post("kv/range", { key: "aw==", serializable: true });
   await expect.poll(read).toContain("enable it at the primary");
+  // After etcd's error for that, a client would continue without its login.
+  expect(await post("auth/authenticate", { name: "root", password: "secret" })).toContain('"code":14');
   await primary.stop();
   await Promise.all([standby, start(1, { rootPasswordFile })]);
   expect(await read()).toContain("user name is empty");
