@@ -46,8 +46,8 @@ test.each(["auto", "new"])(
 
 test("a forced copy with the old list or URL waits, also while the original member is down", async () => {
   const { start, url, ownList, clients, value } = await copied();
-  const oldUrl = [`--initial-advertise-peer-urls=${url(2)}`, `--initial-cluster=m3=${url(2)}`];
-  for (const flags of [[], oldUrl]) {
+  const oldUrl = `--initial-advertise-peer-urls=${url(2)}`;
+  for (const flags of [[], [oldUrl], [oldUrl, `--initial-cluster=m3=${url(2)}`]]) {
     const copy = start(3, "--name=m3", force, "--election-timeout=10000", ...flags);
     await logged(copy, "force_copy");
     await copy.stop();

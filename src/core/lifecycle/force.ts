@@ -5,7 +5,9 @@
  * | The process                               | Nobody answers with intact data | Somebody does       |
  * |-------------------------------------------|---------------------------------|---------------------|
  * | is at its stored URL, with a shared list  | it forces                       | it ignores the flag |
- * | has another URL, or a list of its own     | it forces                       | it waits            |
+ * | is not found there, or has its own list   | it forces                       | it waits            |
+ *
+ * A copy may share all flags of its member, so only a call shows that a process is at that URL: its own, or that of a peer.
  *
  * A process listens before it asks, so of two that start at once, one hears the other. It also announces a force, and then asks again. So
  * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
@@ -26,6 +28,13 @@ export interface StoredPlace {
   readonly unlistedUrls: readonly string[];
 }
 
+export interface ForceRound extends Hearing {
+  /** How many steps in a row have said "announceForce". */
+  readonly announcements: number;
+  /** True once a call to its stored peer URL has reached this process. A host need not reach its own URL. */
+  readonly isDialled: boolean;
+}
+
 type ForceStep =
   | { readonly kind: "announceForce" }
   | { readonly kind: "wait"; readonly reason: Reason }
@@ -35,9 +44,10 @@ type ForceStep =
 /** A process is silent for a moment, while its member takes over the peer port. That can hide it from one round, but not from two. */
 const announcementsMin = 2;
 
-export function forceStep(place: StoredPlace | undefined, round: Hearing, announcements: number): ForceStep {
-  const { answers, self } = round;
-  const isAway = place !== undefined && !isAtStoredUrl(place, round);
+export function forceStep(place: StoredPlace | undefined, round: ForceRound): ForceStep {
+  const { answers, self, announcements } = round;
+  const where = place === undefined ? "there" : whereabouts(place, round);
+  const isAway = place !== undefined && where === "away";
   // The old members do not call a copy at another URL. Unless its flags name them, they are none of its business.
   const concerned = isAway ? answers.filter(({ at }) => !place.unlistedUrls.includes(at.url)) : answers;
   const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
@@ -46,7 +56,8 @@ export function forceStep(place: StoredPlace | undefined, round: Hearing, announ
   const forcing = holders.filter((heard) => waitingOf(heard)?.isForcing);
   if (forcing.length > 0) return { kind: "wait", reason: reason("forcing", { members: namesOf(forcing) }) };
   const members = namesOf(holders);
-  if (isAway || place?.hasOwnList) return { kind: "wait", reason: reason("force_copy", { members }) };
+  if (where !== "there" || place?.hasOwnList)
+    return { kind: "wait", reason: reason("force_copy", { members }) };
   return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
 }
 
@@ -64,10 +75,15 @@ function hasIntactData(heard: Heard): boolean {
   return waiting === undefined ? heard.kind === "member" : waiting.hasData && !waiting.isDamaged;
 }
 
-/** An answer counts more than the flags, which a copy may share. A host need not reach its own URL. */
-function isAtStoredUrl({ peerUrls, isAdvertised }: StoredPlace, { answers, self }: Hearing): boolean {
+/** Whether this process is at the peer URL in its data. */
+function whereabouts(
+  { peerUrls, isAdvertised }: StoredPlace,
+  { answers, self, isDialled }: ForceRound,
+): "there" | "away" | "unknown" {
   const there = answers.filter(
     ({ kind, at }) => kind !== "silent" && at.address === undefined && peerUrls.includes(at.url),
   );
-  return there.length === 0 ? isAdvertised : there.every((heard) => isSelf(heard, self));
+  if (there.length > 0) return there.every((heard) => isSelf(heard, self)) ? "there" : "away";
+  if (isDialled) return "there";
+  return isAdvertised ? "unknown" : "away";
 }

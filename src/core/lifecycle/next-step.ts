@@ -18,7 +18,7 @@ import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
-import { forceStep, type StoredPlace } from "./force.js";
+import { type ForceRound, forceStep, type StoredPlace } from "./force.js";
 import { claimedUrls } from "./own-urls.js";
 import { type Reason, reason, type reasons } from "./reasons.js";
 import {
@@ -26,7 +26,6 @@ import {
   agreementText,
   clustersIn,
   type Heard,
-  type Hearing,
   listOf,
   membersIn,
   nameOf,
@@ -47,15 +46,13 @@ export interface Policy {
   readonly place?: StoredPlace | undefined;
 }
 
-export interface Round extends Hearing {
+export interface Round extends ForceRound {
   /** Who it is in a new cluster: by its flags, or under its agreement. Undefined after a failure to restore the agreed state. */
   readonly initial?: Start["identity"];
   /** False if the backups were not read lately. */
   readonly isStateFresh: boolean;
   /** True shortly after its removal, while the learner of a repair may still appear. */
   readonly awaitsRepair: boolean;
-  /** How many steps in a row have said "announceForce". */
-  readonly announcements: number;
 }
 
 export type HeardMember = Extract<Heard, { kind: "member" }>;
@@ -123,7 +120,7 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   const isEmpty = disk.kind === "empty";
   if (policy.state === "auto" && isEmpty && disk.hasFiles) return { kind: "clear" };
   if (heard === undefined) return { kind: "ask" };
-  if (disk.kind === "intact") return forceStep(policy.place, heard, heard.announcements);
+  if (disk.kind === "intact") return forceStep(policy.place, heard);
   if (policy.state !== "auto") {
     if (!isEmpty || disk.own !== undefined) return repairOrExit(policy, disk, heard);
     return policy.state === "new" ? asInitial(policy, heard) : asAdded(policy, heard);

@@ -18,3 +18,8 @@ export function claimedUrls(
   const listed = answers.find((heard) => heard.name === self.name && isSelf(heard, self));
   return listed === undefined || peerUrls.includes(listed.at.url) ? peerUrls : [listed.at.url];
 }
+
+/** True if a call to `url` carries this `:authority`, a host and port. */
+export function hasAuthority(url: string, authority: string | undefined): boolean {
+  return authority !== undefined && url.toLowerCase().endsWith(`://${authority}`.toLowerCase());
+}

@@ -56,7 +56,7 @@ export const reasons = {
     not_admitted: ["{refusal}", "It keeps asking the leader"],
     forcing: ["{members} is about to force a new cluster", "If this lasts, read the log there"],
     force_copy: [
-      "it has --force-new-cluster, and other peer URLs or members than in its data, but {members} answered with data",
+      "it has --force-new-cluster, and is not found at its stored peer URL or lists other members than its data, but {members} answered with data",
       "To run a copy as a separate cluster, give it a peer URL of its own, and list only itself in --initial-cluster. If it is the member itself, remove the flag",
     ],
     cluster_silent: ["no member of its cluster answers", keptData],

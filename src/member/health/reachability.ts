@@ -9,6 +9,7 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { hasAuthority } from "../../core/lifecycle/own-urls.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import type { ClusterIdentity } from "../cluster/cluster-identity.js";
@@ -58,8 +59,7 @@ export class MemberReachability implements Reachability {
   /** A peer has reached this process by dialling `authority`, a host and port. */
   noteCall(authority: string): void {
     if (this.calledUrls.size > 0) return;
-    const end = `://${authority}`.toLowerCase();
-    for (const url of this.storedUrls) if (url.toLowerCase().endsWith(end)) this.calledUrls.add(url);
+    for (const url of this.storedUrls) if (hasAuthority(url, authority)) this.calledUrls.add(url);
   }
 
   get urlProblem(): string | undefined {

@@ -13,6 +13,7 @@ import {
   type Start,
   type Step,
 } from "../../core/lifecycle/next-step.js";
+import { hasAuthority } from "../../core/lifecycle/own-urls.js";
 import { type Reason, ReasonError, reason } from "../../core/lifecycle/reasons.js";
 import {
   type Agreement,
@@ -78,6 +79,7 @@ export class StartLoop {
   private stateReadMs = Number.NEGATIVE_INFINITY;
   private hasRestoreFailed = false;
   private announcements = 0;
+  private isDialled = false;
 
   constructor(
     private readonly options: StartOptions,
@@ -103,6 +105,11 @@ export class StartLoop {
       isForcing: this.announcements > 0,
       ...this.record,
     };
+  }
+
+  /** A caller has reached the peer port by dialling `authority`. */
+  noteCall(authority: string | undefined): void {
+    this.isDialled ||= this.options.place?.peerUrls.some((url) => hasAuthority(url, authority)) === true;
   }
 
   /** Answers the leader's callback. */
@@ -132,6 +139,7 @@ export class StartLoop {
       const round = (said: Pick<Round, "answers">) => ({
         ...own,
         ...said,
+        isDialled: this.isDialled,
         awaitsRepair: ports.clock.monotonicMs() < repairUntilMs,
       });
       const hearing = ports.hear(

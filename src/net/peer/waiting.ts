@@ -5,7 +5,7 @@ import type { PeerAnswer, WaitingProcess } from "../../core/lifecycle/waiting.js
 import { PeersDefinition, WaitingResponse } from "../../gen/peer.js";
 import type { GrpcChannel } from "../../http2/client.js";
 import { pathOf } from "../../http2/generated-codec.js";
-import type { RpcMethod, UnaryMethod } from "../../http2/rpc.js";
+import type { CallContext, RpcMethod, UnaryMethod } from "../../http2/rpc.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
 import { type Asking, askThrough } from "./ask.js";
 import { speaksOtherProtocol } from "./refusal-status.js";
@@ -13,10 +13,15 @@ import { rpcCodecs } from "./rpc-codecs.js";
 
 const waitingPath = pathOf(PeersDefinition, "waiting");
 
-export function waitingMethods(loop: Pick<StartLoop, "process" | "confirmJoin">): readonly RpcMethod[] {
+export function waitingMethods(
+  loop: Pick<StartLoop, "process" | "confirmJoin" | "noteCall">,
+): readonly RpcMethod[] {
   const { decodeRequest, encodeAnswer } = rpcCodecs.confirmJoin;
   return [
-    method(waitingPath, () => encode(loop.process)),
+    method(waitingPath, (_bytes, call) => {
+      loop.noteCall(call.metadata(":authority"));
+      return encode(loop.process);
+    }),
     method(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
       const nonce = decodeRequest(bytes);
       return encodeAnswer(loop.confirmJoin(nonce), nonce);
@@ -36,7 +41,7 @@ export async function askProcess(channel: Pick<GrpcChannel, "unary">, asking: As
 
 function method(
   path: string,
-  handle: (bytes: Uint8Array) => Uint8Array,
+  handle: (bytes: Uint8Array, call: CallContext) => Uint8Array,
 ): UnaryMethod<Uint8Array, Uint8Array> {
   const same = (bytes: Uint8Array): Uint8Array => bytes;
   return { kind: "unary", path, decode: same, encode: same, requestBytesMax: limits.peerRpcBytesMax, handle };

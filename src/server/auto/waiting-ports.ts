@@ -36,12 +36,16 @@ export async function openWaitingPorts(
     const { message, details } = waitingStatus(loop.waiting);
     return new RpcStatus(StatusCode.Unavailable, message, details);
   };
+  const peerRefusal = (call: CallContext): RpcStatus => {
+    loop.noteCall(call.metadata(":authority"));
+    return noMember;
+  };
   const common = { ...connectionOptions(config), http: probes(loop) };
   await listeners.open(config.listenPeerUrls, config.peerTls, {
     ...common,
     endpoint: "peer",
     keepaliveMinTimeMs: 0,
-    service: new RefusingService(waitingMethods(loop), () => noMember, logger),
+    service: new RefusingService(waitingMethods(loop), peerRefusal, logger),
   });
   const client = {
     ...common,

@@ -72,6 +72,7 @@ const empty: Own = {
   isStateFresh: true,
   awaitsRepair: false,
   announcements: 0,
+  isDialled: false,
 };
 
 function outcome(own: Own, answers: readonly Heard[] | undefined): string {
@@ -238,7 +239,19 @@ test.each<[string, Own, Heard[] | undefined, string]>([
     [waiting("b", { hasData: true, isDamaged: true })],
     "(start forced)",
   ],
-  ["auto: the member itself", placed({}), [silent("a"), member("b")], "(start force_ambiguous)"],
+  ["auto: the member itself", placed({}), [waiting("a"), member("b")], "(start force_ambiguous)"],
+  [
+    "auto: the member behind a NAT",
+    { ...placed({}), isDialled: true },
+    [silent("a"), member("b")],
+    "(start force_ambiguous)",
+  ],
+  [
+    "auto: a copy with all flags of a member that is down",
+    placed({}),
+    [silent("a"), member("b")],
+    "(wait force_copy)",
+  ],
   [
     "auto: the same by another spelling",
     placed({ isAdvertised: false }),
