@@ -95,7 +95,7 @@ async function runLoop(
       "server/auto",
       "--initial-cluster has an even size, which tolerates no more failures than one less",
     );
-  const calls = peerCalls(config, dialers);
+  const calls = peerCalls(config, dialers, (): string => loop.process.dataId);
   const isForcing = managed !== undefined && member.forceNewCluster && disk.kind === "intact";
   const logged = isForcing ? await loggedMembers(config, logger) : { own: [], others: [] };
   let listening: Promise<void> | undefined;

@@ -7,18 +7,21 @@
  * | is at its stored URL, with a shared list  | it forces                       | it ignores the flag |
  * | is not found there, or has its own list   | it forces                       | it waits            |
  *
- * A copy may share all flags of its member, so only a call shows that a process is at that URL: its own, or that of a peer.
+ * A copy may share all flags of its member, and a cloned host resolves its name to itself. So only a peer's call shows that a process is at
+ * that URL. A cluster that has removed the member calls no more. There the process can only join again, which takes the leader's callback.
  *
  * A process listens before it asks, so of two that start at once, one hears the other. It also announces a force, and then asks again. So
  * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
  */
+import type { MemberId } from "../../base/brand.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { type Reason, reason } from "./reasons.js";
 import { clustersIn, type Heard, type Hearing, isSelf, namesOf, waitingOf } from "./waiting.js";
 
 /** How the flags of a process compare with the member list in its data. */
 export interface StoredPlace {
-  /** Of its own member. */
+  /** Of its own member, as are the URLs. */
+  readonly memberId: MemberId;
   readonly peerUrls: readonly string[];
   /** True if it advertises one of them. */
   readonly isAdvertised: boolean;
@@ -31,7 +34,7 @@ export interface StoredPlace {
 export interface ForceRound extends Hearing {
   /** How many steps in a row have said "announceForce". */
   readonly announcements: number;
-  /** True once a call to its stored peer URL has reached this process. A host need not reach its own URL. */
+  /** True once another process has reached this one at its stored peer URL. */
   readonly isDialled: boolean;
 }
 
@@ -56,7 +59,9 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   const forcing = holders.filter((heard) => waitingOf(heard)?.isForcing);
   if (forcing.length > 0) return { kind: "wait", reason: reason("forcing", { members: namesOf(forcing) }) };
   const members = namesOf(holders);
-  if (where !== "there" || place?.hasOwnList)
+  const wouldCall = (heard: Heard): boolean =>
+    heard.kind !== "member" || heard.directory.members.some(({ id }) => id === place?.memberId);
+  if (isAway || place?.hasOwnList || (where === "unknown" && holders.some(wouldCall)))
     return { kind: "wait", reason: reason("force_copy", { members }) };
   return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
 }
@@ -83,7 +88,7 @@ function whereabouts(
   const there = answers.filter(
     ({ kind, at }) => kind !== "silent" && at.address === undefined && peerUrls.includes(at.url),
   );
-  if (there.length > 0) return there.every((heard) => isSelf(heard, self)) ? "there" : "away";
+  if (!there.every((heard) => isSelf(heard, self))) return "away";
   if (isDialled) return "there";
-  return isAdvertised ? "unknown" : "away";
+  return isAdvertised || there.length > 0 ? "unknown" : "away";
 }

@@ -107,7 +107,7 @@ export class StartLoop {
     };
   }
 
-  /** A caller has reached the peer port by dialling `authority`. */
+  /** Another process has reached the peer port by dialling `authority`. */
   noteCall(authority: string | undefined): void {
     this.isDialled ||= this.options.place?.peerUrls.some((url) => hasAuthority(url, authority)) === true;
   }

@@ -12,6 +12,8 @@ import { speaksOtherProtocol } from "./refusal-status.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 
 const waitingPath = pathOf(PeersDefinition, "waiting");
+/** The data id of a waiting process that asks, by which it knows its own calls. */
+const askerKey = "x-data-id";
 
 export function waitingMethods(
   loop: Pick<StartLoop, "process" | "confirmJoin" | "noteCall">,
@@ -19,7 +21,7 @@ export function waitingMethods(
   const { decodeRequest, encodeAnswer } = rpcCodecs.confirmJoin;
   return [
     method(waitingPath, (_bytes, call) => {
-      loop.noteCall(call.metadata(":authority"));
+      if (call.metadata(askerKey) !== loop.process.dataId) loop.noteCall(call.metadata(":authority"));
       return encode(loop.process);
     }),
     method(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
@@ -29,10 +31,15 @@ export function waitingMethods(
   ];
 }
 
-/** Finds out whether a waiting process or a member is at the other end. Rejects as `askThrough` does. */
-export async function askProcess(channel: Pick<GrpcChannel, "unary">, asking: Asking): Promise<PeerAnswer> {
+/** Finds out whether a waiting process or a member is at the other end. `dataId` is "" for a member. Rejects as `askThrough` does. */
+export async function askProcess(
+  channel: Pick<GrpcChannel, "unary">,
+  asking: Asking,
+  dataId: string,
+): Promise<PeerAnswer> {
+  const named = { ...asking, metadata: { [askerKey]: dataId } };
   try {
-    return { kind: "waiting", process: decode(await channel.unary(waitingPath, emptyBytes, asking)) };
+    return { kind: "waiting", process: decode(await channel.unary(waitingPath, emptyBytes, named)) };
   } catch (error) {
     if (!speaksOtherProtocol(error)) throw error;
     return { kind: "member", directory: await askThrough(channel, "describe", undefined, asking) };

@@ -33,9 +33,11 @@ export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOption
   return { initialMembers, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
 }
 
+/** `waitingId`: the data id of this process while it is no member. */
 export function peerCalls(
   config: ServerConfig,
   dialers: PeerDialers,
+  waitingId = (): string => "",
 ): SurveyPorts & Pick<StartPorts, "join"> {
   const call = async <Answer>(
     { url, address }: PeerAddress,
@@ -49,7 +51,7 @@ export function peerCalls(
     return use(channel, { timeoutMs, metadata: {} }).finally(() => channel.close());
   };
   return {
-    ask: (at) => call(at, answerMsMax, askProcess),
+    ask: (at) => call(at, answerMsMax, (channel, asking) => askProcess(channel, asking, waitingId())),
     addressesOf: (url) => lookupAll(parseServerUrl(url).host),
     join: (at, request) =>
       call(at, joinTimeoutMs, async (channel, asking) => {

@@ -13,11 +13,13 @@ export function ownUrlTest({ name, advertisePeerUrls, bootstrap }: ServerConfig)
 
 /** As `Policy.place`. */
 export function storedPlace(config: ServerConfig, { own, others }: LoggedMembers): StoredPlace | undefined {
-  const peerUrls = own.at(-1)?.peerUrls;
-  if (peerUrls === undefined) return undefined;
+  const stored = own.at(-1);
+  if (stored === undefined) return undefined;
+  const { id: memberId, peerUrls } = stored;
   const cluster = readableCluster(config.bootstrap.initialCluster);
   const isListed = isLoggedOneOf([...cluster.values()].flat());
   return {
+    memberId,
     peerUrls,
     // A copy may have kept the name and the list, so a listed URL proves nothing here.
     isAdvertised: peerUrls.some(isLoggedOneOf(config.advertisePeerUrls)),

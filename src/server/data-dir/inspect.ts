@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { MemberId } from "../../base/brand.js";
 import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
@@ -54,7 +55,10 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
 }
 
 /** Each member has one row for each set of peer URLs that it has had since the store was written, oldest first. */
-export type LoggedMembers = Readonly<Record<"own" | "others", readonly InitialAddress[]>>;
+export interface LoggedMembers {
+  readonly own: readonly (InitialAddress & { readonly id: MemberId })[];
+  readonly others: readonly InitialAddress[];
+}
 
 /** The members in the store, and those that the log adds or moves after it, committed or not. Rejects as `openStorage` does. */
 export async function loggedMembers(config: ServerConfig, logger: Logger): Promise<LoggedMembers> {
@@ -75,7 +79,8 @@ export async function loggedMembers(config: ServerConfig, logger: Logger): Promi
   });
   const all = [...members, ...added].filter(({ peerUrls }) => peerUrls.length > 0);
   const { memberId } = decodeIdentity(metadata);
-  return { own: all.filter(({ id }) => id === memberId), others: all.filter(({ id }) => id !== memberId) };
+  const own = all.filter(({ id }) => id === memberId).map((row) => ({ ...row, id: memberId }));
+  return { own, others: all.filter(({ id }) => id !== memberId) };
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

@@ -213,7 +213,14 @@ const [first, removed] = [manual(empty), manual(on("removed"))];
 const forcing = { ...on("intact"), announcements: 2, forceNewCluster: true };
 const placed = (change: Partial<StoredPlace>): Own => ({
   ...forcing,
-  place: { peerUrls: ["http://a"], isAdvertised: true, hasOwnList: false, unlistedUrls: [], ...change },
+  place: {
+    memberId: 1n,
+    peerUrls: ["http://a"],
+    isAdvertised: true,
+    hasOwnList: false,
+    unlistedUrls: [],
+    ...change,
+  },
 });
 const copy = placed({ isAdvertised: false, hasOwnList: true, unlistedUrls: ["http://a", "http://b"] });
 const guarded = on("removed", { hasAuth: true });
@@ -239,7 +246,24 @@ test.each<[string, Own, Heard[] | undefined, string]>([
     [waiting("b", { hasData: true, isDamaged: true })],
     "(start forced)",
   ],
-  ["auto: the member itself", placed({}), [waiting("a"), member("b")], "(start force_ambiguous)"],
+  [
+    "auto: the member itself",
+    { ...placed({}), isDialled: true },
+    [waiting("a"), member("b")],
+    "(start force_ambiguous)",
+  ],
+  [
+    "auto: a clone that resolves its name to itself",
+    placed({}),
+    [waiting("a"), member("b")],
+    "(wait force_copy)",
+  ],
+  [
+    "auto: a member whom the forced cluster calls no more",
+    placed({}),
+    [silent("a"), member("b", { a: { id: 2n } })],
+    "(start force_ambiguous)",
+  ],
   [
     "auto: the member behind a NAT",
     { ...placed({}), isDialled: true },
@@ -254,7 +278,7 @@ test.each<[string, Own, Heard[] | undefined, string]>([
   ],
   [
     "auto: the same by another spelling",
-    placed({ isAdvertised: false }),
+    { ...placed({ isAdvertised: false }), isDialled: true },
     [waiting("a"), member("b")],
     "(start force_ambiguous)",
   ],
