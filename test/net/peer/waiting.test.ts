@@ -21,7 +21,10 @@ test.each([
   const unary: GrpcChannel["unary"] = async (path, bytes, options) => {
     const sent: Readonly<Record<string, string>> = { ...options?.metadata, ":authority": "m1:2380" };
     const method = methods.find((one) => one.path === path) as UnaryMethod<Uint8Array, Uint8Array>;
-    return (await method.handle(bytes, { ...patientCall, metadata: (key) => sent[key] })) as Uint8Array;
+    return (await method.handle(bytes as Uint8Array, {
+      ...patientCall,
+      metadata: (key) => sent[key],
+    })) as Uint8Array;
   };
   const answer = await askProcess({ unary }, { timeoutMs: 1_000, metadata: {} }, asker);
   expect([answer, calls]).toEqual([{ kind: "waiting", process }, noted]);
