@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import { newMessage } from "../src/base/new-message.js";
+import { newMessage } from "../src/base/protobuf/new-message.js";
 import { PutRequest } from "../src/gen/etcdserver.js";
 import { Archive } from "../src/storage/backups/archive.js";
 import { backupName } from "../src/storage/backups/backup-files.js";

@@ -204,7 +204,9 @@ async function bundleEmbedded() {
 const inBrowsers = {
   name: "in browsers",
   setup({ onResolve }) {
-    onResolve({ filter: /\/base\/bytes\.js$/ }, () => ({ path: join(root, "dashboard/src/base-bytes.ts") }));
+    onResolve({ filter: /\/base\/bytes\.js$/ }, () => ({
+      path: join(root, "dashboard/src/api/base-bytes.ts"),
+    }));
   },
 };
 
@@ -218,7 +220,7 @@ async function bundleDashboard() {
     logLevel: "warning",
     entryPoints: {
       app: "dashboard/src/main.tsx",
-      worker: "dashboard/src/other-members-worker.ts",
+      worker: "dashboard/src/api/other-members-worker.ts",
       style: "dashboard/src/style.css",
     },
     outdir,

@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import * as grpc from "@grpc/grpc-js";
-import { newMessage } from "../src/base/new-message.js";
+import { newMessage } from "../src/base/protobuf/new-message.js";
 import {
   WatchCreateRequest,
   WatchCreateRequest_FilterType,

@@ -6,7 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { connect, type QuorateClient } from "../src/client/index.js";
 import { WatchRequest, WatchResponse } from "../src/gen/etcdserver.js";
-import { connectGrpc, type GrpcChannel } from "../src/http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../src/http2/client/client.js";
 import { RawClient } from "../test/net/api/watch-session.js";
 import type { ServerBinary } from "../test/support/server-binary.js";
 import { loopback, Victims } from "./victims.js";

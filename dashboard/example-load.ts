@@ -1,5 +1,5 @@
 /** An hour of samples as a member sends them, for pictures. */
-import type { Sample } from "./src/load-sample.js";
+import type { Sample } from "./src/overview/load-sample.js";
 
 const samples = 360;
 const intervalMs = 10_000;

@@ -20,6 +20,7 @@ const layers = [
   "storage",
   "net",
   "client",
+  "diagnosis",
   "server",
   "replication",
   "extensions",
@@ -76,7 +77,7 @@ const undocumentedInBase: Readonly<Record<string, string>> = {
 /** Here, a duration is never taken from the date. */
 const steadyFolders = ["src/http2/", "src/core/", "src/member/", "src/storage/", "src/net/", "src/client/"];
 /** The end of a certificate is a date. */
-const needDate = ["src/client/tls-settings.ts"];
+const needDate = ["src/client/connection/tls-settings.ts"];
 
 /** Only these rename files or directories, each for its reason. All others write with `storage/replace-file.ts`. */
 const renamers: Readonly<Record<string, string>> = {
@@ -207,7 +208,7 @@ describe("layers", () => {
   test("only one file knows the LevelDB package, and none another gRPC library", () => {
     const importers = (name: string): string[] =>
       sources.filter((file) => new RegExp(`(from|import\\()\\s*"${name}"`).test(code(file)));
-    expect(importers("level")).toEqual(["src/storage/leveldb/level-store.ts"]);
+    expect(importers("level")).toEqual(["src/storage/leveldb/level/level-store.ts"]);
     expect(importers("classic-level")).toEqual([]);
     expect(importers("@grpc/grpc-js")).toEqual([]);
   });
@@ -293,24 +294,24 @@ describe("TLS", () => {
 
   test("only the code that verifies a chain reads a certificate or a verdict from a socket", () => {
     expect(filesWith(/\bgetPeer\w*Certificate\b|\.authorized\b|\bauthorizationError\b/)).toEqual([
-      "src/http2/client-tls.ts",
-      "src/http2/refused-chain.ts",
-      "src/http2/server-tls.ts",
+      "src/http2/tls/client-tls.ts",
+      "src/http2/tls/refused-chain.ts",
+      "src/http2/tls/server-tls.ts",
     ]);
     expect(filesWith(/(?<!function )\b(?:verifyAgain|recordVerifiedCertificate)\(/)).toEqual([
-      "src/http2/client-tls.ts",
-      "src/http2/server-tls.ts",
+      "src/http2/tls/client-tls.ts",
+      "src/http2/tls/server-tls.ts",
     ]);
   });
 
   test("all listeners share one handshake, and all secure contexts one function, which forbids renegotiation", () => {
     expect(filesWith(/\bnew (?:tls\.)?TLSSocket\b|from "(?:node:)?http[s2]"/)).toEqual([
-      "src/http2/server-tls.ts",
+      "src/http2/tls/server-tls.ts",
     ]);
     expect(
       filesWith(/\btls\.(?:createServer|Server)\b|[{ ](?:createServer|Server)\b[^;]*"node:tls"/),
     ).toEqual([]);
-    expect(filesWith(/\bcreateSecureContext\b/)).toEqual(["src/http2/tls-context.ts"]);
+    expect(filesWith(/\bcreateSecureContext\b/)).toEqual(["src/http2/tls/tls-context.ts"]);
   });
 });
 

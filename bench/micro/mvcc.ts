@@ -4,7 +4,7 @@ import type { Revision } from "../../src/base/brand.js";
 import { bytesToLatin1, emptyBytes, latin1ToBytes } from "../../src/base/bytes.js";
 import { encodeKeyValue, encodeRangeResponse } from "../../src/core/mvcc/codec.js";
 import type { RevisionLog, RevisionRecord } from "../../src/core/mvcc/contract.js";
-import { KeyIndex } from "../../src/core/mvcc/key-index.js";
+import { KeyIndex } from "../../src/core/mvcc/key-index/key-index.js";
 import type { PutRequest } from "../../src/core/mvcc/requests.js";
 import { range, sliceOf } from "../../test/core/mvcc/fakes.js";
 import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";

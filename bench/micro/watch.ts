@@ -1,7 +1,7 @@
 /** Speed of the watch hub alone: from a put to the encoded events, without sockets and clients. */
 
+import { finish } from "../../src/base/async/steps.js";
 import { latin1ToBytes, partsBytes } from "../../src/base/bytes.js";
-import { finish } from "../../src/base/steps.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord } from "../../src/core/mvcc/contract.js";
 import { encodeWatchEvents } from "../../src/core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../src/core/mvcc/watch/event-batch.js";

@@ -1,7 +1,7 @@
 /** The kinds of data with which a member is filled. Each is written in numbered steps, and can be counted and deleted. */
 import { createHash } from "node:crypto";
 import { utf8Bytes } from "../../src/base/bytes.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { Permission_Type } from "../../src/gen/auth.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import type { User } from "../greedy/users.js";

@@ -1,6 +1,6 @@
 /** The methods that both programs are asked for, and the messages of each. */
 
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import * as messages from "../../src/gen/etcdserver.js";
 
 /** By the method: the common part of its messages' names. */

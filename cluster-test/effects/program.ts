@@ -1,5 +1,5 @@
 /** One of the two programs, as a single member. Answers come in a form in which those of both can be equal. */
-import { connectGrpc, type GrpcChannel } from "../../src/http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../../src/http2/client/client.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
 import { type RunningCluster, startCluster } from "../../test/support/cluster.js";
 import { isAtLeast, type ServerBinary } from "../../test/support/server-binary.js";

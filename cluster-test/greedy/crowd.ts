@@ -1,7 +1,7 @@
 /** Connections of greedy clients. They use Node.js's HTTP/2 client, and discard the answers that they read. */
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import type { DescMethod } from "@bufbuild/protobuf";
-import { messagePrefix } from "../../src/http2/grpc-framing.js";
+import { messagePrefix } from "../../src/http2/grpc/grpc-framing.js";
 
 export interface Burst {
   readonly method: DescMethod;

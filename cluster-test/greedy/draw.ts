@@ -6,7 +6,7 @@ import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@b
 import { utf8Bytes } from "../../src/base/bytes.js";
 import { limits } from "../../src/base/limits.js";
 import type { Random } from "../../src/base/prng.js";
-import { ProtoWriter } from "../../src/base/protowire.js";
+import { ProtoWriter } from "../../src/base/protobuf/protowire.js";
 import { pick } from "../effects/draw.js";
 
 /** All keys of the greedy clients lie in this range. */

@@ -9,12 +9,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { utf8Bytes } from "../../src/base/bytes.js";
-import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
-import { LostStatus } from "../../src/http2/client-call.js";
+import { LostStatus } from "../../src/http2/client/client-call.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
-import { passingShortage } from "../../src/memory/admission.js";
+import { passingShortage } from "../../src/memory/data-limit.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";

@@ -1,9 +1,9 @@
 /** The users of the scenario: an administrator, the greedy one, and the modest one. */
 import { utf8Bytes } from "../../src/base/bytes.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { Permission_Type } from "../../src/gen/auth.js";
 import * as pb from "../../src/gen/etcdserver.js";
-import type { GrpcChannel } from "../../src/http2/client.js";
+import type { GrpcChannel } from "../../src/http2/client/client.js";
 import {
   type CallName,
   type GeneratedMessage,
@@ -11,7 +11,7 @@ import {
   pathOf,
   type RequestOf,
   type ResponseOf,
-} from "../../src/http2/generated-codec.js";
+} from "../../src/http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { openChannel } from "../../test/support/open-channel.js";
 import { patienceMs } from "../../test/support/patience.js";

@@ -3,7 +3,7 @@ import { Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
 import type { SecureContext } from "node:tls";
 import type { MethodPath } from "../../src/gen/descriptors.js";
-import { connectGrpc, type GrpcChannel } from "../../src/http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../../src/http2/client/client.js";
 import { patienceMs } from "../../test/support/patience.js";
 
 const host = "127.0.0.1";

@@ -12,7 +12,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from "../../src/gen/etcdserver.js";
-import type { GrpcClientStream } from "../../src/http2/client.js";
+import type { GrpcClientStream } from "../../src/http2/client/client.js";
 import { patienceMs } from "../../test/support/patience.js";
 import { PlainConnection, type Target } from "./connections.js";
 import { deadlineMs } from "./loads.js";

@@ -1,7 +1,7 @@
 /** The kinds of requests that a flood can consist of. */
 import { emptyBytes, utf8Bytes, utf8Text } from "../../src/base/bytes.js";
 import type { QuorateClient } from "../../src/client/index.js";
-import { putRequest, rangeRequest } from "../../src/client/operation.js";
+import { putRequest, rangeRequest } from "../../src/client/services/operation.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import {
   AuthenticateRequest,

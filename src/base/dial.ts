@@ -6,7 +6,7 @@
  */
 import { lookup as lookupInSystem } from "node:dns/promises";
 import { isIP, isIPv6, type Socket } from "node:net";
-import { onAbort } from "./on-abort.js";
+import { onAbort } from "./async/on-abort.js";
 import { setTimeout } from "./timers.js";
 
 /** The recommended time before the next attempt (RFC 8305 section 8). */

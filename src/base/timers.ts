@@ -3,7 +3,7 @@
  * again and again if it repeats. People choose such times for "never", and so do clients with their deadlines. `test/tidy.test.ts`
  * finds whoever uses the global ones.
  */
-import { onAbort } from "./on-abort.js";
+import { onAbort } from "./async/on-abort.js";
 
 export type Timer = ReturnType<typeof globalThis.setTimeout>;
 

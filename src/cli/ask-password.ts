@@ -1,6 +1,6 @@
 /** Reads names and passwords: from an argument, from the terminal without showing them, or from a pipe. */
 
-import { argumentBytes, exactText } from "../base/argument-bytes.js";
+import { argumentBytes, exactText } from "../base/text/argument-bytes.js";
 import { badArguments, CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 

@@ -1,5 +1,5 @@
-import { argumentBytes, notUtf8Text, takeChanged } from "../base/argument-bytes.js";
-import { bytesAsText, escapeControls } from "../base/printed-text.js";
+import { argumentBytes, notUtf8Text, takeChanged } from "../base/text/argument-bytes.js";
+import { bytesAsText, escapeControls } from "../base/text/printed-text.js";
 import type { CliHost } from "./host.js";
 
 /** Node.js passes only UTF-8 to the system, for example as a path, or as the argument of another program. */

@@ -1,7 +1,7 @@
 /** Finds the command that a command line names. The rules are those of cobra, which etcdctl uses. */
 
 import { type FlagSpec, helpFlag } from "../base/go/flags.js";
-import { editCount } from "../base/similar-name.js";
+import { editCount } from "../base/text/similar-name.js";
 import type { CommandEntry, CommandSpec } from "./command.js";
 
 export interface CommandPath {

@@ -1,6 +1,5 @@
 /** The flags of all commands and their environment variables. */
 
-import { carriageReturnText } from "../base/given-text.js";
 import {
   durationFlag,
   type FlagSpec,
@@ -12,7 +11,8 @@ import {
   textFlag,
 } from "../base/go/flags.js";
 import type { LogFields, Logger } from "../base/logger.js";
-import { similarName } from "../base/similar-name.js";
+import { carriageReturnText } from "../base/text/given-text.js";
+import { similarName } from "../base/text/similar-name.js";
 import { CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 

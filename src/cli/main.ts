@@ -3,10 +3,10 @@
  * was called.
  */
 import { isatty } from "node:tty";
-import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../base/argument-bytes.js";
+import { certificateWarningCode } from "../base/certificates/tls-error.js";
 import { fileErrorText } from "../base/file-error.js";
-import { nameProcess } from "../base/shown-arguments.js";
-import { certificateWarningCode } from "../base/tls-error.js";
+import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../base/text/argument-bytes.js";
+import { nameProcess } from "../base/text/shown-arguments.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
 import { warnOfChanged } from "./changed-words.js";
 import { execute } from "./execute.js";

@@ -1,8 +1,9 @@
 /** What the commands of `reboot` share: the groups in the cluster, and the machine that a command is about. */
 
 import { type FlagSpec, switchFlag } from "../base/go/flags.js";
-import { shell } from "../base/printed-text.js";
+import { shell } from "../base/text/printed-text.js";
 import { compare, del, GrpcCode, isClientError, put, type QuorateClient } from "../client/index.js";
+import { lagsOnFullDisk } from "../diagnosis/trouble-problems.js";
 import { readMachineIds } from "../extensions/reboots/machine-ids.js";
 import { ConflictError, changeStore, type RebootStore } from "../extensions/reboots/reboot-store.js";
 import { defaultGroup, type Group, type Pair, readGroup } from "../extensions/reboots/rules/group.js";
@@ -12,7 +13,6 @@ import type { Change, Surroundings } from "../extensions/reboots/rules/slots.js"
 import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
 import type { Session } from "./session.js";
-import { lagsOnFullDisk } from "./top/trouble-problems.js";
 
 export const groupFlag: FlagSpec = {
   name: "group",

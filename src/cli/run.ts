@@ -8,8 +8,8 @@ import {
   type ParsedArguments,
   parseArguments,
 } from "../base/go/flags.js";
-import { escapeControls } from "../base/printed-text.js";
-import { shownArguments } from "../base/shown-arguments.js";
+import { escapeControls } from "../base/text/printed-text.js";
+import { shownArguments } from "../base/text/shown-arguments.js";
 import { QuorateClientError } from "../client/errors.js";
 import { warnOfChanged } from "./changed-words.js";
 import type { CommandContext } from "./command.js";

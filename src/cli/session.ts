@@ -174,7 +174,7 @@ export async function readTls(flags: FlagValues): Promise<TlsOptions | undefined
 async function readTlsFiles(
   ...paths: readonly [cert: string, key: string, cacert: string]
 ): Promise<TlsOptions> {
-  const { loadPem, readCertificates, readKeyPair } = await import("../base/pem.js");
+  const { loadPem, readCertificates, readKeyPair } = await import("../base/certificates/pem.js");
   try {
     const [cert, key, ca] = paths.map((path) => (path === "" ? undefined : loadPem(path)));
     if (cert !== undefined && key !== undefined) readKeyPair(cert, key);

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileErrorText } from "../base/file-error.js";
-import { shell } from "../base/printed-text.js";
+import { shell } from "../base/text/printed-text.js";
 import { EtcdFile } from "../storage/etcd/etcd-file.js";
 import { SnapshotError } from "../storage/etcd/snapshot-error.js";
 import type { CommandContext } from "./command.js";

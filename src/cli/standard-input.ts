@@ -1,6 +1,6 @@
 /** Reads standard input completely, line by line, or by several readers one after the other. */
 import { bytesToLatin1, emptyBytes } from "../base/bytes.js";
-import { Utf8Converter } from "../base/given-text.js";
+import { Utf8Converter } from "../base/text/given-text.js";
 import { CliFailure, ExitCode } from "./failure.js";
 
 /** Standard input for more than one reader: what the first one leaves is for the next. */

@@ -1,25 +1,25 @@
 /** The client: one connection and one object for each service. */
-import { connectGrpc } from "../http2/client.js";
-import { Auth } from "./auth.js";
+import { connectGrpc } from "../http2/client/client.js";
 import type { BytesLike } from "./bytes.js";
-import { Cluster } from "./cluster.js";
-import type { Connection } from "./connection.js";
+import type { Connection } from "./connection/connection.js";
+import { GrpcConnection } from "./connection/grpc-connection.js";
 import { GrpcCode, unsent } from "./errors.js";
-import { GrpcConnection } from "./grpc-connection.js";
-import { Kv } from "./kv.js";
-import { Leases } from "./lease.js";
 import { clientSource, decoderOf, type LiveDecoder } from "./live/client-source.js";
 import { LiveCopies } from "./live/live-copies.js";
 import type { LiveCopy, LiveOptions } from "./live/live-copy.js";
-import { ElectionService, LockService } from "./lock-services.js";
-import { Maintenance } from "./maintenance.js";
 import type { ConnectOptions } from "./options.js";
-import { KeyLists, Limits, Load, Records } from "./quorate-services.js";
-import { StandbyCalls } from "./standby.js";
-import { Timelines } from "./timelines.js";
-import type { TxnBuilder } from "./txn.js";
-import { Watches, type WatchOptions } from "./watch.js";
-import type { Watcher } from "./watcher.js";
+import { Auth } from "./services/auth.js";
+import { Cluster } from "./services/cluster.js";
+import { Kv } from "./services/kv.js";
+import { Leases } from "./services/lease.js";
+import { ElectionService, LockService } from "./services/lock-services.js";
+import { Maintenance } from "./services/maintenance.js";
+import { KeyLists, Limits, Load, Records } from "./services/quorate-services.js";
+import { StandbyCalls } from "./services/standby.js";
+import { Timelines } from "./services/timelines.js";
+import type { TxnBuilder } from "./services/txn.js";
+import { Watches, type WatchOptions } from "./watch/watch.js";
+import type { Watcher } from "./watch/watcher.js";
 
 /** A client of one cluster, created by `connect`. Share one client in the whole process and close it once. */
 export class QuorateClient implements AsyncDisposable {

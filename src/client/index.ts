@@ -73,10 +73,8 @@ export type {
   UsageLimit,
 } from "../gen/quorate.js";
 export { type TimelineCheckResponse, TimelineVerdict } from "../gen/timeline.js";
-export type { Auth, NewUserOptions, PermissionKind } from "./auth.js";
 export type { BytesLike, IntegerLike, RangeOptions } from "./bytes.js";
 export { connect, type QuorateClient } from "./client.js";
-export type { Cluster } from "./cluster.js";
 export {
   AuthError,
   type AuthProblem,
@@ -89,25 +87,10 @@ export {
   WatchCanceledError,
 } from "./errors.js";
 export { toJson } from "./json.js";
-export { type KeepAliveOptions, type KeptLease, LeaseLostError } from "./kept-lease.js";
-export type { CompactOptions, Kv, PagesOptions } from "./kv.js";
-export type { GrantOptions, Leases } from "./lease.js";
 export type { LiveDecoder } from "./live/client-source.js";
 export type { LiveCopy, LiveOptions } from "./live/live-copy.js";
 export { type LiveChange, LiveDecodeError } from "./live/live-values.js";
-export type { ElectionService, LockService } from "./lock-services.js";
-export type { DowngradeAction, Maintenance } from "./maintenance.js";
 export type { AlarmNames, LeaseNames, MemberNames } from "./names.js";
-export {
-  type CompareOperator,
-  compare,
-  type DeleteOptions,
-  del,
-  type GetOptions,
-  get,
-  type PutOptions,
-  put,
-} from "./operation.js";
 export type {
   AuthOptions,
   CallOptions,
@@ -117,6 +100,23 @@ export type {
   TimeoutOptions,
   TlsOptions,
 } from "./options.js";
+export type { Auth, NewUserOptions, PermissionKind } from "./services/auth.js";
+export type { Cluster } from "./services/cluster.js";
+export { type KeepAliveOptions, type KeptLease, LeaseLostError } from "./services/kept-lease.js";
+export type { CompactOptions, Kv, PagesOptions } from "./services/kv.js";
+export type { GrantOptions, Leases } from "./services/lease.js";
+export type { ElectionService, LockService } from "./services/lock-services.js";
+export type { DowngradeAction, Maintenance } from "./services/maintenance.js";
+export {
+  type CompareOperator,
+  compare,
+  type DeleteOptions,
+  del,
+  type GetOptions,
+  get,
+  type PutOptions,
+  put,
+} from "./services/operation.js";
 export type {
   LimitSubject,
   Limits,
@@ -124,8 +124,8 @@ export type {
   MemberLoadResponse,
   Records,
   UsageMaxima,
-} from "./quorate-services.js";
-export type { TimelinePosition, Timelines } from "./timelines.js";
-export type { TxnBuilder } from "./txn.js";
-export type { Watches, WatchOptions } from "./watch.js";
-export type { WatchBatch, WatchEvent, Watcher } from "./watcher.js";
+} from "./services/quorate-services.js";
+export type { TimelinePosition, Timelines } from "./services/timelines.js";
+export type { TxnBuilder } from "./services/txn.js";
+export type { Watches, WatchOptions } from "./watch/watch.js";
+export type { WatchBatch, WatchEvent, Watcher } from "./watch/watcher.js";

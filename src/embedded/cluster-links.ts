@@ -1,5 +1,5 @@
 /** The connections between the members of a test cluster, which a test can cut and pause. */
-import type { GrpcChannel } from "../http2/client.js";
+import type { GrpcChannel } from "../http2/client/client.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
 
 interface Link {

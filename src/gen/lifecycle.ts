@@ -11,7 +11,7 @@ export const protobufPackage = "quorate.v1";
 
 export const protobufFileName = "lifecycle.proto";
 
-/** Self-managed membership in the Raft log and in the store (src/core/membership/lifecycle-record.ts). */
+/** Self-managed membership in the Raft log and in the store (src/core/membership/self-managed-record.ts). */
 
 export interface LifecycleEntry {
   /** These two count only in the first such entry of a log: what the proposer's flags imply. */

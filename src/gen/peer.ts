@@ -3499,7 +3499,7 @@ export const PeersDefinition = {
       responseStream: false,
       options: {},
     },
-    /** Only a process that is no member yet serves it (src/core/lifecycle/waiting.ts). */
+    /** Only a process that is no member yet serves it (src/core/start/waiting.ts). */
     waiting: {
       name: "Waiting",
       requestType: WaitingRequest as typeof WaitingRequest,
@@ -3517,7 +3517,7 @@ export const PeersDefinition = {
       responseStream: false,
       options: {},
     },
-    /** Self-managed membership (src/core/lifecycle/join.ts). */
+    /** Self-managed membership (src/core/self-managed/join.ts). */
     join: {
       name: "Join",
       requestType: JoinRequest as typeof JoinRequest,

@@ -202,7 +202,7 @@ export interface MemberLoadResponse {
   /** Of the file system with its data; 0 if it is unknown. */
   diskBytes: bigint;
   diskFreeBytes: bigint;
-  /** Requests of its clients by duration: src/base/duration-counts.ts describes the buckets. */
+  /** Requests of its clients by duration: src/base/collections/duration-counts.ts describes the buckets. */
   reads: bigint[];
   writes: bigint[];
   /** Syncs of its Raft log. */

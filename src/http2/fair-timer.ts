@@ -8,10 +8,10 @@
  */
 
 import type { Socket } from "node:net";
-import { sharedInterval } from "../base/shared-interval.js";
+import { sharedInterval } from "../base/async/shared-interval.js";
 import { setTimeout } from "../base/timers.js";
 import { http2Limits } from "./limits.js";
-import { accountOf } from "./open-connections.js";
+import { accountOf } from "./server/open-connections.js";
 
 /**
  * Calls `late` after `delayMs` and `turns` further turns of the event loop. Those take microseconds, unless this process is busy or

@@ -3,9 +3,9 @@
  * handler. `transport/http2` serves them. Neither this file nor the services import a gRPC library.
  */
 import type { X509Certificate } from "node:crypto";
+import type { Later } from "../base/async/later.js";
 import { GrpcCode } from "../base/grpc-code.js";
-import type { Later } from "../base/later.js";
-import type { LongMessage } from "../base/long-message.js";
+import type { LongMessage } from "../base/protobuf/long-message.js";
 import type { MemoryAccount } from "../memory/budget.js";
 
 /** gRPC status codes (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md). */
@@ -68,7 +68,7 @@ export interface CallContext {
   /** The memory account of the call's connection. */
   readonly account: MemoryAccount;
   /**
-   * For work that takes about `bytes` (memory/turns.ts). Returns a promise if it must wait for its turn; that also resolves when the
+   * For work that takes about `bytes` (memory/reservations.ts). Returns a promise if it must wait for its turn; that also resolves when the
    * call is cancelled. The turn ends with the call. `account`: by default that of the call.
    */
   turn(bytes: number, account?: MemoryAccount): Promise<void> | undefined;

@@ -2,8 +2,8 @@
 
 import { setTimeout } from "../base/timers.js";
 import type { MemoryAccount } from "../memory/budget.js";
-import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
-import { deadlineExceeded } from "./grpc-status.js";
+import { type CallMeter, countEnd, startTimeMs } from "./grpc/call-meter.js";
+import { deadlineExceeded } from "./grpc/grpc-status.js";
 import { http2Limits } from "./limits.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
 

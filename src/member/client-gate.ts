@@ -11,7 +11,7 @@
  * The gate closes again while a snapshot is loaded. It does not when a running member is cut off, which serves as in etcd.
  */
 
-import { atMost } from "../base/at-most.js";
+import { atMost } from "../base/async/at-most.js";
 import { isTimeout, StoreError } from "../base/etcd/errors.js";
 import { RequestField, requestFieldOf } from "../core/apply/raft-request.js";
 import type { Caller } from "../core/auth/caller.js";

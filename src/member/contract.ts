@@ -3,11 +3,11 @@
  * together stands in one group, and each group is its own object (see assemble.ts).
  */
 
+import type { Later } from "../base/async/later.js";
+import type { Steps, Wait } from "../base/async/steps.js";
 import type { ClusterId, Index, LeaseId, MemberId, Revision, Term } from "../base/brand.js";
-import type { KeySpan } from "../base/key-interval.js";
-import type { Later } from "../base/later.js";
+import type { KeySpan } from "../base/collections/key-interval.js";
 import type { LinkedMember } from "../base/quorum.js";
-import type { Steps, Wait } from "../base/steps.js";
 import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
 import type { RequestField } from "../core/apply/raft-request.js";
@@ -23,10 +23,10 @@ import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
-import type { KeyList } from "../core/mvcc/indexed-keys.js";
-import type { KeyIndex } from "../core/mvcc/key-index.js";
-import type { RangeCursor } from "../core/mvcc/range-cursor.js";
-import type { RangeResult } from "../core/mvcc/range-result.js";
+import type { KeyList } from "../core/mvcc/key-index/indexed-keys.js";
+import type { KeyIndex } from "../core/mvcc/key-index/key-index.js";
+import type { RangeCursor } from "../core/mvcc/range/range-cursor.js";
+import type { RangeResult } from "../core/mvcc/range/range-result.js";
 import type { RangeRequest, TxnRequest } from "../core/mvcc/requests.js";
 import type { TxnResult } from "../core/mvcc/results.js";
 import type { TxnReading } from "../core/mvcc/txn-reading.js";

@@ -11,10 +11,11 @@
  * found again by a comparison with the other cluster's store; their revision is null. The first line then has "compactedRevision". It
  * also names the users and roles that the other cluster lacks or has in another form, whichever of the two changed them.
  */
+
+import { inParts, nextTurn } from "../base/async/next-turn.js";
 import type { EpochMs, Revision } from "../base/brand.js";
 import { base64Text, bytesToLatin1, equalBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import { inParts, nextTurn } from "../base/next-turn.js";
 import { authRecords, decodeRole, decodeUser } from "../core/auth/records.js";
 import type { RevisionRecord } from "../core/mvcc/contract.js";
 import { decodeKeyValue, KeyValueHead, storedKeyBytes } from "../core/mvcc/key-value.js";

@@ -1,12 +1,12 @@
 /** Reads of the keys that this member holds. They are past states unless the leader was confirmed before. */
 
 import { assert } from "../base/assert.js";
-import type { Steps, Wait } from "../base/steps.js";
+import type { Steps, Wait } from "../base/async/steps.js";
 import { checkCurrent } from "../core/auth/access.js";
 import type { Caller } from "../core/auth/caller.js";
 import { isTxnReadOnly } from "../core/mvcc/checks.js";
-import type { RangeCursor } from "../core/mvcc/range-cursor.js";
-import type { RangeResult } from "../core/mvcc/range-result.js";
+import type { RangeCursor } from "../core/mvcc/range/range-cursor.js";
+import type { RangeResult } from "../core/mvcc/range/range-result.js";
 import type { RangeRequest, TxnRequest } from "../core/mvcc/requests.js";
 import type { TxnResult } from "../core/mvcc/results.js";
 import type { MvccStore } from "../core/mvcc/store.js";

@@ -1,8 +1,8 @@
 /** One running member: the groups of calls that the services use (contract.ts), and its start and stop. */
 
+import { nextTurn } from "../base/async/next-turn.js";
 import type { ClusterId, MemberId, Revision } from "../base/brand.js";
 import { isStoreError, StoreError } from "../base/etcd/errors.js";
-import { nextTurn } from "../base/next-turn.js";
 import { ownServer } from "../core/auth/caller.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
@@ -46,10 +46,10 @@ import type { Driver } from "./driver.js";
 import type { MemberHealth } from "./health/member-health.js";
 import type { MemberReachability } from "./health/reachability.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
-import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
+import type { MemberLifecycle } from "./self-managed/self-management.js";
 import type { DiskIntake } from "./space/disk-intake.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Publisher } from "./start/publisher.js";

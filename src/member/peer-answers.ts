@@ -11,7 +11,7 @@ import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LeaseTiming } from "./leases/lease-timing.js";
-import type { MemberLifecycle } from "./lifecycle/self-management.js";
+import type { MemberLifecycle } from "./self-managed/self-management.js";
 import type { Settings } from "./settings.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { StoreSwitch } from "./switch-store.js";

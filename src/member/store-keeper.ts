@@ -6,9 +6,9 @@
  */
 
 import type { Index } from "../base/brand.js";
+import type { KeySpan } from "../base/collections/key-interval.js";
 import { DamageError, isStoreError, StoreError } from "../base/etcd/errors.js";
 import { sleepAt } from "../base/etcd/failpoint.js";
-import type { KeySpan } from "../base/key-interval.js";
 import { limits } from "../base/limits.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import { allTombstoneBytes, leasedTombstoneBytes, tombstonesOf } from "../core/mvcc/tombstone-bytes.js";

@@ -2,7 +2,7 @@
  * Admits the work of clients by measured memory (gauge.ts). Each connection has a rough account. It never decides whether memory
  * is short, only whom to slow down first. The steps, from the mildest:
  *
- * 1. Congested: memory is tight, or many bytes are on their way. Large work takes turns (turns.ts), and long answers are
+ * 1. Congested: memory is tight, or many bytes are on their way. Large work takes turns (reservations.ts), and long answers are
  *    read from the store as their clients take them.
  * 2. Full: connections that hold much get no further calls and watches. The others are served.
  * 3. Critical: the connections that hold most are closed, and only the newest few of those that come now stay open.
@@ -16,7 +16,7 @@ import { limits } from "../base/limits.js";
 import { setTimeout } from "../base/timers.js";
 import { MemoryGauge, type MemorySource, Pressure } from "./gauge.js";
 import type { MemoryLimits } from "./port.js";
-import { MemoryTurns } from "./turns.js";
+import { MemoryTurns } from "./reservations.js";
 
 /** `Requests` and `Answers`: their bytes in the transport. `Reads`: sorted lists, and long answers before they are sent. */
 export const MemoryUse = {

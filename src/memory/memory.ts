@@ -2,12 +2,13 @@
  * The one owner of a process's memory: it divides the container among the members (shares.ts), admits the work of their clients
  * (budget.ts), and keeps their free buffers (buffer-pool.ts). The composition root builds it, and each part gets what it needs of it.
  */
+
+import { sharedInterval } from "../base/async/shared-interval.js";
 import { limits, pressureParts } from "../base/limits.js";
 import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js";
-import { sharedInterval } from "../base/shared-interval.js";
 import { MemoryBudget, MemoryUse } from "./budget.js";
 import { BufferPool } from "./buffer-pool.js";
-import type { DataSizes } from "./data-admission.js";
+import type { DataSizes } from "./data-guard.js";
 import type { MemorySource } from "./gauge.js";
 import type { MemoryLimits, MemoryPort } from "./port.js";
 import type { MemoryReadings } from "./readings.js";

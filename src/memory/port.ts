@@ -1,6 +1,7 @@
 /** What the parts of a member see of its memory (memory.ts). The simulator gives them one that does not depend on the host. */
-import type { DataKind } from "./admission.js";
+
 import type { BufferPool } from "./buffer-pool.js";
+import type { DataKind } from "./data-limit.js";
 import type { MemoryShares } from "./shares.js";
 
 export type { BufferPool, DataKind, MemoryShares };

@@ -56,9 +56,9 @@ export function divideMemory(containerBytes: number, members = 1) {
     storeWriteBufferBytes: share(1 / 64, 4),
     /** Blocks read from disk: at most a million pairs of 256 bytes. A block unread for 24 s is dropped. Read-ahead adds an eighth. */
     blockCacheBytesMax: share(7 / 64, 512),
-    /** What one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
+    /** What one fetch reads from disk (storage/leveldb/reads/value-fetch.ts). A long range has two of them under way. */
     fetchBytesMax: share(1 / 256, 2),
-    /** Blocks of sparse files that are read in one step (storage/leveldb/reclaimer.ts). */
+    /** Blocks of sparse files that are read in one step (storage/leveldb/compaction/reclaimer.ts). */
     reclaimReadBytesMax: share(1 / 128, 8),
     /** Their live records that are copied in one step. */
     reclaimStepBytes: share(1 / 256, 2),

@@ -1,13 +1,12 @@
+import { nextTurn } from "../base/async/next-turn.js";
 import { clusterVersion } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
-import { nextTurn } from "../base/next-turn.js";
-import type { Start } from "../core/lifecycle/next-step.js";
+import type { Start } from "../core/start/next-step.js";
 import { assembleMember } from "../member/assemble.js";
 import type { RunningMember } from "../member/member.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
-import type { Bootstrap } from "./bootstrap/bootstrap.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
@@ -16,11 +15,12 @@ import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-stora
 import { nextStores } from "./data-dir/snapshot-receiver.js";
 import type { ExtensionContext } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
-import { lifecyclePort } from "./lifecycle-port.js";
 import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import type { KnownAddresses } from "./network/known-addresses.js";
 import type { OpenedPart } from "./opened-parts.js";
+import { lifecyclePort } from "./self-managed-port.js";
 import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
+import type { Bootstrap } from "./start/discovery/bootstrap.js";
 
 /** Time between two looks at the free disk space. */
 const headroomCheckMs = 500;

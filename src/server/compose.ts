@@ -1,12 +1,12 @@
 /** Starts a server: the member on its data, then what works beside it, then its ports. A stop closes them in reverse order. */
 
 import { randomBytes } from "node:crypto";
+import { Later } from "../base/async/later.js";
+import { onAbort } from "../base/async/on-abort.js";
+import { readOrElse } from "../base/async/one-at-a-time.js";
 import { MetricRegistry } from "../base/etcd/metrics.js";
-import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
-import { onAbort } from "../base/on-abort.js";
-import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { Member } from "../member/contract.js";
@@ -17,14 +17,12 @@ import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
-import { Bootstrap } from "./bootstrap/bootstrap.js";
 import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { withAdvice } from "./data-dir/damage-advice.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
-import { afterRemoval, decideStart, type Restart } from "./decide-start.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
@@ -38,6 +36,8 @@ import { dataSizes } from "./process/member-memory.js";
 import { prepareResources } from "./process/resources.js";
 import { safeguardsOf } from "./safeguards.js";
 import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
+import { afterRemoval, decideStart, type Restart } from "./start/decide-start.js";
+import { Bootstrap } from "./start/discovery/bootstrap.js";
 import { watchPeerExposure } from "./tls/peer-exposure.js";
 import { readTokenConfig } from "./token-config.js";
 

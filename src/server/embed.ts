@@ -2,23 +2,23 @@
 
 import { isStoreError } from "../base/etcd/errors.js";
 import type { Logger } from "../base/logger.js";
-import { newMessage } from "../base/new-message.js";
+import { newMessage } from "../base/protobuf/new-message.js";
 import { RequestField } from "../core/apply/raft-request.js";
 import { ownServer } from "../core/auth/caller.js";
 import * as pb from "../gen/etcdserver.js";
 import type { Member } from "../member/contract.js";
 import { endAlarm } from "../member/upkeep/alarm-request.js";
-import { DataAdmission } from "../memory/data-admission.js";
+import { DataAdmission } from "../memory/data-guard.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
-import type { Restart } from "./decide-start.js";
 import { extensions } from "./extensions.js";
 import { ConfigError } from "./flags/config-error.js";
 import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
 import { memoryOfProcess } from "./process/process-memory.js";
-import { endOf, type MemberEnd, startMember, stopFor } from "./restarts.js";
+import type { Restart } from "./start/decide-start.js";
+import { endOf, type MemberEnd, startMember, stopFor } from "./start/restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 export type { RunningServer } from "./compose.js";

@@ -6,7 +6,7 @@
  * `join` when the member works but no client has come yet.
  */
 import type { Index } from "../base/brand.js";
-import type { DurationCounts } from "../base/duration-counts.js";
+import type { DurationCounts } from "../base/collections/duration-counts.js";
 import type { MetricCatalogue } from "../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../base/etcd/metrics.js";
 import type { Logger } from "../base/logger.js";

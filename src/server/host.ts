@@ -3,7 +3,7 @@
  * program that embeds members handles its own signals, and may end while members run.
  */
 import type { Clock } from "../core/ports/clock.js";
-import type { DataAdmission } from "../memory/data-admission.js";
+import type { DataAdmission } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
 

@@ -1,8 +1,8 @@
 /** Entry point of `etcd …` and `quorate server …`. Each way to start loads only what it needs. */
 import { existsSync, realpathSync } from "node:fs";
 
-import { exactArguments } from "../base/argument-bytes.js";
-import { nameProcess } from "../base/shown-arguments.js";
+import { exactArguments } from "../base/text/argument-bytes.js";
+import { nameProcess } from "../base/text/shown-arguments.js";
 import { versionText } from "./process/version-text.js";
 import { programs } from "./programs.js";
 

@@ -7,13 +7,12 @@ import type { Random } from "../base/prng.js";
 import type { ApplyObserver } from "../core/apply/applier.js";
 import type { RequestTimes } from "../core/apply/request-times.js";
 import { leaseMetrics } from "../core/lease/lease-metrics.js";
-import { handshakeBacklogMs } from "../http2/handshake-queue.js";
-import { flushNow } from "../http2/turn-flush.js";
+import { flushNow } from "../http2/frames/turn-flush.js";
+import { handshakeBacklogMs } from "../http2/tls/handshake-queue.js";
 import { type MemberObserver, type MemberPorts, noBackups } from "../member/ports.js";
 import { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { PeerLinks } from "../net/peer/peer-links.js";
 import { PeerMetrics } from "../net/peer/peer-metrics.js";
-import type { Bootstrap } from "./bootstrap/bootstrap.js";
 import type { ExtensionInstance, TurnState } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { urlTexts } from "./flags/urls.js";
@@ -22,6 +21,7 @@ import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
 import { appliedNotes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
+import type { Bootstrap } from "./start/discovery/bootstrap.js";
 
 export interface MemberPortsDeps {
   readonly host: Host;

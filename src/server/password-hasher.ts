@@ -1,7 +1,7 @@
 /** Hashes passwords in the thread pool of Node.js. A thread of our own would need more CPU time to start than to hash. */
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
-import { poolThreads } from "../base/thread-pool.js";
+import { poolThreads } from "../base/async/thread-pool.js";
 import type { PasswordHasher } from "../net/api/auth/hash-queue.js";
 
 const cores = availableParallelism();

@@ -1,19 +1,18 @@
 /** Runs a server process: reads the flags, opens the log and the data directory, and runs the member until it stops. */
 
-import { exactEnvironment } from "../base/argument-bytes.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
-import { shownArguments } from "../base/shown-arguments.js";
-import { DataAdmission } from "../memory/data-admission.js";
+import { exactEnvironment } from "../base/text/argument-bytes.js";
+import { shownArguments } from "../base/text/shown-arguments.js";
+import { DataAdmission } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
-import type { Restart } from "./decide-start.js";
 import { extensions } from "./extensions.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import { FlagTable } from "./flags/flag-table.js";
@@ -34,7 +33,8 @@ import { describeStartFailure, ExitStatus, guardProcess, ProcessLife } from "./p
 import { memoryOfProcess } from "./process/process-memory.js";
 import { notifySystemd } from "./process/systemd.js";
 import { architectureName, versionText } from "./process/version-text.js";
-import { endOf, isReadyBefore, startMember, stopFor } from "./restarts.js";
+import type { Restart } from "./start/decide-start.js";
+import { endOf, isReadyBefore, startMember, stopFor } from "./start/restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 // Most requests and entries have a few hundred bytes. With a larger pool, fewer allocations are needed.

@@ -3,7 +3,7 @@
  * read at each scrape. Durations are reported by observers. api/http adds further metrics at each scrape.
  */
 
-import { DurationCounts } from "../base/duration-counts.js";
+import { DurationCounts } from "../base/collections/duration-counts.js";
 import { isStoreError, StoreError } from "../base/etcd/errors.js";
 import type { MetricRegistry } from "../base/etcd/metrics.js";
 import { quoteBytes } from "../base/go/format.js";
@@ -17,9 +17,9 @@ import {
   RequestTimes,
   requestName,
 } from "../core/apply/request-times.js";
-import { blockerAdvice } from "../core/lifecycle/blockers.js";
 import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
+import { blockerAdvice } from "../core/self-managed/blockers.js";
 import type { MemberParts } from "../member/member.js";
 import { errorText } from "../net/api/error-table.js";
 import { SlowRequests } from "../net/api/slow-requests.js";

@@ -1,8 +1,8 @@
 /** Reads --auth-token: `simple`, nothing, or `jwt,sign-method=…,priv-key=…,pub-key=…,ttl=5m`, and the files that it names. */
 import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
+import { loadPem, type PemFile, readPrivateKey } from "../base/certificates/pem.js";
 import { parseDurationMs } from "../base/go/values.js";
 import type { Logger } from "../base/logger.js";
-import { loadPem, type PemFile, readPrivateKey } from "../base/pem.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { Member } from "../member/contract.js";
 import { type JwtMethod, type JwtOptions, JwtTokens, jwtMethods } from "../net/api/auth/jwt.js";

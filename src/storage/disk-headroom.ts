@@ -15,10 +15,10 @@
  * That is the worst case, so it only makes requests wait. So does a margin that the next flush and log compaction will free again.
  */
 
-import { InOrder } from "../base/in-order.js";
+import { InOrder } from "../base/async/in-order.js";
+import { oneAtATime } from "../base/async/one-at-a-time.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
-import { oneAtATime } from "../base/one-at-a-time.js";
 import { copiesWritten, type DiskHeadroom, type FlushNeeds } from "../core/ports/disk-headroom.js";
 import type { ReserveDisk } from "./disk-space.js";
 import { DiskWaits } from "./disk-waits.js";

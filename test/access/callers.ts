@@ -3,7 +3,7 @@ import { type IncomingMessage, Agent as PlainAgent, request as requestPlain } fr
 import { Agent, request as requestTls } from "node:https";
 import { text } from "node:stream/consumers";
 import { WatchResponse } from "../../src/gen/etcdserver.js";
-import type { CallMetadata, GrpcChannel } from "../../src/http2/client.js";
+import type { CallMetadata, GrpcChannel } from "../../src/http2/client/client.js";
 import { openChannel } from "../support/open-channel.js";
 import { TestWebSocket } from "../support/web-socket.js";
 import type { Client } from "./calls.js";

@@ -1,6 +1,6 @@
 /** The ways by which an RPC can reach a member, and what each makes of a caller's credentials. */
 import type { MethodPath } from "../../src/gen/descriptors.js";
-import type { CallMetadata } from "../../src/http2/client.js";
+import type { CallMetadata } from "../../src/http2/client/client.js";
 import { forwardedMetadata, forwardedPath } from "../../src/net/api/routing/forwarded.js";
 import type { Need } from "../../src/net/api/routing/needs.js";
 import { introductionMetadata } from "../../src/net/peer/metadata.js";

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { reasons } from "../../src/core/lifecycle/reasons.js";
+import { reasons } from "../../src/core/start/reasons.js";
 import { followedPhrases, literals, type Text } from "./texts.js";
 import { noAdvice, unfollowed } from "./unfollowed.js";
 
@@ -14,7 +14,8 @@ const flag = /(?<![\w-])--[a-z][a-z-]*/;
 /** The other commands and the client explain their own use, and give no advice about a cluster. */
 const advising = /^src\/(?!cli\/(?!top\/)|client\/)/;
 /** Elsewhere, most texts that name a flag are its help, or refuse its value. */
-const advisingFlags = /^src\/(?:cli\/top|core\/(?:lifecycle|identity)|member\/lifecycle)\//;
+const advisingFlags =
+  /^src\/(?:cli\/top|diagnosis|core\/(?:start|self-managed|identity)|member\/self-managed)\//;
 
 /** Each row counts by itself, also if it shares its advice with another one, or gets it as a value. */
 const rows = Object.entries({ ...reasons.wait, ...reasons.warn, ...reasons.exit })
@@ -23,7 +24,7 @@ const rows = Object.entries({ ...reasons.wait, ...reasons.warn, ...reasons.exit 
   .map(([code, row]): Text => ({ file: `reason ${code}`, text: row.join("\n").replace(/\{\w+\}/g, "…") }));
 const others = (await literals()).filter(
   ({ file, text }) =>
-    !file.endsWith("lifecycle/reasons.ts") &&
+    !file.endsWith("start/reasons.ts") &&
     ((advising.test(file) && command.test(text)) || (advisingFlags.test(file) && flag.test(text))),
 );
 const texts = [...rows, ...others];

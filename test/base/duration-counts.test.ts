@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
-import { countOf, countsSince, DurationCounts, percentileMs } from "../../src/base/duration-counts.js";
+import {
+  countOf,
+  countsSince,
+  DurationCounts,
+  percentileMs,
+} from "../../src/base/collections/duration-counts.js";
 
 test("a percentile is at most an eighth from the true duration, from microseconds to minutes", () => {
   for (const durationMs of [0.007, 0.1, 0.9, 1.3, 17, 450, 9_999, 600_000]) {

@@ -1,8 +1,8 @@
 /** If this fails, a member with millions of leases loses some, or exits with "Map maximum size exceeded", also at each start. */
 import { deepStrictEqual as same } from "node:assert";
 import { afterEach, expect, test, vi } from "vitest";
+import { LargeMap } from "../../src/base/collections/large-map.js";
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
-import { LargeMap } from "../../src/base/large-map.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../src/core/lease/lease-table.js";

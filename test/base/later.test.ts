@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
-import { Later } from "../../src/base/later.js";
+import { Later } from "../../src/base/async/later.js";
 
 /** Records the outcomes that a listener receives. */
 function listen<Value>(later: Later<Value>): unknown[] {

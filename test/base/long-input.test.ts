@@ -1,8 +1,8 @@
 /** These read what a client sends. If one needs quadratic time, a single request stops the event loop of a member for minutes. */
 import { expect, test } from "vitest";
+import { prefixRange } from "../../src/base/collections/key-interval.js";
 import { parseAddressUrl } from "../../src/base/go/url.js";
 import { GoValueError } from "../../src/base/go/values.js";
-import { prefixRange } from "../../src/base/key-interval.js";
 
 const length = 100_000;
 /** Linear time is a few ms for this length, and quadratic time many seconds. Other processes do not add to CPU time. */

@@ -1,7 +1,7 @@
 /** If these fail, leases end late or never. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { MinHeap, type Ranked } from "../../src/base/min-heap.js";
+import { MinHeap, type Ranked } from "../../src/base/collections/min-heap.js";
 
 const step = fc.oneof(
   fc.record({ kind: fc.constant("add" as const), rank: fc.integer({ min: 0, max: 50 }) }),

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 
 test("a message has its fields, and for those that are missing or undefined what an empty message has", () => {

@@ -1,6 +1,6 @@
 /** Long work must share the event loop. If this fails, ten clients that read everything delay all other clients. */
 import { expect, test } from "vitest";
-import { nextShare } from "../../src/base/next-turn.js";
+import { nextShare } from "../../src/base/async/next-turn.js";
 
 test("only one waiting caller continues in each turn, in the order of waiting", async () => {
   const order: string[] = [];

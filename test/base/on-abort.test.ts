@@ -1,6 +1,6 @@
 /** Programs give one abort signal to all that they do. Node.js must not warn them of a memory leak. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { onAbort } from "../../src/base/on-abort.js";
+import { onAbort } from "../../src/base/async/on-abort.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { Mutex, openSession } from "../../src/client/recipes/index.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";

@@ -1,9 +1,9 @@
 /** If these fail, calls that hang at a stalled disk fill the thread pool, or new connections wait for that disk. */
 import "../support/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
-import { Later } from "../../src/base/later.js";
-import { nextTurn } from "../../src/base/next-turn.js";
-import { fileWaitMsMax, oneAtATime, readOrElse } from "../../src/base/one-at-a-time.js";
+import { Later } from "../../src/base/async/later.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
+import { fileWaitMsMax, oneAtATime, readOrElse } from "../../src/base/async/one-at-a-time.js";
 
 afterEach(() => void vi.useRealTimers());
 

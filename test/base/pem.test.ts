@@ -4,7 +4,12 @@
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { beforeAll, describe, expect, test } from "vitest";
-import { type PemFile, readCertificates, readKeyPair, readPrivateKey } from "../../src/base/pem.js";
+import {
+  type PemFile,
+  readCertificates,
+  readKeyPair,
+  readPrivateKey,
+} from "../../src/base/certificates/pem.js";
 import { type KeyPair, makeCertificates } from "../support/certificates.js";
 
 let server: KeyPair;

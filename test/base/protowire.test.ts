@@ -1,6 +1,6 @@
 /** If this fails, a request is copied twice before it is in the log, and three times in a cluster. */
 import { describe, expect, it } from "vitest";
-import { ProtoReader, ProtoWriter, varintBigSize } from "../../src/base/protowire.js";
+import { ProtoReader, ProtoWriter, varintBigSize } from "../../src/base/protobuf/protowire.js";
 
 describe("a writer with a buffer of exactly the right size", () => {
   it.each([0n, 127n, 2n ** 53n, 2n ** 56n - 1n, 2n ** 56n, 2n ** 63n - 1n, 2n ** 63n, 2n ** 64n - 1n])(

@@ -1,7 +1,7 @@
 /** Calls that share a timer. If these fail, an idle member wakes up for each of them, or a stopped call goes on. */
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { sharedInterval } from "../../src/base/shared-interval.js";
+import { sharedInterval } from "../../src/base/async/shared-interval.js";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shownArguments } from "../../src/base/shown-arguments.js";
+import { shownArguments } from "../../src/base/text/shown-arguments.js";
 
 test("a command line is shown without its passwords, in both forms of flags", () => {
   const args = [

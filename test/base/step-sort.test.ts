@@ -1,9 +1,9 @@
 /** If these tests fail, long lists are in the wrong order, or to sort them keeps other requests waiting. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { finish } from "../../src/base/async/steps.js";
+import { StepSort, sortInSteps } from "../../src/base/collections/step-sort.js";
 import { limits } from "../../src/base/limits.js";
-import { StepSort, sortInSteps } from "../../src/base/step-sort.js";
-import { finish } from "../../src/base/steps.js";
 
 interface Item {
   readonly rank: number;

@@ -1,6 +1,6 @@
 /** If this fails, a member takes its thread pool for larger than it is, and its log's sync waits behind reads. */
 import { expect, test } from "vitest";
-import { poolThreadsOf } from "../../src/base/thread-pool.js";
+import { poolThreadsOf } from "../../src/base/async/thread-pool.js";
 
 const threads = (count: number, name = "node"): readonly string[] => Array(count).fill(name);
 

@@ -83,7 +83,7 @@ describe("profiles", () => {
     expect(level).toBe("classic-level");
     expect(placeOf(frame("x", "file:///a/node_modules/@scope/name/index.js"))).toBe("@scope/name");
     expect(roomOf(placeOf(frame("write", "node:net")))).toBe("Node.js");
-    expect(roomOf("src/http2/sender.ts")).toBe("src/http2");
+    expect(roomOf("src/http2/connection/sender.ts")).toBe("src/http2");
     expect(roomOf("src/storage/wal/wal.ts")).toBe("src/storage/wal");
     expect(roomOf(placeOf(frame("(garbage collector)", "")))).toBe("(garbage collector)");
   });

@@ -1,8 +1,8 @@
 /** `auth check` on quorate and on a real etcd. If this fails, an operator trusts a permission that the server does not give. */
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { rangeOf } from "../../src/base/key-interval.js";
-import { grantsFor } from "../../src/cli/commands/auth.js";
+import { rangeOf } from "../../src/base/collections/key-interval.js";
+import { grantsFor } from "../../src/cli/commands/access/auth.js";
 import { grantsOfRoles } from "../../src/core/auth/grants.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
 import { run } from "./fake-host.js";

@@ -3,7 +3,7 @@ import "../support/own-modules.js";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { endOfLog } from "../../src/replication/backups/log-end.js";
 import { ArchivedMember } from "../replication/backups/archived-member.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "../client/fake-server.js";
 import { makeCertificates } from "../support/certificates.js";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judge, measure, scales, writeKeys } from "../../src/cli/commands/check.js";
+import { judge, measure, scales, writeKeys } from "../../src/cli/commands/cluster/check.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { run } from "./fake-host.js";

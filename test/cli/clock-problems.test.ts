@@ -1,7 +1,7 @@
 /** Which clocks `why`, `top` and the dashboard call wrong. A wrong name would make an operator set the clock of a good machine. */
 import { expect, test } from "vitest";
-import { clockProblems } from "../../src/cli/top/clock-problems.js";
-import type { MemberView } from "../../src/cli/top/cluster-view.js";
+import { clockProblems } from "../../src/diagnosis/clock-problems.js";
+import type { MemberView } from "../../src/diagnosis/cluster-view.js";
 
 const hourMs = 3_600_000;
 

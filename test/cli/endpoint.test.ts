@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "../client/fake-server.js";
 import { run } from "./fake-host.js";

@@ -1,7 +1,7 @@
 /** What `why` says of members that answer it, and not each other. */
 import { expect, test } from "vitest";
-import type { MemberView } from "../../src/cli/top/cluster-view.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import type { MemberView } from "../../src/diagnosis/cluster-view.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 
 interface Given {
   readonly name?: string;

@@ -1,8 +1,8 @@
 /** If this fails, `why` at a healthy member says that "this process" is a copy and must be stopped, and hides all other problems. */
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
-import { ClusterReader } from "../../src/cli/top/load-cluster.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
+import { ClusterReader } from "../../src/diagnosis/load-cluster.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 import { Member, ResponseHeader, StatusResponse } from "../../src/gen/etcdserver.js";
 
 /** The copy ran while m3 was down, so the member list has its client URL. */

@@ -1,10 +1,10 @@
 /** Commands for the members of a cluster, as operators type them. */
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import type { CommandContext } from "../../src/cli/command.js";
-import { memberCommand } from "../../src/cli/commands/member.js";
-import { findMember } from "../../src/cli/commands/member-id.js";
+import { memberCommand } from "../../src/cli/commands/cluster/member.js";
+import { findMember } from "../../src/cli/commands/cluster/member-id.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { Member } from "../../src/gen/etcdserver.js";
 import { type RunningCluster, startCluster } from "../support/cluster.js";

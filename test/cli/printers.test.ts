@@ -2,7 +2,7 @@
 
 import { constants } from "node:buffer";
 import { describe, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { ExitCode } from "../../src/cli/failure.js";
 import type { Printable } from "../../src/cli/printers/printable.js";
 import { loadPrinter } from "../../src/cli/printers/printer.js";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { quorateRelease } from "../../src/base/etcd/release.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeStreamResponse } from "../../src/gen/etcdserver.js";
 import { KeyValue } from "../../src/gen/kv.js";
 import { startFakeServer } from "../client/fake-server.js";

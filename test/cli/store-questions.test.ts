@@ -1,8 +1,8 @@
 /** What operators ask on a bad day: what fills the store, why it is slow, and whether a deleted key can come back. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { checklistAdvice } from "../../src/cli/top/checklist-advice.js";
-import type { ClusterView, MemberPace, Problem } from "../../src/cli/top/cluster-view.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import { checklistAdvice } from "../../src/diagnosis/checklist-advice.js";
+import type { ClusterView, MemberPace, Problem } from "../../src/diagnosis/cluster-view.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import type { Trouble } from "../../src/gen/trouble.js";
 import { safeguardsOf } from "../../src/server/safeguards.js";

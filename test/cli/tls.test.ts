@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
 import { type FakeServer, startFakeServer } from "../client/fake-server.js";
 import { makeCertificates } from "../support/certificates.js";

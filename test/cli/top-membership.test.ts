@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { MemberView } from "../../src/cli/top/cluster-view.js";
-import { membershipProblems } from "../../src/cli/top/membership.js";
+import type { MemberView } from "../../src/diagnosis/cluster-view.js";
+import { membershipProblems } from "../../src/diagnosis/membership.js";
 
 test("`why` advises no force for a member that is only cut off from a leader or a quorum", () => {
   const problems = [{ text: "m1 reaches no quorum", advice: "quorate member force" }];

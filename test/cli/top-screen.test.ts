@@ -4,8 +4,8 @@ import { utf8Bytes } from "../../src/base/bytes.js";
 import { columns } from "../../src/cli/top/columns.js";
 import { keysIn } from "../../src/cli/top/keys.js";
 import { type Line, paint, widthOf } from "../../src/cli/top/lines.js";
-import type { TopMember, TopView } from "../../src/cli/top/load-cluster.js";
 import { firstState, looked, press, screenOf, type TopState } from "../../src/cli/top/screen.js";
+import type { TopMember, TopView } from "../../src/diagnosis/load-cluster.js";
 
 function memberAt(at: number, changes: Partial<TopMember> = {}): TopMember {
   const status = {

@@ -1,11 +1,11 @@
 /** What members say of themselves. If this fails, `why`, `top` and the dashboard are silent about it, or etcd's clients read other words. */
 
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
-import type { MemberStatus, MemberView } from "../../src/cli/top/cluster-view.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
+import type { MemberStatus, MemberView } from "../../src/diagnosis/cluster-view.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 import { StatusResponse } from "../../src/gen/etcdserver.js";
-import { type TroubleKind, withTroubles } from "../../src/net/api/troubles.js";
+import { type TroubleKind, withTroubles } from "../../src/net/api/maintenance/troubles.js";
 
 const other = "http://10.0.0.9:2379";
 const state = "away since noon";

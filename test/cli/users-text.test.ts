@@ -1,7 +1,7 @@
 /** Ids, names and prefixes come from other users of the cluster. If this fails, they can control an operator's terminal or shell. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 import type { RealEtcd } from "../client/real-etcd.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { run } from "./fake-host.js";

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
-import { parseEndpoint } from "../../src/client/endpoint.js";
-import { EndpointChannel } from "../../src/client/endpoint-channel.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
+import { parseEndpoint } from "../../src/client/connection/endpoint.js";
+import { EndpointChannel } from "../../src/client/connection/endpoint-channel.js";
 import {
   AuthError,
   connect,
@@ -17,7 +17,7 @@ import {
   ResponseHeader,
   WatchResponse,
 } from "../../src/gen/etcdserver.js";
-import { connectGrpc } from "../../src/http2/client.js";
+import { connectGrpc } from "../../src/http2/client/client.js";
 import { type Answers, type FakeServer, startFakeServer } from "./fake-server.js";
 
 const unavailable = { code: GrpcCode.Unavailable, details: "etcdserver: request timed out" };

@@ -1,9 +1,9 @@
 /**
  * A connection without a network. The test sees the requests, and decides about responses and broken streams.
  */
-import type { Connection, DuplexHandlers, DuplexStream } from "../../src/client/connection.js";
+import type { Connection, DuplexHandlers, DuplexStream } from "../../src/client/connection/connection.js";
+import type { ClientMethod } from "../../src/client/connection/method.js";
 import { GrpcCode, isTokenProblem, QuorateClientError } from "../../src/client/errors.js";
-import type { ClientMethod } from "../../src/client/method.js";
 
 export function failure(code: GrpcCode, text = "it broke"): QuorateClientError {
   return new QuorateClientError(code, text, false, undefined);

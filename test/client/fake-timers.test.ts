@@ -4,7 +4,7 @@ import "../support/own-modules.js";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect } from "../../src/client/index.js";
 import { PutResponse, ResponseHeader } from "../../src/gen/etcdserver.js";
 

@@ -2,7 +2,7 @@
  * A watch service with its history in memory. Its streams break after a number of responses chosen by the
  * test.
  */
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { ResponseHeader, type WatchRequest, WatchResponse } from "../../src/gen/etcdserver.js";
 import { Event, Event_EventType, KeyValue } from "../../src/gen/kv.js";
 import { FakeConnection, type FakeStream } from "./fake-connection.js";

@@ -1,11 +1,11 @@
 import "../support/own-modules.js";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
+import { HomeKeeper } from "../../src/client/connection/home-endpoint.js";
 import { ClosedError, GrpcCode } from "../../src/client/errors.js";
-import { HomeKeeper } from "../../src/client/home-endpoint.js";
-import type { KeepAliveOptions, KeptLease, LeaseLostError } from "../../src/client/kept-lease.js";
-import { Leases } from "../../src/client/lease.js";
 import { clientLimits } from "../../src/client/limits.js";
+import type { KeepAliveOptions, KeptLease, LeaseLostError } from "../../src/client/services/kept-lease.js";
+import { Leases } from "../../src/client/services/lease.js";
 import { type LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../src/gen/etcdserver.js";
 import { FakeConnection, failure } from "./fake-connection.js";
 

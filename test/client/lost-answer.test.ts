@@ -7,8 +7,8 @@ import { clientLimits } from "../../src/client/limits.js";
 import { Mutex, openSession } from "../../src/client/recipes/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { noConnection } from "../../src/http2/rpc.js";
-import { passingShortage } from "../../src/memory/admission.js";
 import { unlimitedAccount } from "../../src/memory/budget.js";
+import { passingShortage } from "../../src/memory/data-limit.js";
 
 const opened: { stop(): void }[] = [];
 afterEach(() => {

@@ -2,7 +2,7 @@
 import "../support/own-modules.js";
 import type { NetConnectOpts, Socket } from "node:net";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect } from "../../src/client/index.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "./fake-server.js";

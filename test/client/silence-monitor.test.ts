@@ -2,8 +2,8 @@
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { pause } from "../../src/base/timers.js";
-import type { EndpointChannel } from "../../src/client/endpoint-channel.js";
-import { SilenceMonitor } from "../../src/client/silence-monitor.js";
+import type { EndpointChannel } from "../../src/client/connection/endpoint-channel.js";
+import { SilenceMonitor } from "../../src/client/connection/silence-monitor.js";
 import { advanceAlone } from "../support/advance-alone.js";
 
 beforeEach(() => {

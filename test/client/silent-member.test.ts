@@ -1,6 +1,6 @@
 /** A frozen member keeps its connections open. Its clients must not wait for their deadlines, and must not send a write twice. */
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";

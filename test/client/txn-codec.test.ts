@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { compare, del, get, put, type RequestOp } from "../../src/client/index.js";
-import { encodeTxnRequest } from "../../src/client/kv.js";
-import { TxnBuilder } from "../../src/client/txn.js";
+import { encodeTxnRequest } from "../../src/client/services/kv.js";
+import { TxnBuilder } from "../../src/client/services/txn.js";
 import { TxnRequest } from "../../src/gen/etcdserver.js";
 import { runs } from "../support/runs.js";
 

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
 import { repositoryRoot } from "../support/server-binary.js";
 import { startFakeServer } from "./fake-server.js";

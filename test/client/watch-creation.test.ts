@@ -1,10 +1,10 @@
 /** Several watches opened at once: each gets its own events, whatever stands between the client and the members. */
 
 import { expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect, type Watcher } from "../../src/client/index.js";
-import { Watches } from "../../src/client/watch.js";
+import { Watches } from "../../src/client/watch/watch.js";
 import { ResponseHeader, type WatchRequest, WatchResponse } from "../../src/gen/etcdserver.js";
 import { Event, KeyValue } from "../../src/gen/kv.js";
 import { FakeConnection } from "./fake-connection.js";

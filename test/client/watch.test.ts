@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { GrpcCode, TlsError, WatchCanceledError } from "../../src/client/errors.js";
 import { clientLimits } from "../../src/client/limits.js";
-import { Watches } from "../../src/client/watch.js";
-import type { WatchBatch, Watcher } from "../../src/client/watcher.js";
+import { Watches } from "../../src/client/watch/watch.js";
+import type { WatchBatch, Watcher } from "../../src/client/watch/watcher.js";
 import { RangeResponse, ResponseHeader, type WatchRequest, WatchResponse } from "../../src/gen/etcdserver.js";
 import { Event, KeyValue } from "../../src/gen/kv.js";
 import { FakeConnection, failure } from "./fake-connection.js";

@@ -6,7 +6,7 @@ import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf
 import { expect, onTestFinished, test } from "vitest";
 import { Crowd } from "../../cluster-test/greedy/crowd.js";
 import { fillBytes, fillers } from "../../cluster-test/greedy/draw.js";
-import { ProtoWriter } from "../../src/base/protowire.js";
+import { ProtoWriter } from "../../src/base/protobuf/protowire.js";
 import { TestProcess } from "../support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { schema } from "../support/schema.js";

@@ -5,7 +5,7 @@
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { RangeRequest } from "../../src/gen/etcdserver.js";
 import { etcdVersion, startEtcd } from "../client/real-etcd.js";

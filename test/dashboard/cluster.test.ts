@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Sample } from "../../dashboard/src/load-sample.js";
+import type { Sample } from "../../dashboard/src/overview/load-sample.js";
 import { quorateRelease } from "../../src/base/etcd/release.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { freePorts } from "../support/ports.js";

@@ -1,6 +1,6 @@
 /** If these fail, a value looks as if it said something else. */
 import { expect, test } from "vitest";
-import { codeParts } from "../../dashboard/src/code-parts.js";
+import { codeParts } from "../../dashboard/src/keys/code-parts.js";
 
 const kindsOf = (text: string, isJson: boolean) =>
   codeParts(text, isJson)

@@ -1,9 +1,9 @@
 /** If these fail, the first screen is silent about what an operator looks for. */
 import { expect, test } from "vitest";
-import { happeningsOf } from "../../dashboard/src/events.js";
-import type { Sample } from "../../dashboard/src/load-sample.js";
-import type { MemberView } from "../../src/cli/top/cluster-view.js";
-import { problemsOf } from "../../src/cli/top/problems.js";
+import { happeningsOf } from "../../dashboard/src/overview/events.js";
+import type { Sample } from "../../dashboard/src/overview/load-sample.js";
+import type { MemberView } from "../../src/diagnosis/cluster-view.js";
+import { problemsOf } from "../../src/diagnosis/problems.js";
 
 const status = {
   version: "3.7.1",

@@ -1,6 +1,12 @@
 /** If these fail, the page writes other keys than those of the file, because another program saved it. */
 import { expect, test } from "vitest";
-import { type ExchangedPair, fromLines, textOf, toLine, toRow } from "../../dashboard/src/exchange-format.js";
+import {
+  type ExchangedPair,
+  fromLines,
+  textOf,
+  toLine,
+  toRow,
+} from "../../dashboard/src/keys/exchange-format.js";
 
 const line = '{"key":"größe","value":"5 €"}\r\n';
 const [key, value] = [Buffer.from("größe"), Buffer.from("5 €")];

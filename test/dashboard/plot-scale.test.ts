@@ -1,7 +1,7 @@
 /** If these fail, a chart shows values or times that were not measured. */
 import { expect, test } from "vitest";
 import { bytesText } from "../../dashboard/src/numbers.js";
-import { minutesBetween, pathOf, pointAt, ticksUpTo } from "../../dashboard/src/plot-scale.js";
+import { minutesBetween, pathOf, pointAt, ticksUpTo } from "../../dashboard/src/overview/plot-scale.js";
 
 test.each([
   [3, 1_000, [0, 1, 2, 3]],

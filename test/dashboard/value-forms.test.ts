@@ -1,7 +1,7 @@
 /** If these fail, somebody who only looks at a value sees something else, and saves it. */
 import { expect, test } from "vitest";
-import { utf8 } from "../../dashboard/src/bytes.js";
-import { bestForm, fromForm, inForm, keepsBytes } from "../../dashboard/src/value-forms.js";
+import { utf8 } from "../../dashboard/src/api/bytes.js";
+import { bestForm, fromForm, inForm, keepsBytes } from "../../dashboard/src/keys/value-forms.js";
 
 test.each([
   ['{"id":12345678901234567890,"price":1.0}', '{\n  "id": 12345678901234567890,\n  "price": 1.0\n}'],

@@ -7,7 +7,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { MemberCore } from "../../src/core/member/core.js";
 import { VirtualClock } from "../../src/embedded/cluster-time.js";
 import { startCluster } from "../../src/embedded/testing.js";
-import { FrameType } from "../../src/http2/protocol.js";
+import { FrameType } from "../../src/http2/frames/protocol.js";
 import { PeerLinks } from "../../src/net/peer/peer-links.js";
 import { SyncPolicy } from "../../src/storage/wal/sync-policy.js";
 import { Wal } from "../../src/storage/wal/wal.js";

@@ -1,7 +1,7 @@
 /** If this fails, a client that cancels its calls while there is no quorum fills the member's memory, and is never slowed down. */
 import { connect, constants } from "node:http2";
 import { expect, onTestFinished, test } from "vitest";
-import { Later } from "../../src/base/later.js";
+import { Later } from "../../src/base/async/later.js";
 import type { CallContext } from "../../src/http2/rpc.js";
 import { message, startServer, unary } from "./support.js";
 

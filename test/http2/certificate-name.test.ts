@@ -1,7 +1,7 @@
 /** The name in a client's certificate is its user. If this fails, a client acts as another user. */
 import { X509Certificate } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
-import { commonNameOf } from "../../src/http2/certificate-name.js";
+import { commonNameOf } from "../../src/http2/tls/certificate-name.js";
 import { makeAuthority } from "../support/certificates.js";
 
 const authority = makeAuthority();

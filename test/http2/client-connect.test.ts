@@ -2,8 +2,8 @@
 import "../support/own-modules.js";
 import { createServer, type Server } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { connectGrpc, type GrpcChannel, type GrpcChannelOptions } from "../../src/http2/client.js";
-import { HandshakeError } from "../../src/http2/client-connect.js";
+import { connectGrpc, type GrpcChannel, type GrpcChannelOptions } from "../../src/http2/client/client.js";
+import { HandshakeError } from "../../src/http2/client/client-connect.js";
 import { RefusedStatus, StatusCode } from "../../src/http2/rpc.js";
 import { startServer, type TestServer } from "./support.js";
 

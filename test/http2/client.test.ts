@@ -14,7 +14,7 @@ import {
   connectGrpc,
   type GrpcChannel,
   type GrpcChannelSettings,
-} from "../../src/http2/client.js";
+} from "../../src/http2/client/client.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { makeCertificates } from "../support/certificates.js";

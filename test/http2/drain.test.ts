@@ -2,10 +2,10 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { ErrorCode } from "../../src/http2/frames/protocol.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { ErrorCode } from "../../src/http2/protocol.js";
 import { RefusedStatus, StatusCode } from "../../src/http2/rpc.js";
-import { ServerSession } from "../../src/http2/server-session.js";
+import { ServerSession } from "../../src/http2/server/server-session.js";
 import {
   commonMethods,
   frame,

@@ -2,11 +2,11 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FlowWindows } from "../../src/http2/flow-control.js";
+import { Receiver } from "../../src/http2/connection/receiver.js";
+import { Stream } from "../../src/http2/connection/stream.js";
+import { FlowWindows } from "../../src/http2/frames/flow-control.js";
+import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/frames/protocol.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/protocol.js";
-import { Receiver } from "../../src/http2/receiver.js";
-import { Stream } from "../../src/http2/stream.js";
 import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
 

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { FrameReader } from "../../src/http2/frame-reader.js";
-import { MessageReader, newMemory } from "../../src/http2/grpc-framing.js";
-import { ConnectionError, ErrorCode } from "../../src/http2/protocol.js";
+import { FrameReader } from "../../src/http2/frames/frame-reader.js";
+import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
+import { MessageReader, newMemory } from "../../src/http2/grpc/grpc-framing.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
 import { frame, message, uint32 } from "./support.js";
 

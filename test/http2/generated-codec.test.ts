@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { ProtoError } from "../../src/base/protowire.js";
+import { ProtoError } from "../../src/base/protobuf/protowire.js";
 import { AuthUserAddRequest, AuthUserAddResponse } from "../../src/gen/etcdserver.js";
-import { generatedCodec } from "../../src/http2/generated-codec.js";
+import { generatedCodec } from "../../src/http2/grpc/generated-codec.js";
 
 test("a string that is not UTF-8 is refused, and any other arrives unchanged", () => {
   const { decode } = generatedCodec(AuthUserAddRequest, AuthUserAddResponse);

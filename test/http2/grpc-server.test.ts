@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { compressionAlgorithms, Metadata, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
-import { LongMessage } from "../../src/base/long-message.js";
-import { ProtoError } from "../../src/base/protowire.js";
+import { LongMessage } from "../../src/base/protobuf/long-message.js";
+import { ProtoError } from "../../src/base/protobuf/protowire.js";
 import { type CallContext, type RpcMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { collect, GrpcJsClient } from "./grpc-js-client.js";
 import {

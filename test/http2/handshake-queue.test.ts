@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { connect as connectNet, Socket } from "node:net";
 import { connect } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { nextTurn } from "../../src/base/next-turn.js";
-import { handshakeBacklogMs, noteAccepted, queueHandshake } from "../../src/http2/handshake-queue.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { http2Limits } from "../../src/http2/limits.js";
+import { handshakeBacklogMs, noteAccepted, queueHandshake } from "../../src/http2/tls/handshake-queue.js";
 import { makeCertificates } from "../support/certificates.js";
 import { startServer, staticTls } from "./support.js";
 

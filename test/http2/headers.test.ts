@@ -5,15 +5,20 @@
 import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { compressMessage, decompressMessage } from "../../src/http2/compression.js";
-import { formatTimeout, parseTimeoutMs, percentDecode, percentEncode } from "../../src/http2/grpc-status.js";
-import { HeaderBlocks } from "../../src/http2/header-blocks.js";
-import { encodeHeaders, encodeIndexedLiteral } from "../../src/http2/hpack-encoder.js";
-import { unpaddedEnd } from "../../src/http2/padding.js";
-import { protocolOf } from "../../src/http2/protocol-detection.js";
-import { parseRequestHead, trailersFault } from "../../src/http2/request-head.js";
-import { readSettings } from "../../src/http2/settings.js";
-import { StreamIds } from "../../src/http2/stream-ids.js";
+import { parseRequestHead, trailersFault } from "../../src/http2/connection/request-head.js";
+import { unpaddedEnd } from "../../src/http2/frames/padding.js";
+import { readSettings } from "../../src/http2/frames/settings.js";
+import { StreamIds } from "../../src/http2/frames/stream-ids.js";
+import { compressMessage, decompressMessage } from "../../src/http2/grpc/compression.js";
+import {
+  formatTimeout,
+  parseTimeoutMs,
+  percentDecode,
+  percentEncode,
+} from "../../src/http2/grpc/grpc-status.js";
+import { HeaderBlocks } from "../../src/http2/hpack/header-blocks.js";
+import { encodeHeaders, encodeIndexedLiteral } from "../../src/http2/hpack/hpack-encoder.js";
+import { protocolOf } from "../../src/http2/server/protocol-detection.js";
 import { preface, setting } from "./support.js";
 
 const field = (name: string, value: string, malformed = false) => ({ name, value, malformed });

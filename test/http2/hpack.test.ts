@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { HpackDecoder } from "../../src/http2/hpack-decoder.js";
-import { encodeHeaders, type HeaderPair } from "../../src/http2/hpack-encoder.js";
-import { ConnectionError, ErrorCode } from "../../src/http2/protocol.js";
-import { ResponseHeaders } from "../../src/http2/response-headers.js";
+import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
+import { ResponseHeaders } from "../../src/http2/grpc/response-headers.js";
+import { HpackDecoder } from "../../src/http2/hpack/hpack-decoder.js";
+import { encodeHeaders, type HeaderPair } from "../../src/http2/hpack/hpack-encoder.js";
 import { runs } from "../support/runs.js";
 
 type Pairs = readonly HeaderPair[];

@@ -10,7 +10,7 @@ import { ChannelCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Logger } from "../../src/base/logger.js";
 import { silentLogger } from "../../src/base/logger.js";
-import type { HttpHandler } from "../../src/http2/server-contract.js";
+import type { HttpHandler } from "../../src/http2/server/server-contract.js";
 import { type Certificates, makeCertificates } from "../support/certificates.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
 import {

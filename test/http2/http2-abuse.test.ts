@@ -4,8 +4,8 @@
  */
 import "../support/own-modules.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { FloodGuard } from "../../src/http2/flood-guard.js";
-import { ErrorCode } from "../../src/http2/protocol.js";
+import { FloodGuard } from "../../src/http2/connection/flood-guard.js";
+import { ErrorCode } from "../../src/http2/frames/protocol.js";
 import { makeCertificates } from "../support/certificates.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
 import {

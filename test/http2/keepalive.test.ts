@@ -4,8 +4,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { GrpcChannel } from "../../src/http2/client.js";
-import { type AcrossCuts, Keepalive } from "../../src/http2/keepalive.js";
+import { GrpcChannel } from "../../src/http2/client/client.js";
+import { type AcrossCuts, Keepalive } from "../../src/http2/connection/keepalive.js";
 import { frame } from "./support.js";
 
 const hourMs = 3_600_000;

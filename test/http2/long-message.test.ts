@@ -1,9 +1,9 @@
 /** If this fails, each long answer keeps a step that was sent already, and thousands of them fill a container. */
 import { expect, test } from "vitest";
-import { LongMessage } from "../../src/base/long-message.js";
-import { nextTurn } from "../../src/base/next-turn.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
+import type { Wait } from "../../src/base/async/steps.js";
+import { LongMessage } from "../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../src/base/runtime/garbage-collector.js";
-import type { Wait } from "../../src/base/steps.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
 import { startServer, unary } from "./support.js";
 

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { type AddressInfo, connect as connectNet } from "node:net";
 import { type ConnectionOptions, connect, createServer, type TLSSocket } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { clientTls, secureSocket } from "../../src/http2/client-tls.js";
-import { connectionIdentity } from "../../src/http2/connection-identity.js";
-import type { HttpHandler } from "../../src/http2/server-contract.js";
-import { clientContext } from "../../src/http2/tls-context.js";
+import type { HttpHandler } from "../../src/http2/server/server-contract.js";
+import { clientTls, secureSocket } from "../../src/http2/tls/client-tls.js";
+import { connectionIdentity } from "../../src/http2/tls/connection-identity.js";
+import { clientContext } from "../../src/http2/tls/tls-context.js";
 import { makeCertificates } from "../support/certificates.js";
 import { startServer, staticTls, type TestServer } from "./support.js";
 

@@ -1,7 +1,7 @@
 /** If these fail, each small response over TLS allocates 16 KiB, or a response is overwritten before it is sent. */
 import type { Socket } from "node:net";
 import { expect, test } from "vitest";
-import { Output } from "../../src/http2/output.js";
+import { Output } from "../../src/http2/frames/output.js";
 import { testMemory } from "../support/test-memory.js";
 
 /** Keeps what is written by reference, and reports it as sent only when a test says so, as TLS does. */

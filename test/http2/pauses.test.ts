@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { connectGrpc } from "../../src/http2/client.js";
+import { connectGrpc } from "../../src/http2/client/client.js";
 import { makeCertificates } from "../support/certificates.js";
 import { patienceMs } from "../support/patience.js";
 import { frame, grpcHead, preface, RawPeer, startServer, staticTls, type TestServer } from "./support.js";

@@ -1,7 +1,7 @@
 /** An answer to a ping is sent at the end of the turn, together with the responses of that turn. Only grpc-go's ping for its window waits longer. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { WindowPing } from "../../src/http2/connection/window-ping.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { WindowPing } from "../../src/http2/window-ping.js";
 import { frame, grpcRequest, RawPeer, startServer, type TestServer, unary } from "./support.js";
 
 let server: TestServer;

@@ -1,11 +1,11 @@
 /** If these fail, a client that opens thousands of watch streams keeps all others waiting. */
 import type { Socket } from "node:net";
 import { expect, test } from "vitest";
-import { nextTurn } from "../../src/base/next-turn.js";
-import { FrameReader } from "../../src/http2/frame-reader.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
+import { ReadTurns } from "../../src/http2/connection/read-turns.js";
+import { FrameReader } from "../../src/http2/frames/frame-reader.js";
+import { FrameType, frameHeaderBytes } from "../../src/http2/frames/protocol.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { FrameType, frameHeaderBytes } from "../../src/http2/protocol.js";
-import { ReadTurns } from "../../src/http2/read-turns.js";
 
 test("a read with thousands of requests is handled in several turns, and nothing more is read until it is done", async () => {
   const requests = 1_000;

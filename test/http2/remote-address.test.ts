@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatRemoteAddress } from "../../src/http2/remote-address.js";
+import { formatRemoteAddress } from "../../src/http2/server/remote-address.js";
 
 test.each([
   ["192.0.2.1", "192.0.2.1:5"],

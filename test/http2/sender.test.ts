@@ -6,12 +6,12 @@
 import type { Socket } from "node:net";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FlowWindows } from "../../src/http2/flow-control.js";
-import { encodeHeaders } from "../../src/http2/hpack-encoder.js";
+import { Sender } from "../../src/http2/connection/sender.js";
+import { Stream, type StreamHandler } from "../../src/http2/connection/stream.js";
+import { FlowWindows } from "../../src/http2/frames/flow-control.js";
+import { Output } from "../../src/http2/frames/output.js";
+import { encodeHeaders } from "../../src/http2/hpack/hpack-encoder.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { Output } from "../../src/http2/output.js";
-import { Sender } from "../../src/http2/sender.js";
-import { Stream, type StreamHandler } from "../../src/http2/stream.js";
 import { unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
 import { runs } from "../support/runs.js";

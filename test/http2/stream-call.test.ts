@@ -1,16 +1,16 @@
 /** The way of requests to the handler of a stream, and the back-pressure in both directions. */
 
 import { describe, expect, test } from "vitest";
-import { callMeter } from "../../src/http2/call-meter.js";
-import type { Connection } from "../../src/http2/connection.js";
-import { messagePrefix } from "../../src/http2/grpc-framing.js";
-import { GrpcService } from "../../src/http2/grpc-service.js";
-import { BidiCall } from "../../src/http2/grpc-stream-call.js";
+import type { Connection } from "../../src/http2/connection/connection.js";
+import type { RequestHead } from "../../src/http2/connection/request-head.js";
+import { Stream } from "../../src/http2/connection/stream.js";
+import { callMeter } from "../../src/http2/grpc/call-meter.js";
+import { messagePrefix } from "../../src/http2/grpc/grpc-framing.js";
+import { GrpcService } from "../../src/http2/grpc/grpc-service.js";
+import { BidiCall } from "../../src/http2/grpc/grpc-stream-call.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import type { RequestHead } from "../../src/http2/request-head.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
-import { Stream } from "../../src/http2/stream.js";
 import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
 import { testMemory } from "../support/test-memory.js";

@@ -3,8 +3,8 @@ import type { IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls, type SecureContextOptions } from "node:tls";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import type { CallRegistry } from "../../src/http2/call-meter.js";
-import { GrpcService, type GrpcServiceOptions, noCalls } from "../../src/http2/grpc-service.js";
+import type { CallRegistry } from "../../src/http2/grpc/call-meter.js";
+import { GrpcService, type GrpcServiceOptions, noCalls } from "../../src/http2/grpc/grpc-service.js";
 import {
   type BidiMethod,
   type RpcMethod,
@@ -13,8 +13,8 @@ import {
   StatusCode,
   type UnaryMethod,
 } from "../../src/http2/rpc.js";
-import { GrpcServer } from "../../src/http2/server.js";
-import type { GrpcServerOptions, HttpHandler } from "../../src/http2/server-contract.js";
+import { GrpcServer } from "../../src/http2/server/server.js";
+import type { GrpcServerOptions, HttpHandler } from "../../src/http2/server/server-contract.js";
 import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 
 const raw = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };

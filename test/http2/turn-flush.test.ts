@@ -1,6 +1,6 @@
 /** Output is flushed at the end of a turn of the event loop, or earlier on request. */
 import { expect, test } from "vitest";
-import { flushAtEndOfTurn, flushNow } from "../../src/http2/turn-flush.js";
+import { flushAtEndOfTurn, flushNow } from "../../src/http2/frames/turn-flush.js";
 
 const endOfTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

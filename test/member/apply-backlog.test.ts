@@ -1,7 +1,7 @@
 /** If this fails, a member whose store is slower than its log runs out of memory. */
 import { afterEach, expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { CoreCluster, type TestMember, tickMs } from "../core/lease/core-cluster.js";

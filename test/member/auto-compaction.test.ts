@@ -1,7 +1,7 @@
 /** If this fails, a store with automatic compaction grows until it refuses writes. */
 import { beforeEach, expect, test } from "vitest";
+import { Later } from "../../src/base/async/later.js";
 import { type StoreError, storeError } from "../../src/base/etcd/errors.js";
-import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { decodeCompactionRequest } from "../../src/core/mvcc/codec.js";

@@ -1,7 +1,7 @@
 /** If these fail, an empty cluster serves beside the only copy of the data, or a healthy one stops for nothing. */
 import { expect, test, vi } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import { KnownPeers, type LineageRecord } from "../../src/core/identity/lineage.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import type { ClusterDirectory } from "../../src/core/ports/peer-rpcs.js";

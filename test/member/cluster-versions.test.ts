@@ -1,8 +1,8 @@
 /** If this fails, a downgrade begins that not all members understand, or it never ends. */
 
 import { beforeEach, expect, test } from "vitest";
+import { Later } from "../../src/base/async/later.js";
 import { storeError } from "../../src/base/etcd/errors.js";
-import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { ownServer } from "../../src/core/auth/caller.js";

@@ -1,12 +1,12 @@
 /** When revisions may be freed. If this fails, a crash during a compaction loses revisions that are still readable. */
 import { expect, test, vi } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import type { Revision } from "../../src/base/brand.js";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import type { ReplicatedState } from "../../src/core/member/replicated-state.js";
-import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
+import { HeldRevisions } from "../../src/core/mvcc/range/held-revisions.js";
 import type { Clock } from "../../src/core/ports/clock.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { RevisionAlive, RevisionStore } from "../../src/core/ports/revision-store.js";

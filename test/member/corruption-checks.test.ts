@@ -1,7 +1,7 @@
 /** Whom the checks accuse. If this fails, an operator deletes the data of a good member, or a bad one serves on. */
 import { expect, test } from "vitest";
+import { Later } from "../../src/base/async/later.js";
 import { DamageError, RefusalError } from "../../src/base/etcd/errors.js";
-import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import type { AlarmRecord } from "../../src/core/apply/alarms.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { type FailpointName, failpoints } from "../../src/base/etcd/failpoint.js";
 import { limits } from "../../src/base/limits.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { anonymous } from "../../src/core/auth/caller.js";
 import type { MemberCore } from "../../src/core/member/core.js";

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { anonymous } from "../../src/core/auth/caller.js";
 import type { Effects, PendingAppend } from "../../src/core/member/events.js";

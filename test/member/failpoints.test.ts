@@ -1,7 +1,7 @@
 /** Where etcd's failpoints are in a member. If this fails, etcd's own fault tests stop members at the wrong moments. */
 import { afterEach, describe, expect, test } from "vitest";
+import { Later } from "../../src/base/async/later.js";
 import { type FailpointName, failpointNames, failpoints } from "../../src/base/etcd/failpoint.js";
-import { Later } from "../../src/base/later.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import type { CoreEvent } from "../../src/core/member/events.js";

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { limits } from "../../src/base/limits.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { FetchAhead } from "../../src/core/member/fetch-ahead.js";
 import type { Fetch } from "../../src/core/mvcc/contract.js";

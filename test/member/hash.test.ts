@@ -1,8 +1,8 @@
 /** The hashes that operators compare. If these fail, members with equal data look different, or the other way round. */
 import { expect, test } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { bytesToLatin1 } from "../../src/base/bytes.js";
 import { limits } from "../../src/base/limits.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import { encodeNumber, finishedCompactionKey } from "../../src/core/member/replicated-state.js";
 import { CompactionHash } from "../../src/core/mvcc/compaction-hash.js";
 import { Hashes } from "../../src/member/corruption/hash.js";

@@ -1,8 +1,8 @@
 /** Learners that get their vote without an operator. If these fail, a cluster stays one vote short, or loses its leader. */
 import { expect, test } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";

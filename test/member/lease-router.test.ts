@@ -1,6 +1,6 @@
 /** The time left of a lease. If this fails, scripts that compare it with etcd's answer find another second. */
 import { expect, test } from "vitest";
-import { Later } from "../../src/base/later.js";
+import { Later } from "../../src/base/async/later.js";
 import { LeaseRouter } from "../../src/member/leases/lease-router.js";
 import { CoreCluster, tickMs } from "../core/lease/core-cluster.js";
 import { fakeDriver, type Parts } from "./fakes.js";

@@ -6,7 +6,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { limits } from "../../src/base/limits.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { AuthRoleAddRequest, DeleteRangeRequest } from "../../src/gen/etcdserver.js";
 import { CoreCluster, electionTimeoutMs, type TestMember, tickMs } from "../core/lease/core-cluster.js";

@@ -1,6 +1,6 @@
 /** When a member opens its links. If these fail, a copy speaks as its member, or a restart waits for its own URL. */
 import { expect, test, vi } from "vitest";
-import { nextTurn } from "../../src/base/next-turn.js";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { encodeConfChange } from "../../src/core/raft/codec.js";
 import { EntryType } from "../../src/core/raft/types.js";

@@ -3,8 +3,8 @@
  * above its quota by writes that come through others.
  */
 import { beforeEach, expect, test } from "vitest";
+import { Later } from "../../src/base/async/later.js";
 import { type StoreError, storeError } from "../../src/base/etcd/errors.js";
-import { Later } from "../../src/base/later.js";
 import { silentLogger } from "../../src/base/logger.js";
 import type { AlarmRecord } from "../../src/core/apply/alarms.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";

@@ -1,8 +1,8 @@
 /** If these fail, a client gets the answer to another client's request. */
 import { describe, expect, test } from "vitest";
+import type { Later } from "../../src/base/async/later.js";
 import type { RequestId } from "../../src/base/brand.js";
 import { Histogram } from "../../src/base/etcd/metrics.js";
-import type { Later } from "../../src/base/later.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";

@@ -3,15 +3,15 @@ import "../support/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { ownFeatureVersion } from "../../src/core/apply/own-requests.js";
-import type { JoinRequest } from "../../src/core/lifecycle/join.js";
-import { learnerStallMs } from "../../src/core/lifecycle/leader-steps.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import { requireFeatureVersion } from "../../src/core/membership/own-program.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { encodeConfChange } from "../../src/core/raft/codec.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
-import { openLifecycle } from "../../src/member/lifecycle/open-lifecycle.js";
+import type { JoinRequest } from "../../src/core/self-managed/join.js";
+import { learnerStallMs } from "../../src/core/self-managed/leader-steps.js";
+import { openLifecycle } from "../../src/member/self-managed/open-self-management.js";
 import { MemoryState } from "../support/memory-state.js";
 import { defaultTimers } from "./fakes.js";
 

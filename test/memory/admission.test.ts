@@ -1,8 +1,8 @@
 /** If this fails, a member accepts data that kills it, or refuses data for garbage, for a client, or for the program around it. */
 import { expect, test } from "vitest";
-import { type DataKind, hasRoom, passingShortage } from "../../src/memory/admission.js";
 import { MemoryUse } from "../../src/memory/budget.js";
-import { DataAdmission, type DataSizes } from "../../src/memory/data-admission.js";
+import { DataAdmission, type DataSizes } from "../../src/memory/data-guard.js";
+import { type DataKind, hasRoom, passingShortage } from "../../src/memory/data-limit.js";
 import type { ProcessOwner } from "../../src/memory/readings.js";
 import { FakeMemory } from "../support/fake-memory.js";
 

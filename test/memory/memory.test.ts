@@ -2,7 +2,7 @@
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
-import { DataAdmission } from "../../src/memory/data-admission.js";
+import { DataAdmission } from "../../src/memory/data-guard.js";
 import { Pressure } from "../../src/memory/gauge.js";
 import { Memory } from "../../src/memory/memory.js";
 import { divideMemory } from "../../src/memory/shares.js";

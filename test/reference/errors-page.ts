@@ -2,7 +2,7 @@
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { GrpcCode } from "../../src/base/grpc-code.js";
 import { ExitCode } from "../../src/cli/failure.js";
-import { reasons } from "../../src/core/lifecycle/reasons.js";
+import { reasons } from "../../src/core/start/reasons.js";
 import { noConnection } from "../../src/http2/rpc.js";
 import { httpStatuses } from "../../src/net/api/json/json-call.js";
 import { ExitStatus } from "../../src/server/process/process-life.js";

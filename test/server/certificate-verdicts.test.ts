@@ -10,17 +10,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { chainFault } from "../../src/base/certificate-chain.js";
+import { chainFault } from "../../src/base/certificates/certificate-chain.js";
+import { chainError } from "../../src/base/certificates/tls-error.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { chainError } from "../../src/base/tls-error.js";
-import { connectOptions, prepareTls } from "../../src/client/tls-settings.js";
-import { isValidForHost } from "../../src/http2/certificate-name.js";
-import { type ClientTls, singleRequest } from "../../src/http2/client-tls.js";
+import { connectOptions, prepareTls } from "../../src/client/connection/tls-settings.js";
+import { isValidForHost } from "../../src/http2/tls/certificate-name.js";
+import { type ClientTls, singleRequest } from "../../src/http2/tls/client-tls.js";
 import { noTls } from "../../src/server/flags/no-tls.js";
 import type { TlsConfig } from "../../src/server/flags/server-config.js";
+import { isAllowed } from "../../src/server/tls/certificate-rules.js";
 import { namesInHostsFile } from "../../src/server/tls/hosts-file.js";
 import { dialTls, listenTls } from "../../src/server/tls/tls.js";
-import { isAllowed } from "../../src/server/tls/tls-admission.js";
 import { startServer, type TestServer } from "../http2/support.js";
 import {
   type Built,

@@ -7,7 +7,7 @@ import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StatusCode } from "../../src/http2/rpc.js";
 import { RawClient } from "../net/api/raw-client.js";

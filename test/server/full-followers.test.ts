@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { RawClient } from "../net/api/raw-client.js";
 import { advised } from "../support/advice.js";

@@ -6,7 +6,7 @@
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { addUsers, User } from "../../cluster-test/greedy/users.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StandbyWaitRequest, StandbyWaitResponse } from "../../src/gen/quorate.js";
 import { inParallel, RawClient } from "../net/api/raw-client.js";

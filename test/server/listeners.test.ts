@@ -16,7 +16,7 @@ import { Listeners } from "../../src/server/network/listeners.js";
 import { peerDialers } from "../../src/server/network/peer-connector.js";
 import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { withAutoTls } from "../../src/server/tls/auto-tls.js";
-import { systemResolver } from "../../src/server/tls/tls-admission.js";
+import { systemResolver } from "../../src/server/tls/certificate-rules.js";
 import { defaultOptions } from "../http2/support.js";
 import { writeTlsFiles } from "../support/certificates.js";
 import { freePorts } from "../support/ports.js";

@@ -6,7 +6,7 @@
 import { type ClientHttp2Stream, connect } from "node:http2";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { residentBytes } from "../../bench/proc.js";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { inParallel, RawClient } from "../net/api/raw-client.js";

@@ -5,7 +5,7 @@ import { limits } from "../../src/base/limits.js";
 import { connect } from "../../src/client/index.js";
 import { startCluster } from "../../src/embedded/testing.js";
 import { RunningMember } from "../../src/member/member.js";
-import { isReadyBefore } from "../../src/server/restarts.js";
+import { isReadyBefore } from "../../src/server/start/restarts.js";
 
 /** It only ends what hangs. Time stands still for the members, so a member that waited for a timeout would never answer. */
 const timeoutMs = 120_000;

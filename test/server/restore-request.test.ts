@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { readRestoreRequest } from "../../src/server/auto/restore-request.js";
+import { readRestoreRequest } from "../../src/server/start/restore-request.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 async function requestIn(files: Readonly<Record<string, string>>, restoreFrom = "") {

@@ -2,7 +2,7 @@
 
 import { type ClientUnaryCall, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { newMessage } from "../../src/base/new-message.js";
+import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { AuthenticateRequest, PutRequest } from "../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../http2/grpc-js-client.js";
 import { type ClusterPlan, planCluster, type RunningMember, startMember } from "../support/cluster.js";

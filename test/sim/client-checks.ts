@@ -15,7 +15,7 @@ import { bytesToLatin1, equalBytes } from "../../src/base/bytes.js";
 import { isStoreError, noSpaceError, StoreError } from "../../src/base/etcd/errors.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import type { Caller } from "../../src/core/auth/caller.js";
-import type { RangeResult } from "../../src/core/mvcc/range-result.js";
+import type { RangeResult } from "../../src/core/mvcc/range/range-result.js";
 import type { RangeRequest } from "../../src/core/mvcc/requests.js";
 import type { RaftNode } from "../../src/core/raft/node.js";
 import type { Driver } from "../../src/member/driver.js";

@@ -9,7 +9,7 @@ import { DamageError, isStoreError, StoreError, storeError } from "../../src/bas
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import type { Caller } from "../../src/core/auth/caller.js";
 import { decodeKeyValue } from "../../src/core/mvcc/key-value.js";
-import type { RangeResult } from "../../src/core/mvcc/range-result.js";
+import type { RangeResult } from "../../src/core/mvcc/range/range-result.js";
 import { type RangeRequest, wholeRange } from "../../src/core/mvcc/requests.js";
 import type { WaitingWrites } from "../../src/member/requests/waiting-writes.js";
 import { type ClientChecks, checkRead, type OpenWrite } from "./client-checks.js";

@@ -79,7 +79,7 @@ export class Cpu {
     this.enqueue(() => this.read(socket, unread, hasPriority));
   }
 
-  /** As http2/read-turns.ts. */
+  /** As http2/connection/read-turns.ts. */
   private read(socket: string, unread: Unread[], hasPriority = false): void {
     const { readMsMax, catchUpReadPart, catchUpReadMsMax } = http2Limits;
     const { nowUs } = this.scheduler;

@@ -9,7 +9,7 @@ import { silentLogger } from "../../src/base/logger.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import type { Caller } from "../../src/core/auth/caller.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
-import type { CallMetadata, GrpcChannel } from "../../src/http2/client.js";
+import type { CallMetadata, GrpcChannel } from "../../src/http2/client/client.js";
 import {
   type CallContext,
   type RequestStream,
@@ -18,8 +18,8 @@ import {
   StatusCode,
 } from "../../src/http2/rpc.js";
 import { toRpcStatus } from "../../src/net/api/error-table.js";
-import { kvMethods } from "../../src/net/api/kv.js";
-import { leaseMethods } from "../../src/net/api/lease.js";
+import { kvMethods } from "../../src/net/api/kv/kv.js";
+import { leaseMethods } from "../../src/net/api/lease/lease.js";
 import { refused } from "../../src/net/api/routing/clients.js";
 import { DegradedPolicy } from "../../src/net/api/routing/degraded.js";
 import { ForwardedCall } from "../../src/net/api/routing/forwarded.js";

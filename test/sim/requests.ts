@@ -1,7 +1,7 @@
 /** Encodes client requests in protobuf, like on the wire. */
 import type { LeaseId } from "../../src/base/brand.js";
 import { latin1ToBytes } from "../../src/base/bytes.js";
-import { ProtoWriter } from "../../src/base/protowire.js";
+import { ProtoWriter } from "../../src/base/protobuf/protowire.js";
 import { CompareTarget } from "../../src/core/mvcc/requests.js";
 
 export function encodePut(

@@ -14,11 +14,11 @@ import type { Member } from "../../src/member/contract.js";
 import { CallerCheck } from "../../src/net/api/auth/caller-check.js";
 import { Identification } from "../../src/net/api/auth/identification.js";
 import { simpleTokens } from "../../src/net/api/auth/tokens.js";
-import { kvMethods } from "../../src/net/api/kv.js";
+import { kvMethods } from "../../src/net/api/kv/kv.js";
 import { LeaderLoss } from "../../src/net/api/leader-loss.js";
-import { leaseMethods } from "../../src/net/api/lease.js";
+import { leaseMethods } from "../../src/net/api/lease/lease.js";
 import { served } from "../../src/net/api/service.js";
-import { watchMethods } from "../../src/net/api/watch.js";
+import { watchMethods } from "../../src/net/api/watch/watch.js";
 import { patientCall, patientClient } from "../support/callers.js";
 import type { Dice } from "./dice.js";
 

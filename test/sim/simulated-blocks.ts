@@ -1,7 +1,7 @@
 /** The files of large blocks on the simulated disk, for one process. */
 
 import { emptyBytes } from "../../src/base/bytes.js";
-import type { BlockAppend, BlockDisk, BlockFileSize } from "../../src/storage/leveldb/block-disk.js";
+import type { BlockAppend, BlockDisk, BlockFileSize } from "../../src/storage/leveldb/blocks/block-disk.js";
 import { type Directory, SimulatedFile } from "./simulated-files.js";
 import { DiskFailure } from "./violation.js";
 

@@ -10,7 +10,7 @@ import type {
   OrderedView,
   StoreEntry,
   StoreOperation,
-} from "../../src/storage/leveldb/ordered-store.js";
+} from "../../src/storage/leveldb/level/ordered-store.js";
 import type { Dice } from "./dice.js";
 import { type DiskConditions, SimulatedBlocks, type Sleep } from "./simulated-blocks.js";
 import { Directory } from "./simulated-files.js";

@@ -1,6 +1,6 @@
 /** Encodes requests of the Watch service and decodes its answers, like a client. */
 import { bytesToLatin1, emptyBytes, latin1ToBytes } from "../../src/base/bytes.js";
-import { ProtoReader, ProtoWriter } from "../../src/base/protowire.js";
+import { ProtoReader, ProtoWriter } from "../../src/base/protobuf/protowire.js";
 
 export interface WatchSpec {
   readonly key: string;

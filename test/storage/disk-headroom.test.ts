@@ -1,8 +1,8 @@
 /** A disk that gets full, simulated. If these fail, a member writes until the disk is full, and cannot start again. */
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import { ReservedHeadroom } from "../../src/storage/disk-headroom.js";
 import type { ReserveDisk } from "../../src/storage/disk-space.js";
 import { writeWithReserve } from "../../src/storage/write-with-reserve.js";

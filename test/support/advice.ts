@@ -1,6 +1,6 @@
 /** Reads advice as an operator does, and types it. test/advice/complete.test.ts checks that all advice comes here. */
 import { expect } from "vitest";
-import type { Problem } from "../../src/cli/top/cluster-view.js";
+import type { Problem } from "../../src/diagnosis/cluster-view.js";
 import { run } from "../cli/fake-host.js";
 import { stepsIn } from "../sim/lifecycle/advice.js";
 

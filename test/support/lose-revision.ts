@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { nextTurn } from "../../src/base/next-turn.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";

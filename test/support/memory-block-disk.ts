@@ -1,6 +1,6 @@
 /** Files of blocks in memory. All that was appended counts as durable, as the real disk promises it. */
 import { concatBytes, copyBytes, emptyBytes } from "../../src/base/bytes.js";
-import type { BlockAppend, BlockDisk, BlockFileSize } from "../../src/storage/leveldb/block-disk.js";
+import type { BlockAppend, BlockDisk, BlockFileSize } from "../../src/storage/leveldb/blocks/block-disk.js";
 
 export class MemoryBlockDisk implements BlockDisk {
   readonly files = new Map<number, Uint8Array>();

@@ -8,7 +8,7 @@ import type {
   OrderedView,
   StoreEntry,
   StoreOperation,
-} from "../../src/storage/leveldb/ordered-store.js";
+} from "../../src/storage/leveldb/level/ordered-store.js";
 
 import { MemoryBlockDisk } from "./memory-block-disk.js";
 

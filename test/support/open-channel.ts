@@ -1,5 +1,5 @@
 /** Connections to gRPC servers on this machine. */
-import { connectGrpc, type GrpcChannel, type GrpcChannelSettings } from "../../src/http2/client.js";
+import { connectGrpc, type GrpcChannel, type GrpcChannelSettings } from "../../src/http2/client/client.js";
 import { patienceMs } from "./patience.js";
 
 /** The options of a call. */

@@ -1,5 +1,5 @@
 /** A collector of OpenTelemetry (OTLP over gRPC) that keeps the spans of the programs under test. */
-import { ProtoReader, wireBytes } from "../../src/base/protowire.js";
+import { ProtoReader, wireBytes } from "../../src/base/protobuf/protowire.js";
 import type { UnaryMethod } from "../../src/http2/rpc.js";
 import { startServer } from "../http2/support.js";
 

@@ -1,6 +1,6 @@
 /** What a place shows while it has no data, and short marks beside data. */
 import type { ComponentChildren } from "preact";
-import type { Polled } from "../polled.js";
+import type { Polled } from "../api/polled.js";
 
 export type Kind = "quiet" | "accent" | "good" | "warn" | "bad";
 

@@ -1,12 +1,12 @@
 /** The status with which a process that is no member yet refuses its clients. Its details have the reason as a google.rpc.ErrorInfo. */
 import { emptyBytes, utf8Bytes, utf8Text } from "../bytes.js";
 import { GrpcCode } from "../grpc-code.js";
-import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../protowire.js";
+import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../protobuf/protowire.js";
 
 const infoType = "type.googleapis.com/google.rpc.ErrorInfo";
 const domain = "start.quorate";
 
-/** `code`: of core/lifecycle/reasons.ts. */
+/** `code`: of core/start/reasons.ts. */
 export type Waiting = Readonly<Record<"code" | "name" | "text" | "advice", string>>;
 
 export function waitingStatus({ code, name, text, advice }: Waiting) {

@@ -1,5 +1,5 @@
 /** Declares flags, parses them like Go's pflag package, and lists them for the help text. etcdctl and the proxies use it. */
-import { flagSuggestion } from "../similar-name.js";
+import { flagSuggestion } from "../text/similar-name.js";
 import {
   formatDurationMs,
   type IntegerType,

@@ -84,3 +84,8 @@ function roundHalfEven(value: number): number {
 export function hexId(id: bigint, digits = 0): string {
   return BigInt.asUintN(64, id).toString(16).padStart(digits, "0");
 }
+
+/** Names from clients could hold control characters for the terminal. */
+export function safe(name: Uint8Array | string): string {
+  return quoteBytes(typeof name === "string" ? Buffer.from(name) : name).slice(1, -1);
+}

@@ -1,5 +1,5 @@
 /** `-w protobuf`: prints the encoded response message and nothing else. */
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import {
   AlarmResponse,
   AuthRoleGetResponse,

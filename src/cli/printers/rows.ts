@@ -2,7 +2,7 @@
 
 import { hexId, humanBytes } from "../../base/go/format.js";
 import { formatDurationMs } from "../../base/go/values.js";
-import { escapeControls } from "../../base/printed-text.js";
+import { escapeControls } from "../../base/text/printed-text.js";
 import type { MemberListResponse } from "../../client/index.js";
 import type { Service } from "../../client/recipes/index.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";

@@ -2,7 +2,7 @@
 
 import { emptyBytes, zeroByte } from "../../base/bytes.js";
 import { hexId } from "../../base/go/format.js";
-import { escapeControls } from "../../base/printed-text.js";
+import { escapeControls } from "../../base/text/printed-text.js";
 import type { KeyRange } from "../../client/bytes.js";
 import {
   AlarmType,

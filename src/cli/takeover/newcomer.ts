@@ -3,9 +3,9 @@
  * which takes minutes for gigabytes.
  */
 import { humanBytes } from "../../base/go/format.js";
+import { connectOptions, prepareTls } from "../../client/connection/tls-settings.js";
 import type { TlsOptions } from "../../client/index.js";
-import { connectOptions, prepareTls } from "../../client/tls-settings.js";
-import { singleRequest } from "../../http2/client-tls.js";
+import { singleRequest } from "../../http2/tls/client-tls.js";
 import { exchange } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
 import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../../server/flags/urls.js";

@@ -14,7 +14,7 @@
  *   m1 m2 m3          remove m1
  *   m2 m3             add q1 as a learner, at the URLs of m1 …
  */
-import { escapeControls } from "../../base/printed-text.js";
+import { escapeControls } from "../../base/text/printed-text.js";
 import type { Survey, SurveyedMember } from "./survey.js";
 
 /** A member that shall join. */

@@ -1,7 +1,9 @@
 /** The busiest prefixes and users, side by side if the window is wide enough. */
+
+import { safe } from "../../base/go/format.js";
 import type { BusyName } from "../../client/index.js";
 import { rateText } from "./columns.js";
-import { type Line, type Part, safe } from "./lines.js";
+import type { Line, Part } from "./lines.js";
 
 const halfWidthMin = 30;
 const rateWidth = 9;

@@ -1,9 +1,9 @@
 /** The columns of the table of members, and how numbers are shown. */
 import { releaseText } from "../../base/etcd/version.js";
 import { humanBytes } from "../../base/go/format.js";
-import { shownName } from "./cluster-view.js";
-import type { TopMember, TopView } from "./load-cluster.js";
-import { addCounts, p50Ms, p99Ms, perSecond, type Work } from "./rates.js";
+import { shownName } from "../../diagnosis/cluster-view.js";
+import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
+import { addCounts, p50Ms, p99Ms, perSecond, type Work } from "../../diagnosis/rates.js";
 
 export interface Column {
   readonly title: string;

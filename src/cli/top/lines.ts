@@ -1,5 +1,4 @@
 /** Lines for a terminal: text with styles, cut to its width. */
-import { quoteBytes } from "../../base/go/format.js";
 
 /** SGR codes (ECMA-48, 8.3.117). */
 const codes = { bold: 1, dim: 2, reverse: 7, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
@@ -29,9 +28,4 @@ export function paint(
 
 export function widthOf(line: Line): number {
   return line.reduce((sum, part) => sum + [...(typeof part === "string" ? part : part[0])].length, 0);
-}
-
-/** Names from clients could hold control characters for the terminal. */
-export function safe(name: Uint8Array | string): string {
-  return quoteBytes(typeof name === "string" ? Buffer.from(name) : name).slice(1, -1);
 }

@@ -1,12 +1,12 @@
 /** All that `top` knows of one member. */
 import { releaseText } from "../../base/etcd/version.js";
-import { hexId } from "../../base/go/format.js";
+import { hexId, safe } from "../../base/go/format.js";
+import { shownName } from "../../diagnosis/cluster-view.js";
+import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
+import { p50Ms, p99Ms, perSecond, type Work } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { shownName } from "./cluster-view.js";
 import { behindOf, bytesText, cpuPercent, msText, rateText, roleOf } from "./columns.js";
-import { type Line, safe } from "./lines.js";
-import type { TopMember, TopView } from "./load-cluster.js";
-import { p50Ms, p99Ms, perSecond, type Work } from "./rates.js";
+import type { Line } from "./lines.js";
 
 const labelWidth = 12;
 

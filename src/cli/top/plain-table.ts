@@ -1,11 +1,12 @@
 /** `top` for scripts: the members as one table, and what is wrong. */
-import { escapeControls } from "../../base/printed-text.js";
+
+import { safe } from "../../base/go/format.js";
+import { escapeControls } from "../../base/text/printed-text.js";
+import type { Problem } from "../../diagnosis/cluster-view.js";
+import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
+import { problemsOf } from "../../diagnosis/problems.js";
 import { drawTable } from "../printers/table.js";
-import type { Problem } from "./cluster-view.js";
 import { type Column, columns, roleOf } from "./columns.js";
-import { safe } from "./lines.js";
-import type { TopMember, TopView } from "./load-cluster.js";
-import { problemsOf } from "./problems.js";
 
 /** Scripts know these by their positions. */
 const firstTitles = ["member", "role", "behind", "data", "version", "address"] as const;

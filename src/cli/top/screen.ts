@@ -1,13 +1,15 @@
 /** What `top` shows, and what its keys do. Pure, so that tests need no terminal. */
-import { escapeControls } from "../../base/printed-text.js";
+
+import { safe } from "../../base/go/format.js";
+import { escapeControls } from "../../base/text/printed-text.js";
+import { isLed } from "../../diagnosis/link-problems.js";
+import type { TopView } from "../../diagnosis/load-cluster.js";
+import { problemsOf } from "../../diagnosis/problems.js";
+import { addCounts, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
 import { type Column, columns, msText, rateText, requestsOf, sorted } from "./columns.js";
-import { type Line, safe } from "./lines.js";
-import { isLed } from "./link-problems.js";
-import type { TopView } from "./load-cluster.js";
+import type { Line } from "./lines.js";
 import { memberPage } from "./member-page.js";
-import { problemsOf } from "./problems.js";
-import { addCounts, p50Ms, p99Ms, perSecond } from "./rates.js";
 import { memberTable } from "./table.js";
 
 export interface TopState {

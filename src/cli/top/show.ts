@@ -1,12 +1,12 @@
 /** `top` in a terminal: draws the screen in place, and follows the keys. */
 
 import { pause } from "../../base/timers.js";
+import type { TopView } from "../../diagnosis/load-cluster.js";
 import { untilAborted } from "../command.js";
 import { failureText } from "../failure.js";
 import type { CliHost, TerminalScreen } from "../host.js";
 import { keysIn } from "./keys.js";
 import { paint, widthOf } from "./lines.js";
-import type { TopView } from "./load-cluster.js";
 import { firstState, looked, press, screenOf, type TopState } from "./screen.js";
 
 /** The second look comes soon, because rates need two. */

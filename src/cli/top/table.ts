@@ -1,7 +1,9 @@
 /** The table of members for a terminal: as many columns as fit. */
+
+import { safe } from "../../base/go/format.js";
+import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type Column, columns, sorted } from "./columns.js";
-import { type Line, type Part, type Style, safe } from "./lines.js";
-import type { TopMember, TopView } from "./load-cluster.js";
+import type { Line, Part, Style } from "./lines.js";
 
 const gap = "  ";
 /** "99.9 ms". A table whose columns move with each look is hard to read. */

@@ -1,7 +1,8 @@
 /** The loops over the changes of a live copy. Each has a queue, so that a slow one delays nobody. */
-import { BatchQueue } from "../batch-queue.js";
+
 import { GrpcCode, type QuorateClientError, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";
+import { BatchQueue } from "../watch/batch-queue.js";
 import { EarlyChanges } from "./early-changes.js";
 import type { LiveChange } from "./live-values.js";
 

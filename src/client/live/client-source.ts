@@ -1,11 +1,11 @@
 /** Live copies of the gRPC client. */
 import { latin1ToBytes } from "../../base/bytes.js";
 import { TimelineVerdict } from "../../gen/timeline.js";
-import type { Kv } from "../kv.js";
-import type { Maintenance } from "../maintenance.js";
-import type { Timelines } from "../timelines.js";
-import type { Watches } from "../watch.js";
-import type { Watcher } from "../watcher.js";
+import type { Kv } from "../services/kv.js";
+import type { Maintenance } from "../services/maintenance.js";
+import type { Timelines } from "../services/timelines.js";
+import type { Watches } from "../watch/watch.js";
+import type { Watcher } from "../watch/watcher.js";
 import type { StoredPair } from "./key-store.js";
 import { textOf } from "./key-text.js";
 import type { LiveSource } from "./live-source.js";

@@ -7,14 +7,15 @@
  *
  * The watch always begins before the read or the comparison. So no store can be replaced unnoticed between both.
  */
+
+import { onAbort } from "../../base/async/on-abort.js";
 import { backoffMs } from "../../base/backoff.js";
-import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
 import { ClosedError, GrpcCode, type QuorateClientError, unsent, WatchCanceledError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
-import { pagesOf } from "../pages.js";
+import { pagesOf } from "../services/pages.js";
 import { KeyStore, type StoredChange } from "./key-store.js";
 import {
   type LiveSource,

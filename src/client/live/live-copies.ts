@@ -1,6 +1,7 @@
 /** Makes live copies. Those of the same keys share one watch. */
+
+import { onAbort } from "../../base/async/on-abort.js";
 import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
-import { onAbort } from "../../base/on-abort.js";
 import { setTimeout } from "../../base/timers.js";
 import { type BytesLike, toBytes, toKeyRange } from "../bytes.js";
 import { canceledBy, GrpcCode, isOverload, type QuorateClientError, unsent } from "../errors.js";

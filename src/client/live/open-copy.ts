@@ -1,4 +1,4 @@
-import { onAbort } from "../../base/on-abort.js";
+import { onAbort } from "../../base/async/on-abort.js";
 import type { BytesLike } from "../bytes.js";
 import { canceledBy, GrpcCode, type QuorateClientError, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";

@@ -1,5 +1,5 @@
 /** Finds out whether a live copy has all changes up to a moment. */
-import { onAbort } from "../../base/on-abort.js";
+import { onAbort } from "../../base/async/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { KeyRange } from "../bytes.js";

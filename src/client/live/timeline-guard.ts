@@ -9,13 +9,14 @@
  * - etcd cannot say that. The first page is compared at once, and the others after a random delay, while events are applied. All values
  *   are compared, because a backup to which the same changes were made again can differ in a single one.
  */
+
+import { onAbort } from "../../base/async/on-abort.js";
 import { concatBytes, zeroByte } from "../../base/bytes.js";
-import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
 import { GrpcCode, isClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
-import { pagesOf } from "../pages.js";
+import { pagesOf } from "../services/pages.js";
 import type { KeyStore, StoredChange } from "./key-store.js";
 import type { LiveSource, SourceAnswer, SourceHeader, SourceRead, SourceTimeline } from "./live-source.js";
 

@@ -1,6 +1,7 @@
 /** Follows a key or a prefix across lost connections, compactions and other timelines. All recipes watch in this way. */
 import { pause } from "../../base/timers.js";
 import { toKeyRange } from "../bytes.js";
+import { isTransient } from "../connection/reconnecting-stream.js";
 import { canceledBy } from "../errors.js";
 import {
   type BytesLike,
@@ -17,7 +18,6 @@ import { timelineSource } from "../live/client-source.js";
 import { KeyStore } from "../live/key-store.js";
 import type { SourceTimeline } from "../live/live-source.js";
 import { TimelineGuard } from "../live/timeline-guard.js";
-import { isTransient } from "../reconnecting-stream.js";
 import { readPatiently } from "./patient-reads.js";
 
 /** The answer to a read of all keys. */

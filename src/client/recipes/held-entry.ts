@@ -1,7 +1,7 @@
 /** An entry at the front of a queue, the way to it, and its loss. */
 
 import { setMaxListeners } from "node:events";
-import { onAbort } from "../../base/on-abort.js";
+import { onAbort } from "../../base/async/on-abort.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
 import { type State, untilGone } from "./follow.js";
 import { persistently, readPatiently } from "./patient-reads.js";

@@ -8,8 +8,9 @@
  * lock, so the waiter deletes it. On an inherited lease it adopts any other key, as in etcd: a restarted leader still leads. On a lease
  * of its own, it queues after a key that another user of the lease has made, for example through the lock service.
  */
+
+import { onAbort } from "../../base/async/on-abort.js";
 import { utf8Bytes } from "../../base/bytes.js";
-import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { canceledBy, isOverload, isShortage } from "../errors.js";
 import type { BytesLike, CallOptions, KeyValue, RequestOp, TxnResponse } from "../index.js";

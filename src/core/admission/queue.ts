@@ -7,7 +7,7 @@
  * starts at once. Its next one waits until the others have had as much.
  */
 import { assert } from "../../base/assert.js";
-import { MinHeap } from "../../base/min-heap.js";
+import { MinHeap } from "../../base/collections/min-heap.js";
 import { type Caller, clientOf, hostOf } from "../auth/caller.js";
 import { admissionFigures } from "./figures.js";
 import { type Deadline, type Misses, verdictOf } from "./verdict.js";

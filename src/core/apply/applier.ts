@@ -9,11 +9,11 @@
  */
 
 import { assert } from "../../base/assert.js";
+import { finish, type Steps, type Wait, waitIn } from "../../base/async/steps.js";
 import type { Index, LeaseId, RequestId } from "../../base/brand.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError } from "../../base/protowire.js";
-import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../gen/etcdserver.js";
 import {
   ClusterMemberAttrSetRequest,

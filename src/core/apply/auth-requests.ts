@@ -2,7 +2,7 @@
 
 import type { Index } from "../../base/brand.js";
 import { base64Bytes, isBase64, utf8Bytes } from "../../base/bytes.js";
-import { ProtoReader } from "../../base/protowire.js";
+import { ProtoReader } from "../../base/protobuf/protowire.js";
 import {
   AuthRoleAddRequest,
   AuthRoleDeleteRequest,

@@ -19,7 +19,7 @@ import {
   varintSize,
   wireBytes,
   wireVarint,
-} from "../../base/protowire.js";
+} from "../../base/protobuf/protowire.js";
 import { RequestField } from "./raft-request.js";
 
 /** A function returns the schema of a submessage. */

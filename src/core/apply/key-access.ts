@@ -5,7 +5,6 @@
 
 import type { LeaseId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { storeError } from "../../base/etcd/errors.js";
 import {
   clientKeys,
   gapOf,
@@ -13,14 +12,15 @@ import {
   type KeySpan,
   keyAlone,
   rangeOf,
-} from "../../base/key-interval.js";
+} from "../../base/collections/key-interval.js";
+import { storeError } from "../../base/etcd/errors.js";
 import { checkRead, checkWrite, grantsFor, isAdmin } from "../auth/access.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { Identity } from "../auth/caller.js";
 import { everything, type Grants } from "../auth/grants.js";
 import type { Lease } from "../lease/lease.js";
 import type { LeaseTable } from "../lease/lease-table.js";
-import type { KeyList } from "../mvcc/indexed-keys.js";
+import type { KeyList } from "../mvcc/key-index/indexed-keys.js";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../mvcc/requests.js";
 import type { MvccStore } from "../mvcc/store.js";
 

@@ -1,7 +1,7 @@
 /** The requests about leases as the log carries them (package etcdserverpb). All decoders throw ProtoError. */
 import type { LeaseId } from "../../base/brand.js";
-import { field, messageReader } from "../../base/message-reader.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { LeaseCheckpoint } from "../lease/checkpoints.js";
 
 export interface LeaseGrant {

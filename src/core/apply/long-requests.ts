@@ -6,7 +6,7 @@
 import { assert } from "../../base/assert.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError, wireBytes } from "../../base/protowire.js";
+import { ProtoError, wireBytes } from "../../base/protobuf/protowire.js";
 import { decodeRaftRequest, RequestField } from "./raft-request.js";
 import { type CountedState, requestRow, requestTable } from "./request-table.js";
 

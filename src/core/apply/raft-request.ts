@@ -12,7 +12,7 @@ import {
   varintBigSize,
   varintSize,
   wireBytes,
-} from "../../base/protowire.js";
+} from "../../base/protobuf/protowire.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
 import type { BufferPool } from "../../memory/port.js";
 import { rootName } from "../auth/auth-store.js";
@@ -68,7 +68,7 @@ const ownFields = {
   Place: 20_002,
   /** The same, for what c430cf51 does not know. */
   Site: 20_003,
-  /** Of self-managed membership (core/membership/lifecycle-record.ts). */
+  /** Of self-managed membership (core/membership/self-managed-record.ts). */
   Lifecycle: 20_004,
 } as const;
 

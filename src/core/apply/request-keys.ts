@@ -1,6 +1,6 @@
 /** The keys of the requests in the log, for the audit log and the log of slow requests. */
 import type { Revision } from "../../base/brand.js";
-import type { KeySpan } from "../../base/key-interval.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import { requestRow } from "./request-table.js";
 import type { ApplyResult } from "./result.js";
 

@@ -6,7 +6,7 @@
  */
 
 import { latin1ToBytes } from "../../base/bytes.js";
-import { type KeySpan, oneKey } from "../../base/key-interval.js";
+import { type KeySpan, oneKey } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { AlarmRequest, AlarmRequest_AlarmAction } from "../../gen/etcdserver.js";
 import type { LeaseTable } from "../lease/lease-table.js";

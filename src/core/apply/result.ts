@@ -3,7 +3,7 @@
 import type { LeaseId, Revision } from "../../base/brand.js";
 import type { Permission } from "../../gen/auth.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
-import type { KeyList } from "../mvcc/indexed-keys.js";
+import type { KeyList } from "../mvcc/key-index/indexed-keys.js";
 import type { DeleteRangeResult, PutResult, TxnResult } from "../mvcc/results.js";
 import type { AlarmRecord } from "./alarms.js";
 import type { RequestField } from "./raft-request.js";

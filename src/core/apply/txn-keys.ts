@@ -1,5 +1,5 @@
 /** The keys of a transaction: those that it names, those that it changed, and about how many it touches. */
-import { intervalOf, isSingleKey, type KeySpan, oneKey } from "../../base/key-interval.js";
+import { intervalOf, isSingleKey, type KeySpan, oneKey } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { RequestOp, TxnRequest } from "../mvcc/requests.js";
 import type { TxnResult } from "../mvcc/results.js";

@@ -7,7 +7,7 @@
  * nest each range in a transaction of its own, which no release drops.
  */
 import { oldestClusterVersion } from "../../base/etcd/version.js";
-import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { Membership } from "../membership/membership.js";
 import type { RequestOp, TxnRequest } from "../mvcc/requests.js";

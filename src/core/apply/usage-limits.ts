@@ -12,7 +12,6 @@
  */
 
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
-import { StoreError } from "../../base/etcd/errors.js";
 import {
   hasKey,
   intervalOf,
@@ -20,10 +19,11 @@ import {
   KeySet,
   overlap,
   prefixRange,
-} from "../../base/key-interval.js";
+} from "../../base/collections/key-interval.js";
+import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { bytesAsText } from "../../base/printed-text.js";
 import type { StateRecords } from "../../base/state-records.js";
+import { bytesAsText } from "../../base/text/printed-text.js";
 import { type LimitUse, type UsageLimit, UsageLimits as UsageLimitsRecord } from "../../gen/quorate.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { Identity } from "../auth/caller.js";

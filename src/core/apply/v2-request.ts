@@ -4,7 +4,7 @@
  */
 import type { MemberId, RequestId } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
-import { ProtoError, ProtoReader, wireBytes } from "../../base/protowire.js";
+import { ProtoError, ProtoReader, wireBytes } from "../../base/protobuf/protowire.js";
 
 export type V2Change =
   | {

@@ -2,8 +2,9 @@
  * What a caller may do, by the users and roles as they are now. Services ask before they work for a request. Requests that
  * change something are asked again when their log entry is applied, because a permission may have gone meanwhile.
  */
+
+import type { KeyInterval } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
-import type { KeyInterval } from "../../base/key-interval.js";
 import { type AuthStore, rootName } from "./auth-store.js";
 import type { Identity, LoggedIdentity } from "./caller.js";
 import { everything, type Grants } from "./grants.js";

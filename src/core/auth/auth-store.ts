@@ -8,9 +8,9 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
+import { isPermissionRange, type KeySpan } from "../../base/collections/key-interval.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
-import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
 import type { MemoryShares } from "../../memory/port.js";

@@ -1,7 +1,13 @@
 /** The keys that one caller may read and write. */
 
 import { bytesToLatin1 } from "../../base/bytes.js";
-import { clientKeys, type KeyInterval, KeySet, type KeySpan, rangeOf } from "../../base/key-interval.js";
+import {
+  clientKeys,
+  type KeyInterval,
+  KeySet,
+  type KeySpan,
+  rangeOf,
+} from "../../base/collections/key-interval.js";
 import { Permission_Type } from "../../gen/auth.js";
 import type { Role } from "./records.js";
 

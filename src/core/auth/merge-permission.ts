@@ -1,6 +1,6 @@
 /** How a role takes another permission. A role has more than one with the same first key only if their ends differ. */
 import { compareBytes } from "../../base/bytes.js";
-import type { KeySpan } from "../../base/key-interval.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import type { Permission } from "../../gen/auth.js";
 import { sortAsGo } from "./go-sort.js";
 

@@ -2,7 +2,7 @@
 
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { LargeMap } from "../../base/large-map.js";
+import { LargeMap } from "../../base/collections/large-map.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {

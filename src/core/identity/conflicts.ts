@@ -1,10 +1,10 @@
 /** What `quorate why` says where the members of one list have the data of two clusters. Both sides use the same words. */
 import type { MemberId } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { InitialAddress } from "../ports/lifecycle.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Peer } from "../ports/peer-transport.js";
+import type { InitialAddress } from "../ports/self-managed.js";
 import { relationOf } from "../replication/identity.js";
 import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 

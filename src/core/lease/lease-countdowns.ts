@@ -17,8 +17,8 @@
  * 7 s later, leases end on time again.
  */
 import { assert } from "../../base/assert.js";
+import { MinHeap } from "../../base/collections/min-heap.js";
 import { limits } from "../../base/limits.js";
-import { MinHeap } from "../../base/min-heap.js";
 import {
   checkpointEveryMs,
   firstCheckpointMs,

@@ -8,8 +8,8 @@
 
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
+import { LargeMap } from "../../base/collections/large-map.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { LargeMap } from "../../base/large-map.js";
 import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { decodeLease, encodeLease, Lease } from "./lease.js";

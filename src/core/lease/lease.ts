@@ -1,9 +1,9 @@
 /** One lease: its state from the log, which is the same on every member, and the leader's countdown. */
 
 import type { LeaseId } from "../../base/brand.js";
-import { field, messageReader } from "../../base/message-reader.js";
-import type { Ranked } from "../../base/min-heap.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import type { Ranked } from "../../base/collections/min-heap.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 
 const idField = 1;
 const ttlField = 2;

@@ -12,9 +12,9 @@
  */
 
 import { assert } from "../../base/assert.js";
+import type { Wait } from "../../base/async/steps.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import type { Wait } from "../../base/steps.js";
 import type { MemoryShares } from "../../memory/port.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";

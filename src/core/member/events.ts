@@ -3,8 +3,8 @@
  * before a message may be sent. Nothing awaits anything.
  */
 
+import type { Wait } from "../../base/async/steps.js";
 import type { Index, MemberId, RequestId, Term } from "../../base/brand.js";
-import type { Wait } from "../../base/steps.js";
 import type { AppliedRequest } from "../apply/applier.js";
 import type { Renewal } from "../lease/renewal.js";
 import type { RenewalAnswer } from "../lease/waiting-keep-alives.js";

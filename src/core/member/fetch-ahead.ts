@@ -8,7 +8,7 @@
 import type { Index } from "../../base/brand.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import type { Awaited } from "../apply/applier.js";
 import { decodeLeaseId } from "../apply/lease-requests.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";

@@ -13,7 +13,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
-import { ProtoWriter } from "../../base/protowire.js";
+import { ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { ReadTicket } from "./events.js";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Index, Revision } from "../../base/brand.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { Alarms } from "../apply/alarms.js";
 import type { AppliedFlags } from "../apply/applied-flags.js";

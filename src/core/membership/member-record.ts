@@ -4,7 +4,7 @@
  */
 import type { Index, MemberId } from "../../base/brand.js";
 import { utf8Bytes, utf8Text } from "../../base/bytes.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import { Member as StoredMember } from "../../gen/membership.js";
 
 export interface MemberRecord {

@@ -11,7 +11,6 @@ import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type AutomaticChange, LifecycleEntry, LifecycleRecord } from "../../gen/lifecycle.js";
-import { recordAfter } from "./lifecycle-record.js";
 import {
   decodeEtcdSince,
   decodeMember,
@@ -20,6 +19,7 @@ import {
   type MemberRecord,
   readPlan,
 } from "./member-record.js";
+import { recordAfter } from "./self-managed-record.js";
 
 export const memberPrefix = "member/";
 export const removedPrefix = "removed/";

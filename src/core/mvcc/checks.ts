@@ -3,7 +3,6 @@
  * throws the StoreError that the client gets. A request that passes may be written to the log.
  */
 import { bytesToLatin1 } from "../../base/bytes.js";
-import { storeError } from "../../base/etcd/errors.js";
 import {
   intervalOf,
   isSingleKey,
@@ -11,7 +10,8 @@ import {
   KeySet,
   type KeySpan,
   keyAlone,
-} from "../../base/key-interval.js";
+} from "../../base/collections/key-interval.js";
+import { storeError } from "../../base/etcd/errors.js";
 import {
   type DeleteRangeRequest,
   type PutRequest,

@@ -27,4 +27,4 @@ export {
   storedLease,
   storedValue,
 } from "./key-value.js";
-export { RangeEncoder } from "./range-encoder.js";
+export { RangeEncoder } from "./range/range-encoder.js";

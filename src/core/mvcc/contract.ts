@@ -1,6 +1,7 @@
 /** Interfaces to other layers that the multi-version store needs. Tests replace them with versions in memory. */
+
+import type { Wait } from "../../base/async/steps.js";
 import type { LeaseId, Revision } from "../../base/brand.js";
-import type { Wait } from "../../base/steps.js";
 
 /**
  * A revision: `main` counts transactions, `sub` counts the writes in one transaction, from 0.

@@ -1,8 +1,8 @@
-/** Decodes the frequent requests of the KV service. See base/message-reader.ts. */
+/** Decodes the frequent requests of the KV service. See base/protobuf/message-reader.ts. */
 import { storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { field, messageReader } from "../../base/message-reader.js";
-import { ProtoReader, wireBytes } from "../../base/protowire.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
+import { ProtoReader, wireBytes } from "../../base/protobuf/protowire.js";
 import type {
   CompactionRequest,
   Compare,

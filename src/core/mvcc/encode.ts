@@ -5,9 +5,10 @@
 
 import { assert } from "../../base/assert.js";
 import type { ClusterId, MemberId, Revision, Term } from "../../base/brand.js";
-import { PartWriter } from "../../base/part-writer.js";
-import { ProtoWriter, wireBytes } from "../../base/protowire.js";
-import type { RangeResult } from "./range-result.js";
+import { PartWriter } from "../../base/protobuf/part-writer.js";
+import { ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
+import type { RangeResult } from "./range/range-result.js";
+import type { AnswerPart, UnreadPairs } from "./range/unread-pairs.js";
 import type {
   DeleteRangeResult,
   LateRange,
@@ -16,7 +17,6 @@ import type {
   ResponseOp,
   TxnResult,
 } from "./results.js";
-import type { AnswerPart, UnreadPairs } from "./unread-pairs.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface ResponseHeader {

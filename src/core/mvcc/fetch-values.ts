@@ -1,11 +1,11 @@
 /** Brings values into memory before they are read (`Fetch` in contract.ts). Nothing here changes the store. */
 
+import type { Steps } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
-import type { KeyInterval } from "../../base/key-interval.js";
-import type { Steps } from "../../base/steps.js";
+import type { KeyInterval } from "../../base/collections/key-interval.js";
 import type { Fetch, FetchPurpose, RevisionId, RevisionLog } from "./contract.js";
-import type { KeyIndex, KeyVisitor } from "./key-index.js";
+import type { KeyIndex, KeyVisitor } from "./key-index/key-index.js";
 import { type Compare, CompareTarget, type PutRequest } from "./requests.js";
 
 interface FetchedKeys {

@@ -6,7 +6,7 @@
  *
  * Example: with a gap between 7 and 1000, `mod < 9` becomes `mod < 1000`, `mod > 9` becomes `mod > 7`, and `mod != 9` becomes `mod != -1`.
  */
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { Gaps } from "./gaps.js";
 import { type Compare, CompareResult } from "./requests.js";
 

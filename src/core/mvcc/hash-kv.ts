@@ -9,11 +9,11 @@
  * members drop that one.
  */
 import type { Revision } from "../../base/brand.js";
+import { allKeys } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { allKeys } from "../../base/key-interval.js";
 import { type HashResult, RevisionHash } from "./compaction-hash.js";
 import type { RevisionRecord } from "./contract.js";
-import type { KeyIndex } from "./key-index.js";
+import type { KeyIndex } from "./key-index/key-index.js";
 import { storedKey } from "./key-value.js";
 
 /** What the hash reads from the store. */

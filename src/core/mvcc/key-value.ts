@@ -9,7 +9,7 @@
 import type { LeaseId, Revision } from "../../base/brand.js";
 import { allocatePooledBytes, bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { field, messageReader } from "../../base/message-reader.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
 import {
   bytesFieldSize,
   int64FieldSize,
@@ -17,7 +17,7 @@ import {
   ProtoReader,
   ProtoWriter,
   varintBigSize,
-} from "../../base/protowire.js";
+} from "../../base/protobuf/protowire.js";
 
 /** All fields of a stored pair. Key and value share memory with the bytes that they were read from. */
 export interface KeyValue {

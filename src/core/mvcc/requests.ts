@@ -5,7 +5,7 @@
  */
 
 import type { LeaseId, Revision } from "../../base/brand.js";
-import type { KeySpan } from "../../base/key-interval.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 
 /** etcdserverpb.RangeRequest.SortOrder */
 export const SortOrder = { None: 0, Ascend: 1, Descend: 2 } as const;

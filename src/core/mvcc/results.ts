@@ -5,9 +5,9 @@
  */
 
 import type { Revision } from "../../base/brand.js";
-import type { RangeCursor } from "./range-cursor.js";
-import type { RangeFacts, RangeResult } from "./range-result.js";
-import type { UnreadPairs } from "./unread-pairs.js";
+import type { RangeCursor } from "./range/range-cursor.js";
+import type { RangeFacts, RangeResult } from "./range/range-result.js";
+import type { UnreadPairs } from "./range/unread-pairs.js";
 
 /** `late` reads the pairs after the transaction (txn-reading.ts). `more` is not known yet if the range is filtered. */
 export interface LateRange extends RangeFacts {

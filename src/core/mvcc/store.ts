@@ -11,27 +11,27 @@
  */
 
 import { assert } from "../../base/assert.js";
+import { type Steps, type Wait, waitIn } from "../../base/async/steps.js";
 import type { LeaseId, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
+import { allKeys } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { allKeys } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import { type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
 import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
 import { checkReadable, type Gap, Gaps } from "./gaps.js";
 import { HashKv } from "./hash-kv.js";
-import { HeldRevisions, type Hold } from "./held-revisions.js";
-import { IndexedKeys } from "./indexed-keys.js";
-import { KeyIndex } from "./key-index.js";
+import { IndexedKeys } from "./key-index/indexed-keys.js";
+import { KeyIndex } from "./key-index/key-index.js";
+import { LeasedKeys } from "./key-index/leased-keys.js";
+import { Restore } from "./key-index/restore.js";
 import { KeyValueHead } from "./key-value.js";
-import { LeasedKeys } from "./leased-keys.js";
 import { OperationCounts } from "./operation-counts.js";
-import { RangeCursor, type RangeRevisions, readAtOnce, readRange } from "./range-cursor.js";
-import type { RangeResult } from "./range-result.js";
+import { HeldRevisions, type Hold } from "./range/held-revisions.js";
+import { RangeCursor, type RangeRevisions, readAtOnce, readRange } from "./range/range-cursor.js";
+import type { RangeResult } from "./range/range-result.js";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "./requests.js";
-import { Restore } from "./restore.js";
 import type { DeleteRangeResult, PutResult, TxnResult } from "./results.js";
 import { Transaction } from "./transaction.js";
 import { checkPlan, checkPutTarget, planTxn, type TxnPlan } from "./txn-plan.js";

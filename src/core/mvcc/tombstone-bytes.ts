@@ -1,5 +1,5 @@
 /** What a delete adds to the store: a tombstone for each key, which contains the key once more. */
-import { intervalOf, type KeySpan } from "../../base/key-interval.js";
+import { intervalOf, type KeySpan } from "../../base/collections/key-interval.js";
 import { tombstoneBytes } from "./key-value.js";
 import type { MvccStore } from "./store.js";
 

@@ -8,16 +8,16 @@
  * before a value that is not in memory: one that the transaction reads, or one that a watch gets when it has ended.
  */
 
+import type { Steps } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, partsBytes } from "../../base/bytes.js";
-import { intervalOf } from "../../base/key-interval.js";
+import { intervalOf } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
 import type { Fetch, KeyId } from "./contract.js";
 import { fetchOne, missingForPut } from "./fetch-values.js";
 import { encodeKeyValue, storedLease, storedValue } from "./key-value.js";
-import { readInSteps } from "./range-cursor.js";
-import type { RangeResult } from "./range-result.js";
+import { readInSteps } from "./range/range-cursor.js";
+import type { RangeResult } from "./range/range-result.js";
 import {
   type DeleteRangeRequest,
   type PutRequest,

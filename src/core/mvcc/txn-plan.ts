@@ -3,21 +3,21 @@
  * operation in them can be done. Writing starts only after that, so a transaction that fails leaves no trace.
  */
 
+import type { Steps } from "../../base/async/steps.js";
 import type { LeaseId } from "../../base/brand.js";
 import { bytesToLatin1, compareBytes, emptyBytes } from "../../base/bytes.js";
+import { intervalOf, isSingleKey } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { intervalOf, isSingleKey } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
 import { fetchValues, readsPairs, type StoreWatches, type WriteSource } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
-import type { KeyVisitor } from "./key-index.js";
-import type { KeyRevision } from "./key-revisions.js";
+import type { KeyVisitor } from "./key-index/key-index.js";
+import type { KeyRevision } from "./key-index/key-revisions.js";
 import { storedLease, storedValue } from "./key-value.js";
-import type { RangeSource } from "./listed-range.js";
 import type { OperationCounts } from "./operation-counts.js";
+import type { RangeSource } from "./range/listed-range.js";
 import {
   type Compare,
   CompareResult,

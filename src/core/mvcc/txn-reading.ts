@@ -7,20 +7,20 @@
  */
 
 import { assert } from "../../base/assert.js";
+import type { Wait } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
-import { intervalOf, isSingleKey, type KeySpan } from "../../base/key-interval.js";
+import { intervalOf, isSingleKey, type KeySpan } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Wait } from "../../base/steps.js";
 import { pairFields } from "./encode.js";
-import type { KeyIndex } from "./key-index.js";
-import type { RangeSource } from "./listed-range.js";
-import { PairMeter } from "./long-answer.js";
-import { RangeCursor, type RangeRevisions } from "./range-cursor.js";
+import type { KeyIndex } from "./key-index/key-index.js";
+import type { RangeSource } from "./range/listed-range.js";
+import { PairMeter } from "./range/long-answer.js";
+import { RangeCursor, type RangeRevisions } from "./range/range-cursor.js";
+import { UnreadPairs } from "./range/unread-pairs.js";
 import type { RangeRequest } from "./requests.js";
 import type { LateRange, ResponseOp, TxnResult } from "./results.js";
 import type { TxnPlan } from "./txn-plan.js";
-import { UnreadPairs } from "./unread-pairs.js";
 
 /** A range request, or a write that returns the old pairs. */
 type ReadRange = KeySpan & Partial<Pick<RangeRequest, "countOnly">>;

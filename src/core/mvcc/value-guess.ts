@@ -2,7 +2,7 @@
  * Guesses the values that requests will need when they run, so that their reads run side by side, and while the log is synced. It takes
  * the branch of a transaction that the key index suggests now, and looks at the first keys of a range only.
  */
-import { intervalOf, isSingleKey, type KeyInterval, keyAlone } from "../../base/key-interval.js";
+import { intervalOf, isSingleKey, type KeyInterval, keyAlone } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Fetch, FetchPurpose } from "./contract.js";
 import { missingForPut, readsPairs, type WriteSource } from "./fetch-values.js";

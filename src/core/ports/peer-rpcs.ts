@@ -6,10 +6,10 @@
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
 import type { Vitals } from "../health/vitals.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
-import type { JoinAnswer, JoinRequest } from "../lifecycle/join.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { Origin } from "../replication/identity.js";
+import type { JoinAnswer, JoinRequest } from "../self-managed/join.js";
 import type { DiskHeadroom } from "./disk-headroom.js";
 
 export interface PeerRpcs {

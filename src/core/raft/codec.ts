@@ -6,8 +6,14 @@
  * The input comes from a peer or a disk, so every mistake in it is a `ProtoError`. For messages, see message-codec.ts.
  */
 import type { MemberId } from "../../base/brand.js";
-import { type Field, field, messageReader, withItem } from "../../base/message-reader.js";
-import { ProtoError, ProtoReader, ProtoWriter, varintSize, wireBytes } from "../../base/protowire.js";
+import { type Field, field, messageReader, withItem } from "../../base/protobuf/message-reader.js";
+import {
+  ProtoError,
+  ProtoReader,
+  ProtoWriter,
+  varintSize,
+  wireBytes,
+} from "../../base/protobuf/protowire.js";
 import {
   type ConfChange,
   type ConfChangeSingle,

@@ -1,7 +1,7 @@
 /** Leader's handling of proposals, and of the joint configuration that ends automatically. */
 import type { Index } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { type ConfChangeV2, toConfChangeV2 } from "./changes/conf-change.js";
 import { entryConfChange } from "./codec.js";
 import { noMember, type Proposal } from "./message.js";

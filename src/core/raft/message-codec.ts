@@ -2,9 +2,9 @@
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { concatBytes, emptyBytes, equalBytes, latin1ToBytes } from "../../base/bytes.js";
-import { field, messageReader } from "../../base/message-reader.js";
-import { PartWriter } from "../../base/part-writer.js";
-import { ProtoError, ProtoReader } from "../../base/protowire.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
+import { PartWriter } from "../../base/protobuf/part-writer.js";
+import { ProtoError, ProtoReader } from "../../base/protobuf/protowire.js";
 import { count, readEntry, readSnapshot, writeEntryStart, writeSnapshot } from "./codec.js";
 import { staysInPlace } from "./entry-page.js";
 import { type AppendMessage, type Message, type Proposal, typeNumbers } from "./message.js";

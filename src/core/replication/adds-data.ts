@@ -1,6 +1,6 @@
 /** Which entries a member without free space must still take: all that add no data, because deletes and compactions free its disk. */
 import { StoreError } from "../../base/etcd/errors.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { StandbyEntry } from "../../gen/quorate.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { isTxnAdding } from "../mvcc/checks.js";

@@ -1,6 +1,7 @@
 /** All that the applier and a member know of replication. Roles, sites and switchovers are the business of src/replication. */
+
+import type { Steps } from "../../base/async/steps.js";
 import type { Index } from "../../base/brand.js";
-import type { Steps } from "../../base/steps.js";
 import type { StandbyTakeHead } from "../../gen/quorate.js";
 import type { RaftRequest } from "../apply/raft-request.js";
 import type { ApplyResult } from "../apply/result.js";

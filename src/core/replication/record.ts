@@ -3,7 +3,7 @@
  * names are public, so they stay; this file translates them.
  */
 import type { EpochMs } from "../../base/brand.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import {
   type FollowedCluster,
   type GivenUpWrites,

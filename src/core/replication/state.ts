@@ -14,9 +14,9 @@
  * **A revision has one meaning for ever.** A failover skips all revisions that the old primary may have given to lost writes (mvcc/gaps.ts).
  */
 import { assert } from "../../base/assert.js";
+import type { Steps } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
-import type { Steps } from "../../base/steps.js";
 import {
   type FollowedCluster,
   type FollowedEntry,

@@ -1,5 +1,5 @@
 /** Which entries of a log concern the store of keys, so that another cluster with this store applies them too. */
-import { ProtoError, wireBytes } from "../../base/protowire.js";
+import { ProtoError, wireBytes } from "../../base/protobuf/protowire.js";
 import { SiteEntry, StandbyEntry } from "../../gen/quorate.js";
 import { decodeRaftRequest, RequestField, requestFieldOf } from "../apply/raft-request.js";
 import { requestRow, requestTable } from "../apply/request-table.js";

@@ -4,7 +4,7 @@
  */
 import { type FileHandle, open } from "node:fs/promises";
 import { concatBytes, emptyBytes, utf8Text } from "../../base/bytes.js";
-import { rangeOf } from "../../base/key-interval.js";
+import { rangeOf } from "../../base/collections/key-interval.js";
 import type { AuditSearchRequest, AuditSearchResponse } from "../../gen/quorate.js";
 import { auditFiles } from "./audit-file.js";
 import { auditLimits } from "./limits.js";

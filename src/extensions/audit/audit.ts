@@ -2,13 +2,13 @@
 
 import type { LeaseId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
-import type { KeySpan } from "../../base/key-interval.js";
 import { type ChangedKeys, changedKeys } from "../../core/apply/request-keys.js";
 import { type Caller, type Identity, ownServer } from "../../core/auth/caller.js";
-import { memberChangeOf } from "../../core/lifecycle/leader-steps.js";
 import type { Effects } from "../../core/member/events.js";
-import { changeText } from "../../core/membership/lifecycle-record.js";
+import { changeText } from "../../core/membership/self-managed-record.js";
+import { memberChangeOf } from "../../core/self-managed/leader-steps.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { CallContext } from "../../http2/rpc.js";

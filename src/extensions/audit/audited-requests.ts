@@ -1,6 +1,6 @@
 /** Notes for the audit log which keys each call changes. */
 
-import { Later } from "../../base/later.js";
+import { Later } from "../../base/async/later.js";
 import type { RequestField } from "../../core/apply/raft-request.js";
 import { type ChangedKeys, changedKeys } from "../../core/apply/request-keys.js";
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";

@@ -1,7 +1,7 @@
 /** Finds lines of the audit log, for `quorate audit` and for the calls of the dashboard. */
 
 import { base64Bytes, bytesToLatin1, utf8Bytes } from "../../base/bytes.js";
-import { type KeyInterval, keyAlone, overlap, prefixRange } from "../../base/key-interval.js";
+import { type KeyInterval, keyAlone, overlap, prefixRange } from "../../base/collections/key-interval.js";
 import type { AuditLine, BytesText, GapLine, KeysText, KeyText } from "./line.js";
 
 export interface AuditQuery {

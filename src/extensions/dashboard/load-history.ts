@@ -1,5 +1,5 @@
 /** Keeps what a member did in the last hour, for the charts of the dashboard. */
-import { countOf, countsSince, percentileMs } from "../../base/duration-counts.js";
+import { countOf, countsSince, percentileMs } from "../../base/collections/duration-counts.js";
 import { residentBytes } from "../../base/resident-bytes.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 

@@ -3,8 +3,8 @@
  * of its user. It sets no cookie that another site could use.
  */
 import { gzipSync } from "node:zlib";
-import { onlyGet, respond } from "../../http2/respond.js";
-import type { HttpResponse } from "../../http2/server-contract.js";
+import { onlyGet, respond } from "../../http2/http/respond.js";
+import type { HttpResponse } from "../../http2/server/server-contract.js";
 import type { Member } from "../../member/contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 

@@ -3,12 +3,12 @@
  * other keys cost it nothing.
  */
 
+import { nextShare, waitOver } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, latin1ToBytes, utf8Text } from "../../base/bytes.js";
+import { type KeySpan, prefixSpan } from "../../base/collections/key-interval.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { type KeySpan, prefixSpan } from "../../base/key-interval.js";
 import type { Logger } from "../../base/logger.js";
-import { nextShare, waitOver } from "../../base/next-turn.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue, type KeyValue } from "../../core/mvcc/key-value.js";
 import { wholeRange } from "../../core/mvcc/requests.js";
@@ -16,7 +16,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { Event_EventType } from "../../gen/kv.js";
 import type { Member } from "../../member/contract.js";
 import { unlimitedAccount } from "../../memory/budget.js";
-import { KeyEventReader } from "../../net/api/key-events.js";
+import { KeyEventReader } from "../../net/api/watch/key-events.js";
 import type { FeedMessage, RecordChange } from "./records.js";
 
 export interface RecordFeedDeps {

@@ -1,6 +1,6 @@
 /** The service quorate.v1.Keys: folders of keys with their sizes, and a search for names. */
 import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
-import { intervalOf, type KeySpan, oneKey, prefixSpan } from "../../base/key-interval.js";
+import { intervalOf, type KeySpan, oneKey, prefixSpan } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { type KeyListEntry, KeyListOrder, type KeyListRequest, KeysDefinition } from "../../gen/quorate.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";

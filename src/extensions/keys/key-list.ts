@@ -6,12 +6,12 @@
  * folder has at least two entries, or one key.
  */
 import { assert } from "../../base/assert.js";
+import type { Steps } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
-import type { KeyInterval } from "../../base/key-interval.js";
+import type { KeyInterval } from "../../base/collections/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
-import type { KeyUseVisitor } from "../../core/mvcc/key-index.js";
-import type { KeyUse } from "../../core/mvcc/key-leaf.js";
+import type { KeyUseVisitor } from "../../core/mvcc/key-index/key-index.js";
+import type { KeyUse } from "../../core/mvcc/key-index/key-leaf.js";
 import type { KeyNames } from "../../member/contract.js";
 import { keyListLimits } from "./limits.js";
 

@@ -3,9 +3,9 @@
  * bytes and keys when it applies a write (apply/usage-limits.ts), and counts the requests that it gets (request-rates.ts).
  */
 
+import { oneKey } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { oneKey } from "../../base/key-interval.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { subjectLabels } from "../../core/apply/usage-limits.js";
 import type { Caller } from "../../core/auth/caller.js";

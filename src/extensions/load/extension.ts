@@ -1,7 +1,7 @@
 /** What this member does now, and what was slow: `quorate top` and the dashboard ask each member. */
 
 import { latin1ToBytes } from "../../base/bytes.js";
-import type { DurationCounts } from "../../base/duration-counts.js";
+import type { DurationCounts } from "../../base/collections/duration-counts.js";
 import { quorateCommit } from "../../base/etcd/release.js";
 import { quorateVersion } from "../../base/etcd/version.js";
 import { residentBytes } from "../../base/resident-bytes.js";

@@ -1,7 +1,7 @@
 /** `--enable-pprof`: profiles of the process at /debug/pprof/, at the client URLs, as in etcd. */
-import { shownArguments } from "../../base/shown-arguments.js";
+import { shownArguments } from "../../base/text/shown-arguments.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { onlyGet, respond, respondError, respondText } from "../../http2/respond.js";
+import { onlyGet, respond, respondError, respondText } from "../../http2/http/respond.js";
 import { ungated } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension } from "../../server/extension.js";

@@ -4,7 +4,7 @@
  */
 import { gzipSync } from "node:zlib";
 import { utf8Bytes } from "../../base/bytes.js";
-import { ProtoWriter } from "../../base/protowire.js";
+import { ProtoWriter } from "../../base/protobuf/protowire.js";
 
 export interface Frame {
   readonly functionName: string;

@@ -1,7 +1,7 @@
 /** Calls that the proxy makes for itself, without a user. */
 
 import { utf8Bytes } from "../../base/bytes.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { KVDefinition, RangeRequest } from "../../gen/etcdserver.js";
 import {
   type CallName,
@@ -9,7 +9,7 @@ import {
   pathOf,
   type RequestOf,
   type ResponseOf,
-} from "../../http2/generated-codec.js";
+} from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { isUnavailable } from "../../net/api/routing/relay.js";

@@ -1,9 +1,9 @@
 /** The checked configuration of `etcd grpc-proxy`. */
 
+import { loadPem, readCertificates } from "../../base/certificates/pem.js";
 import { FlagValues } from "../../base/go/flags.js";
 import { limits } from "../../base/limits.js";
-import { loadPem, readCertificates } from "../../base/pem.js";
-import { commonNameOf } from "../../http2/certificate-name.js";
+import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { noTls } from "../../server/flags/no-tls.js";
 import { tlsPolicy } from "../../server/flags/tls-policy.js";

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Logger } from "../../base/logger.js";
-import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
-import { singleRequest } from "../../http2/client-tls.js";
+import { connectGrpc, type GrpcChannel } from "../../http2/client/client.js";
+import { singleRequest } from "../../http2/tls/client-tls.js";
 import {
   certifiedName,
   parseEndpointUrl,

@@ -2,8 +2,8 @@
 
 import type { FlagValues } from "../../base/go/flags.js";
 import type { Logger } from "../../base/logger.js";
-import { type DnsLookups, srvUrls } from "../../server/bootstrap/dns-discovery.js";
 import { ConfigError } from "../../server/flags/config-error.js";
+import { type DnsLookups, srvUrls } from "../../server/start/discovery/dns-discovery.js";
 
 export interface EndpointConfig {
   /** "host:port" or a URL. */

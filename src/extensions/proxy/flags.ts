@@ -1,6 +1,5 @@
 /** The flags of `etcd gateway` and `etcd grpc-proxy`: those of etcd, with its defaults. */
 
-import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/argument-bytes.js";
 import {
   durationFlag,
   type FlagSpec,
@@ -13,7 +12,8 @@ import {
   textFlag,
 } from "../../base/go/flags.js";
 import type { Logger } from "../../base/logger.js";
-import { shownArguments } from "../../base/shown-arguments.js";
+import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/text/argument-bytes.js";
+import { shownArguments } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { ExitStatus } from "../../server/process/process-life.js";
 

@@ -1,9 +1,9 @@
 /** What the proxy knows of members: the list that it gives to clients, and the one that it uses itself. */
 
 import type { Logger } from "../../base/logger.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { ClusterDefinition, Member, MemberListRequest, MemberListResponse } from "../../gen/etcdserver.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { ask } from "./ask.js";

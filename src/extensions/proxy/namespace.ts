@@ -7,9 +7,9 @@
 import type { DescMessage } from "@bufbuild/protobuf";
 import { concatBytes, emptyBytes, prefixEnd } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import type { MethodPath } from "../../gen/descriptors.js";
-import type { GeneratedMessage } from "../../http2/generated-codec.js";
+import type { GeneratedMessage } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { type KeyFieldKind, keyFieldsOf } from "../../net/api/json/key-fields.js";
 import { messagesOf } from "../../net/api/json/messages.js";

@@ -5,7 +5,7 @@
 
 import { utf8Bytes, utf8Text } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { setTimeout } from "../../base/timers.js";
 import {
   KVDefinition,

@@ -3,9 +3,9 @@
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { Logger } from "../../base/logger.js";
-import { respond } from "../../http2/respond.js";
+import { respond } from "../../http2/http/respond.js";
 import type { ErrorMapper } from "../../http2/rpc.js";
-import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
+import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { type FleetLock, type StillAsked, UnknownGroupError } from "./fleet-lock.js";

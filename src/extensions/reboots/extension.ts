@@ -1,7 +1,7 @@
 /** Lets machines reboot one after the other: FleetLock, with its metrics and the care for its groups. */
 
 import { gauge } from "../../base/etcd/metric-catalogue.js";
-import { respondText } from "../../http2/respond.js";
+import { respondText } from "../../http2/http/respond.js";
 import { ungated } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";

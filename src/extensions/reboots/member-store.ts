@@ -1,9 +1,9 @@
 /** The reboot groups in a member's own store. Every read and write needs the permissions of the caller. */
 
+import { waitOver } from "../../base/async/next-turn.js";
 import { emptyBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
+import { intervalOf, prefixSpan } from "../../base/collections/key-interval.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { intervalOf, prefixSpan } from "../../base/key-interval.js";
-import { waitOver } from "../../base/next-turn.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue } from "../../core/mvcc/codec.js";
@@ -16,8 +16,8 @@ import {
   TxnRequest,
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
-import { deleteOp, putOp } from "../../net/api/lease-keys.js";
-import { lackOfSpace, refuseForSpace } from "../../net/api/quota.js";
+import { lackOfSpace, refuseForSpace } from "../../net/api/kv/quota.js";
+import { deleteOp, putOp } from "../../net/api/locks/lease-keys.js";
 import type { RebootStore } from "./reboot-store.js";
 import { keysOf, type Pair } from "./rules/group.js";
 import { quorumPrefix } from "./rules/quorum.js";

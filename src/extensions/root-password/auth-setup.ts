@@ -4,7 +4,7 @@
  */
 import { utf8Text } from "../../base/bytes.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { rootName } from "../../core/auth/auth-store.js";
 import { ownServer } from "../../core/auth/caller.js";

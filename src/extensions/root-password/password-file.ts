@@ -2,8 +2,8 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { fileErrorText } from "../../base/file-error.js";
-import { toUtf8 } from "../../base/given-text.js";
 import { limits } from "../../base/limits.js";
+import { toUtf8 } from "../../base/text/given-text.js";
 import { rootName } from "../../core/auth/auth-store.js";
 import { bcryptHash } from "../../net/api/auth/passwords.js";
 import { ConfigError } from "../../server/flags/config-error.js";

@@ -1,6 +1,6 @@
 /** What a collector says about the spans that it got (opentelemetry-proto, "OTLP/gRPC Response"). */
 import { utf8Text } from "../../base/bytes.js";
-import { ProtoError, ProtoReader, wireBytes, wireVarint } from "../../base/protowire.js";
+import { ProtoError, ProtoReader, wireBytes, wireVarint } from "../../base/protobuf/protowire.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 
 export interface PartialSuccess {

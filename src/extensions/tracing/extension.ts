@@ -2,9 +2,10 @@
  * `--enable-distributed-tracing`: a span for each call that is sampled, with the parent that the client sent. Its parts show where the time
  * went: a read waits until a quorum has confirmed the leader, a write goes through the log (traced-writes.ts).
  */
+
+import { followed, type Later } from "../../base/async/later.js";
 import { counter, fromMilliseconds, histogram } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { followed, type Later } from "../../base/later.js";
 import type { Requests } from "../../member/contract.js";
 import { heard } from "../../net/api/hear.js";
 import type { ServiceMethod } from "../../net/api/service.js";

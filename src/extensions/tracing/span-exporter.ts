@@ -3,15 +3,15 @@
  * While the collector is away they wait, and the oldest are lost and counted when there are too many: a member never waits for it.
  */
 
-import { atMost } from "../../base/at-most.js";
+import { atMost } from "../../base/async/at-most.js";
 import { backoffMs } from "../../base/backoff.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
-import { ProtoWriter } from "../../base/protowire.js";
+import { ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../../http2/client/client.js";
 import { partialSuccess, type Retry, retryAfter } from "./collector-answer.js";
 import type { SpanContext } from "./trace-context.js";
 

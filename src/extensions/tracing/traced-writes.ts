@@ -5,7 +5,7 @@
  * An entry goes to this disk and to the other members at the same time, so "sync the log" and "wait for a quorum" overlap.
  */
 import type { Index, RequestId } from "../../base/brand.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { decodeRaftRequest } from "../../core/apply/raft-request.js";
 import type { Effects } from "../../core/member/events.js";
 import { type Entry, EntryType } from "../../core/raft/types.js";

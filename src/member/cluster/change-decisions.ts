@@ -4,10 +4,10 @@
  * a second one. Two additions at the same time would leave it without a quorum.
  */
 
+import { InOrder } from "../../base/async/in-order.js";
 import type { MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
-import { InOrder } from "../../base/in-order.js";
 import { isPaused } from "../../base/quorum.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, otherMember, ownServer } from "../../core/auth/caller.js";

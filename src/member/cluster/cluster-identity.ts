@@ -32,9 +32,9 @@ import {
   sharesUrl,
 } from "../../core/identity/origin.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
-import type { LifecyclePort } from "../../core/ports/lifecycle.js";
 import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
 import type { Peer } from "../../core/ports/peer-transport.js";
+import type { LifecyclePort } from "../../core/ports/self-managed.js";
 import type { PartContext } from "../context.js";
 import type { IdentityChecks } from "../contract.js";
 import { formatId } from "../ids.js";

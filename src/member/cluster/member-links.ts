@@ -7,8 +7,9 @@
  * - **as such a copy.** It then only probes the peers, which notice the second process, and report it.
  * - **until the end of a forced log has removed the old members.** They would take a copy for their member, and then believe that removal.
  */
+
+import { Later } from "../../base/async/later.js";
 import type { Index } from "../../base/brand.js";
-import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-change.js";

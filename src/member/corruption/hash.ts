@@ -1,13 +1,13 @@
 /** The hashes that members compare, computed in slices, so that other requests continue. */
 
+import { InOrder } from "../../base/async/in-order.js";
+import { inParts, inSteps, nextTurn } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { latin1ToBytes, utf8Bytes } from "../../base/bytes.js";
+import { sortInSteps } from "../../base/collections/step-sort.js";
 import { crc32c } from "../../base/crc32c.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
-import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
-import { inParts, inSteps, nextTurn } from "../../base/next-turn.js";
-import { sortInSteps } from "../../base/step-sort.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
 import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";

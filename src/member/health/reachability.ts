@@ -9,9 +9,9 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { hasAuthority } from "../../core/lifecycle/own-urls.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
+import { hasAuthority } from "../../core/start/own-urls.js";
 import type { ClusterIdentity } from "../cluster/cluster-identity.js";
 import type { PartContext } from "../context.js";
 import type { Cluster, Reachability } from "../contract.js";

@@ -3,22 +3,22 @@
  * this member leads, its own core answers. After a change of leader, the new one is asked again.
  */
 
+import { Later } from "../../base/async/later.js";
+import { inSteps } from "../../base/async/next-turn.js";
+import type { Steps } from "../../base/async/steps.js";
 import type { LeaseId, MemberId } from "../../base/brand.js";
 import { latin1ToBytes } from "../../base/bytes.js";
+import { StepSort } from "../../base/collections/step-sort.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { type FailpointName, failpoints, sleepAt } from "../../base/etcd/failpoint.js";
-import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
-import { inSteps } from "../../base/next-turn.js";
-import { StepSort } from "../../base/step-sort.js";
-import type { Steps } from "../../base/steps.js";
 import { WallTime } from "../../base/wall-time.js";
 import { type Caller, otherMember } from "../../core/auth/caller.js";
 import type { Lease } from "../../core/lease/lease.js";
 import type { LeaseTable } from "../../core/lease/lease-table.js";
 import type { KeptSeconds, RenewalOutcome } from "../../core/lease/renewal.js";
 import type { Effects } from "../../core/member/events.js";
-import type { IndexedKeys } from "../../core/mvcc/indexed-keys.js";
+import type { IndexedKeys } from "../../core/mvcc/key-index/indexed-keys.js";
 import type { LeaseTimes } from "../../core/ports/peer-rpcs.js";
 import { askLeader, type Deadline } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";

@@ -4,9 +4,9 @@
  */
 
 import { assert } from "../../base/assert.js";
+import { Later } from "../../base/async/later.js";
 import type { MemberId, RequestId } from "../../base/brand.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
-import { Later } from "../../base/later.js";
 import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";

@@ -2,8 +2,9 @@
  * Lists that take more than one turn share the time of the member. If a client could start any number, none would end before its deadline.
  * So each client runs a few at a time, and its further lists wait. Its reads of a few keys pass them.
  */
+
+import { nextTurn } from "../../base/async/next-turn.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { nextTurn } from "../../base/next-turn.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity, type QueuedCall } from "../../core/admission/queue.js";
 import { type Caller, clientOf, isCancelled } from "../../core/auth/caller.js";

@@ -4,8 +4,8 @@
  * in them. So each small collection would copy waiters that nobody needs: four times as much, and a tenth of the time of a put.
  */
 import { assert } from "../../base/assert.js";
+import { Later } from "../../base/async/later.js";
 import { tooManyRequests } from "../../base/etcd/errors.js";
-import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 
 /** Names a waiter: the first is 1. */

@@ -8,7 +8,6 @@
 
 import type { Index, MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { ReasonError, reason } from "../../core/lifecycle/reasons.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
 import {
@@ -22,6 +21,7 @@ import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 import { forcedTimelineEntries } from "../../core/replication/forced-timeline.js";
 import { isRoleEntry } from "../../core/replication/store-entries.js";
+import { ReasonError, reason } from "../../core/start/reasons.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;

@@ -1,6 +1,6 @@
 /** Builds the state in memory over a store, in one pass over its revisions. Logs the progress. */
 
-import { inSteps, nextTurn } from "../../base/next-turn.js";
+import { inSteps, nextTurn } from "../../base/async/next-turn.js";
 import type { AppliedFlags } from "../../core/apply/applied-flags.js";
 import { AuthStore } from "../../core/auth/auth-store.js";
 import type { Sessions } from "../../core/auth/sessions.js";

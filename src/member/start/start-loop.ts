@@ -1,10 +1,11 @@
-/** Carries out the steps of core/lifecycle/next-step.ts, until a process knows which member it is, or that it must exit. */
+/** Carries out the steps of core/start/next-step.ts, until a process knows which member it is, or that it must exit. */
 import { assert } from "../../base/assert.js";
+import { onAbort } from "../../base/async/on-abort.js";
 import type { Waiting } from "../../base/etcd/waiting-status.js";
 import type { Logger } from "../../base/logger.js";
-import { onAbort } from "../../base/on-abort.js";
-import { type Disk, emptyDisk } from "../../core/lifecycle/disk.js";
-import type { JoinAnswer, JoinRequest } from "../../core/lifecycle/join.js";
+import type { Clock } from "../../core/ports/clock.js";
+import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
+import { type Disk, emptyDisk } from "../../core/start/disk.js";
 import {
   type HeardMember,
   nextStep,
@@ -12,9 +13,9 @@ import {
   type Round,
   type Start,
   type Step,
-} from "../../core/lifecycle/next-step.js";
-import { hasAuthority } from "../../core/lifecycle/own-urls.js";
-import { type Reason, ReasonError, reason } from "../../core/lifecycle/reasons.js";
+} from "../../core/start/next-step.js";
+import { hasAuthority } from "../../core/start/own-urls.js";
+import { type Reason, ReasonError, reason } from "../../core/start/reasons.js";
 import {
   type Agreement,
   agreementText,
@@ -23,8 +24,7 @@ import {
   namesOf,
   type PeerAddress,
   type WaitingProcess,
-} from "../../core/lifecycle/waiting.js";
-import type { Clock } from "../../core/ports/clock.js";
+} from "../../core/start/waiting.js";
 import { agreedClusterId, formatId } from "../ids.js";
 import { pause } from "../pause.js";
 import type { MemberIdentity } from "../settings.js";

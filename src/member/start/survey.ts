@@ -1,9 +1,9 @@
 /** Asks everybody whom the flags of a self-managed member name. */
 
-import { isAtInitialUrl } from "../../core/lifecycle/size.js";
-import { clustersIn, type Heard, type PeerAddress, type PeerAnswer } from "../../core/lifecycle/waiting.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { InitialAddress } from "../../core/ports/lifecycle.js";
+import type { InitialAddress } from "../../core/ports/self-managed.js";
+import { isAtInitialUrl } from "../../core/self-managed/size.js";
+import { clustersIn, type Heard, type PeerAddress, type PeerAnswer } from "../../core/start/waiting.js";
 import type { RunningMember } from "../member.js";
 import { stretched, type Timers } from "../settings.js";
 import type { InitialMember } from "./bootstrap.js";

@@ -6,13 +6,14 @@
  * A compaction that is decided while an older one is carried out waits for it. Until the new decision is durable its
  * revisions must stay: after a crash they can be read again.
  */
+
+import { nextTurn } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
-import { nextTurn } from "../../base/next-turn.js";
 import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
-import type { HeldRevisions } from "../../core/mvcc/held-revisions.js";
+import type { HeldRevisions } from "../../core/mvcc/range/held-revisions.js";
 import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { StoreKeeper } from "../store-keeper.js";

@@ -1,7 +1,7 @@
 /** What operators ask one member about itself. */
 
 import type { Revision } from "../../base/brand.js";
-import type { KeySpan } from "../../base/key-interval.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";

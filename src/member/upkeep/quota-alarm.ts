@@ -3,7 +3,7 @@
  * member looks after its own alarm, because members may have different quotas. The leader also ends the alarms of members that were
  * removed.
  *
- * The services check the quota for each request that they get (net/api/quota.ts). This finds writes that came through other members.
+ * The services check the quota for each request that they get (net/api/kv/quota.ts). This finds writes that came through other members.
  */
 
 import type { MemberId } from "../../base/brand.js";

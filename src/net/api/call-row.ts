@@ -3,7 +3,7 @@
  * method without one does not compile.
  */
 
-import type { KeySpan } from "../../base/key-interval.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 import type { Identity } from "../../core/auth/caller.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { Access, KnownPermissions } from "../../member/contract.js";

@@ -1,7 +1,7 @@
 /** What clients see of a failure. */
 
 import { failures, type PlainErrorCode, StoreError, tooManyRequests } from "../../base/etcd/errors.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../http2/rpc.js";
 
 const overloadStatus = new RpcStatus(StatusCode[tooManyRequests.shown[0]], tooManyRequests.shown[1]);

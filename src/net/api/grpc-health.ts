@@ -13,7 +13,7 @@ import {
   HealthCheckResponse_ServingStatus,
   HealthDefinition,
 } from "../../gen/health.js";
-import { generatedCodec } from "../../http2/generated-codec.js";
+import { generatedCodec } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { type ServiceMethod, unary } from "./service.js";
 

@@ -1,6 +1,6 @@
 /** The one place to listen at for parts that see every call: limits, audit log, busiest names. */
 
-import { followed } from "../../base/later.js";
+import { followed } from "../../base/async/later.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.js";
 import type { Admit, Renew, ServiceMethod } from "./service.js";

@@ -1,7 +1,8 @@
 /** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
+
+import { nextShare, waitOver } from "../../base/async/next-turn.js";
+import { type Steps, type Wait, waitIn } from "../../base/async/steps.js";
 import { limits } from "../../base/limits.js";
-import { nextShare, waitOver } from "../../base/next-turn.js";
-import { type Steps, type Wait, waitIn } from "../../base/steps.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 

@@ -4,17 +4,17 @@ import { etcdVersion } from "../../base/etcd/version.js";
 import type { Member } from "../../member/contract.js";
 import { type AuthDeps, authMethods } from "./auth/service.js";
 import { clusterMethods } from "./cluster.js";
-import { unservingText } from "./degradation.js";
-import { electionMethods } from "./election.js";
 import { grpcHealthMethods, type ServingDeps, ServingStatus } from "./grpc-health.js";
-import { type KvDeps, type KvOptions, kvMethods } from "./kv.js";
-import { type LeaseOptions, leaseMethods } from "./lease.js";
-import { lifecycleMethods } from "./lifecycle.js";
-import { lockMethods } from "./lock.js";
-import { maintenanceMethods } from "./maintenance.js";
+import { type KvDeps, type KvOptions, kvMethods } from "./kv/kv.js";
+import { type LeaseOptions, leaseMethods } from "./lease/lease.js";
+import { electionMethods } from "./locks/election.js";
+import { lockMethods } from "./locks/lock.js";
+import { unservingText } from "./maintenance/degradation.js";
+import { maintenanceMethods } from "./maintenance/maintenance.js";
+import { lifecycleMethods } from "./self-managed.js";
 import type { ServiceMethod } from "./service.js";
 import { timelineMethods } from "./timelines.js";
-import { type WatchDeps, type WatchOptions, watchMethods } from "./watch.js";
+import { type WatchDeps, type WatchOptions, watchMethods } from "./watch/watch.js";
 
 export interface ApiOptions extends KvOptions, WatchOptions, LeaseOptions {
   /** Clients that check the health use other members while this one defragments. */

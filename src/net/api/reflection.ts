@@ -4,7 +4,7 @@
  */
 import { type FileDescriptor, fileDescriptors } from "../../gen/descriptors.js";
 import { ServerReflectionRequest, ServerReflectionResponse } from "../../gen/reflection.js";
-import { generatedCodec } from "../../http2/generated-codec.js";
+import { generatedCodec } from "../../http2/grpc/generated-codec.js";
 import { type RpcMethod, StatusCode } from "../../http2/rpc.js";
 
 type Answer = ServerReflectionResponse["messageResponse"];

@@ -15,7 +15,7 @@ import {
   pathOf,
   type RequestOf,
   type ResponseOf,
-} from "../../http2/generated-codec.js";
+} from "../../http2/grpc/generated-codec.js";
 import type {
   BidiMethod,
   CallContext,

@@ -2,8 +2,8 @@
 import type { Logger } from "../../base/logger.js";
 import type { PeerEvents } from "../../core/ports/peer-transport.js";
 import type { EtcdSnapshotReceiver, SnapshotReceiver } from "../../core/ports/snapshot-store.js";
-import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
-import { type AdmissionDeps, admit } from "../peer/admission.js";
+import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
+import { type AdmissionDeps, admit } from "../peer/caller-check.js";
 import type { PeerLinks } from "../peer/peer-links.js";
 import type { PeerMetrics } from "../peer/peer-metrics.js";
 import type { RefusalLog } from "../peer/refusal-log.js";

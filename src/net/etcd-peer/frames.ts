@@ -13,7 +13,7 @@
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { allocateBytes, concatBytes, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError, ProtoReader } from "../../base/protowire.js";
+import { ProtoError, ProtoReader } from "../../base/protobuf/protowire.js";
 import { readEntry } from "../../core/raft/codec.js";
 import { type AppendMessage, type Message, noMember } from "../../core/raft/message.js";
 import { checkConsecutive, decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";

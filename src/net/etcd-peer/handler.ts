@@ -4,8 +4,8 @@
  */
 import { limits } from "../../base/limits.js";
 import { decodeMessage } from "../../core/raft/message-codec.js";
-import { respondError, respondNothing } from "../../http2/respond.js";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../../http2/server-contract.js";
+import { respondError, respondNothing } from "../../http2/http/respond.js";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
 import { readId } from "../peer/introduction.js";
 import {
   admitCaller,

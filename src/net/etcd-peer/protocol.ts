@@ -10,7 +10,7 @@ import type { ClusterId } from "../../base/brand.js";
 import { etcdVersion, oldestClusterVersion, quorateVersion } from "../../base/etcd/version.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
-import { type PeerCaller, Refusal, type RefusalKind } from "../peer/admission.js";
+import { type PeerCaller, Refusal, type RefusalKind } from "../peer/caller-check.js";
 import { type Introduction, readId, readUrls } from "../peer/introduction.js";
 
 export const etcdPaths = {

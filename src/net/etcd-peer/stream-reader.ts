@@ -3,7 +3,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { failpoints } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { Message } from "../../core/raft/message.js";
 import type { BufferPool } from "../../memory/port.js";

@@ -5,7 +5,7 @@ import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
-import type { HttpResponse } from "../../http2/server-contract.js";
+import type { HttpResponse } from "../../http2/server/server-contract.js";
 import type { BufferPool } from "../../memory/port.js";
 import { aliveFrames, encodeFrame, type StreamKind } from "./frames.js";
 

@@ -1,8 +1,8 @@
 /** Takes a snapshot from a member of etcd. It comes as one request: a Raft snapshot message, and then the store. */
 import type { Counter } from "../../base/etcd/metrics.js";
 import { noMember } from "../../core/raft/message.js";
-import { respondNothing } from "../../http2/respond.js";
-import type { HttpRequest } from "../../http2/server-contract.js";
+import { respondNothing } from "../../http2/http/respond.js";
+import type { HttpRequest } from "../../http2/server/server-contract.js";
 import { admitCaller, type Endpoint, hearMember, otherMember } from "./endpoint.js";
 import { readCaller } from "./protocol.js";
 

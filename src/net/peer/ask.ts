@@ -1,8 +1,8 @@
 /** The RPCs of `ports/peer-rpcs.ts` as calls of the gRPC service. */
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition } from "../../gen/peer.js";
-import type { CallMetadata, GrpcChannel } from "../../http2/client.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import type { CallMetadata, GrpcChannel } from "../../http2/client/client.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { ConnectPeer } from "./lane.js";
 import { rpcError } from "./refusal-status.js";
 import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";

@@ -1,8 +1,8 @@
-/** The messages of core/lifecycle/join.ts. */
-import { ProtoError } from "../../base/protowire.js";
-import { type JoinAnswer, type JoinRequest, joinerDisks } from "../../core/lifecycle/join.js";
+/** The messages of core/self-managed/join.ts. */
+import { ProtoError } from "../../base/protobuf/protowire.js";
+import { type JoinAnswer, type JoinRequest, joinerDisks } from "../../core/self-managed/join.js";
 import type { JoinResponse, JoinRequest as WireRequest } from "../../gen/peer.js";
-import { Refusal } from "./admission.js";
+import { Refusal } from "./caller-check.js";
 
 export const joinForm = {
   asker: "anyone",

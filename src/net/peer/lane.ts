@@ -6,12 +6,12 @@
 import { failpoints } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { firstFeatureVersion } from "../../core/membership/membership.js";
 import { decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";
 import { PeersDefinition, Reply } from "../../gen/peer.js";
-import type { GrpcChannel, GrpcClientStream } from "../../http2/client.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import type { GrpcChannel, GrpcClientStream } from "../../http2/client/client.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { readLineage } from "./introduction.js";
 import type { LinkDeps } from "./link.js";

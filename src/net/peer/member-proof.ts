@@ -12,7 +12,7 @@ import type { MemberId } from "../../base/brand.js";
 import { emptyBytes, equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { CallerKeyResponse, PeersDefinition } from "../../gen/peer.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import { connectToAny } from "./ask.js";

@@ -1,9 +1,9 @@
 /** How a member introduces itself in the metadata of its calls (proto/peer.proto). */
 import type { MemberId } from "../../base/brand.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
-import type { CallMetadata } from "../../http2/client.js";
+import type { CallMetadata } from "../../http2/client/client.js";
 import type { CallContext } from "../../http2/rpc.js";
-import type { PeerCaller } from "./admission.js";
+import type { PeerCaller } from "./caller-check.js";
 import {
   type Introduction,
   lineageText,

@@ -2,8 +2,8 @@
  * After a freeze of this process, peers may have closed its connections, and clients may have cancelled their writes. Both show only behind
  * the input that has piled up, so proposals wait until that is read.
  */
-import { socketsRead } from "../../base/next-turn.js";
-import { freezeMs } from "../../base/shared-interval.js";
+import { socketsRead } from "../../base/async/next-turn.js";
+import { freezeMs } from "../../base/async/shared-interval.js";
 
 export class PiledInput {
   isUnread = false;

@@ -3,7 +3,7 @@ import { limits } from "../../base/limits.js";
 import { staysInPlace } from "../../core/raft/entry-page.js";
 import type { Message } from "../../core/raft/message.js";
 import { decodeMessage } from "../../core/raft/message-codec.js";
-import { newMemory } from "../../http2/grpc-framing.js";
+import { newMemory } from "../../http2/grpc/grpc-framing.js";
 import type { BufferPool } from "../../memory/port.js";
 
 /** True for the size of a message that arrives in several chunks, and is put together in reused memory. */

@@ -6,10 +6,10 @@
 import type { MemberId } from "../../base/brand.js";
 import type { PeerRpc } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition } from "../../gen/peer.js";
-import type { GrpcClientStream } from "../../http2/client.js";
-import { LostStatus } from "../../http2/client-call.js";
-import { pathOf } from "../../http2/generated-codec.js";
-import { newMemory } from "../../http2/grpc-framing.js";
+import type { GrpcClientStream } from "../../http2/client/client.js";
+import { LostStatus } from "../../http2/client/client-call.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
+import { newMemory } from "../../http2/grpc/grpc-framing.js";
 import {
   type BidiMethod,
   type CallContext,
@@ -18,7 +18,7 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../http2/rpc.js";
-import { type AdmissionDeps, admitListed } from "./admission.js";
+import { type AdmissionDeps, admitListed } from "./caller-check.js";
 import { echoPath, type PeerChannel, raftPath } from "./lane.js";
 import { type LaneName, passedMetadata, readCaller, readLane, readRelayedPath } from "./metadata.js";
 import { rpcCodecs } from "./rpc-codecs.js";

@@ -5,7 +5,7 @@ import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
 import { Reply } from "../../gen/peer.js";
-import type { GrpcClientStream } from "../../http2/client.js";
+import type { GrpcClientStream } from "../../http2/client/client.js";
 import { askThrough } from "./ask.js";
 import { laneOf } from "./grpc-link.js";
 import { checkAccepted, type PeerChannel, raftPath } from "./lane.js";

@@ -1,6 +1,6 @@
 /** The messages `Reply` and `Chunk` of proto/peer.proto, whose long parts are not copied. */
 import { partsBytes } from "../../base/bytes.js";
-import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 
 /** A tag of one byte, and a length. */

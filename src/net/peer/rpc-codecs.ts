@@ -3,7 +3,7 @@
  */
 
 import { limits } from "../../base/limits.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import { changeRefusals, type MemberChange } from "../../core/membership/change.js";
@@ -18,9 +18,9 @@ import {
 import type {
   ResponseOf as MessageOfAnswer,
   RequestOf as MessageOfRequest,
-} from "../../http2/generated-codec.js";
-import { type GeneratedMessage, generatedCodec } from "../../http2/generated-codec.js";
-import { type Asker, Refusal } from "./admission.js";
+} from "../../http2/grpc/generated-codec.js";
+import { type GeneratedMessage, generatedCodec } from "../../http2/grpc/generated-codec.js";
+import { type Asker, Refusal } from "./caller-check.js";
 import { joinForm } from "./join-codec.js";
 import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
 

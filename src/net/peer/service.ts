@@ -17,8 +17,8 @@ import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { Message } from "../../core/raft/message.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 import { HeldBlocks, PeersDefinition, Reply } from "../../gen/peer.js";
-import { pathOf } from "../../http2/generated-codec.js";
-import { newMemory } from "../../http2/grpc-framing.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
+import { newMemory } from "../../http2/grpc/grpc-framing.js";
 import type {
   BidiMethod,
   CallContext,
@@ -28,7 +28,7 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
-import { type AdmissionDeps, type Asker, admit, Refusal, removedText, twinText } from "./admission.js";
+import { type AdmissionDeps, type Asker, admit, Refusal, removedText, twinText } from "./caller-check.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane, readProcessId, readRelay } from "./metadata.js";

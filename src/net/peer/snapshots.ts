@@ -7,8 +7,8 @@ import type { ReceivedSnapshot, SnapshotReceiver } from "../../core/ports/snapsh
 import type { SnapshotMessage } from "../../core/raft/message.js";
 import { decodeMessage, encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
 import { HeldBlocks, PeersDefinition } from "../../gen/peer.js";
-import type { CallMetadata, GrpcChannel } from "../../http2/client.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import type { CallMetadata, GrpcChannel } from "../../http2/client/client.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { chunkParts, readChunk } from "./reply.js";

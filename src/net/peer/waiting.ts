@@ -1,10 +1,10 @@
-/** The peer service of a process that is no member yet (core/lifecycle/waiting.ts), and its caller. */
+/** The peer service of a process that is no member yet (core/start/waiting.ts), and its caller. */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import type { PeerAnswer, WaitingProcess } from "../../core/lifecycle/waiting.js";
+import type { PeerAnswer, WaitingProcess } from "../../core/start/waiting.js";
 import { PeersDefinition, WaitingResponse } from "../../gen/peer.js";
-import type { GrpcChannel } from "../../http2/client.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import type { GrpcChannel } from "../../http2/client/client.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { CallContext, RpcMethod, UnaryMethod } from "../../http2/rpc.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
 import { type Asking, askThrough } from "./ask.js";

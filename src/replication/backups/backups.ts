@@ -7,7 +7,7 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { atMost } from "../../base/at-most.js";
+import { atMost } from "../../base/async/at-most.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";

@@ -10,7 +10,7 @@
 
 import { createHash } from "node:crypto";
 import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { lastPromotionMs } from "../../core/replication/precedence.js";
 import {

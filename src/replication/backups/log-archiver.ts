@@ -5,9 +5,9 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { atMost } from "../../base/at-most.js";
+import { atMost } from "../../base/async/at-most.js";
+import { nextTurn } from "../../base/async/next-turn.js";
 import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
-import { nextTurn } from "../../base/next-turn.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { ArchiveWriter, LogWriter } from "../../storage/backups/archive-writer.js";

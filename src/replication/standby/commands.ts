@@ -1,6 +1,6 @@
 /** The commands that change a cluster's role: `standby promote`, `follow` and `resume`. Each can be repeated, at any member. */
 import type { Revision } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
 import { type Caller, withoutCancel } from "../../core/auth/caller.js";

@@ -3,11 +3,11 @@
  * date. The log is read as it grows. A copy may have any file half, and may get a later file before an earlier one.
  */
 
-import { atMost } from "../../base/at-most.js";
+import { atMost } from "../../base/async/at-most.js";
+import { inSteps } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
-import { inSteps } from "../../base/next-turn.js";
 import { RequestField, requestFieldOf } from "../../core/apply/raft-request.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/replication/role.js";

@@ -3,7 +3,7 @@
  * or if `standby follow` has given those up. Otherwise the standby may have the last copy of them, and waits.
  */
 import type { Revision } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import {
   areRelated,
   hasAllWrites,

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
+import { type TroubleKind, withTroubles } from "../../net/api/maintenance/troubles.js";
 import { checked, type ServiceMethod } from "../../net/api/service.js";
-import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type {
   Extension,
   ExtensionContext,

@@ -3,7 +3,7 @@
  * on its own list. Beside that, a site that was restored to be a standby becomes one. probe.ts is how a site hears of others.
  */
 import type { EpochMs } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import { ownServer } from "../../core/auth/caller.js";
 import {
   areRelated,

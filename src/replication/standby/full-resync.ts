@@ -5,7 +5,7 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { newMessage } from "../../base/new-message.js";
+import { newMessage } from "../../base/protobuf/new-message.js";
 import { QuorateClientError } from "../../client/errors.js";
 import { encodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import type { RevisionStore, StoreView } from "../../core/ports/revision-store.js";

@@ -2,7 +2,7 @@
 import type { EpochMs, Index, Revision, Term } from "../../base/brand.js";
 import { emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { bytesFieldSize, int64FieldSize, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { bytesFieldSize, int64FieldSize, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";

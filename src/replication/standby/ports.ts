@@ -2,7 +2,7 @@
 
 import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
-import { readOrElse } from "../../base/one-at-a-time.js";
+import { readOrElse } from "../../base/async/one-at-a-time.js";
 import { connect, type QuorateClient } from "../../client/client.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { PartLog } from "../../storage/file-parts.js";

@@ -1,8 +1,8 @@
 /** The connection on which a member forwards calls to the primary. It has the TLS settings of replication, and never its user. */
-import { parseEndpoint } from "../../client/endpoint.js";
+import { parseEndpoint } from "../../client/connection/endpoint.js";
+import { connectOptions, TlsSettings } from "../../client/connection/tls-settings.js";
 import { clientLimits } from "../../client/limits.js";
-import { connectOptions, TlsSettings } from "../../client/tls-settings.js";
-import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../../http2/client/client.js";
 import { Forwarder } from "../../net/api/routing/forwarder.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { standbyLimits } from "./limits.js";

@@ -7,7 +7,7 @@ import { limits } from "../../base/limits.js";
 import { anonymous, type Identity } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { StandbyDefinition, StandbyTokenUserRequest, StandbyTokenUserResponse } from "../../gen/quorate.js";
-import { pathOf } from "../../http2/generated-codec.js";
+import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { expiryOf } from "../../net/api/auth/jwt.js";

@@ -11,11 +11,11 @@ import {
   type StandbyTakeRequest,
   type StandbyTakeResponse,
 } from "../../gen/quorate.js";
-import { generatedCodec, pathOf } from "../../http2/generated-codec.js";
+import { generatedCodec, pathOf } from "../../http2/grpc/generated-codec.js";
 import { randomId } from "../../member/timelines.js";
 import { generatedHeader } from "../../net/api/header.js";
+import type { TroubleKind } from "../../net/api/maintenance/troubles.js";
 import { type ServerStreamService, type ServiceMethod, unary } from "../../net/api/service.js";
-import type { TroubleKind } from "../../net/api/troubles.js";
 import type { Conditions } from "./conditions.js";
 import { Confirmations } from "./confirmations.js";
 import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";

@@ -4,14 +4,14 @@
  */
 
 import type { EpochMs } from "../../base/brand.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import { AuthError, TlsError } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { areRelated, openEnded } from "../../core/replication/precedence.js";
 import { acceptsWrites } from "../../core/replication/role.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import type { Member } from "../../member/contract.js";
-import type { TroubleKind } from "../../net/api/troubles.js";
+import type { TroubleKind } from "../../net/api/maintenance/troubles.js";
 import { objectionTo } from "./divergence.js";
 import type { SiteState } from "./fence.js";
 import {

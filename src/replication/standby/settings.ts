@@ -1,7 +1,7 @@
 /** The flags of a standby. */
 import { join } from "node:path";
-import { type PemFile, readCertificates, readKeyPair } from "../../base/pem.js";
-import { trustedCas } from "../../base/trusted-cas.js";
+import { type PemFile, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
+import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";

@@ -3,9 +3,9 @@
  * its checksum is compared before anything in it is used.
  */
 
+import { inSteps } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
-import { inSteps } from "../../base/next-turn.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";

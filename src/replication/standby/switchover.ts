@@ -5,8 +5,8 @@
  */
 import { StoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
-import { shell } from "../../base/printed-text.js";
 import type { Random } from "../../base/prng.js";
+import { shell } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError } from "../../client/errors.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";

@@ -1,4 +1,4 @@
-/** Keeps the agreement of a bootstrap (core/lifecycle/next-step.ts) in `<data-dir>/agreement`, until there is a Raft log. */
+/** Keeps the agreement of a bootstrap (core/start/next-step.ts) in `<data-dir>/agreement`, until there is a Raft log. */
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,8 +1,9 @@
 /** The store of a member that is not running. */
+
+import { nextTurn } from "../../base/async/next-turn.js";
 import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { type Logger, silentLogger } from "../../base/logger.js";
-import { nextTurn } from "../../base/next-turn.js";
 import { leaseMetrics } from "../../core/lease/lease-metrics.js";
 import { LeaseTable } from "../../core/lease/lease-table.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";

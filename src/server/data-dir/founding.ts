@@ -1,15 +1,15 @@
 /** Compares the data of a member with its flags and its release. */
 
 import type { Logger } from "../../base/logger.js";
-import { shell } from "../../base/printed-text.js";
+import { shell } from "../../base/text/printed-text.js";
 import { isVersionAbove, shortVersion } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
-import { foundingOf, readableCluster } from "../bootstrap/initial-cluster.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { isOneOf, loggedUrls, urlTexts } from "../flags/urls.js";
+import { foundingOf, readableCluster } from "../start/discovery/initial-cluster.js";
 
 /**
  * `--initial-cluster`, its token and its state are read only while there is no data, as in etcd. Later the data say who the

@@ -2,10 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import { crc32c } from "../../base/crc32c.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
-import { oneAtATime } from "../../base/one-at-a-time.js";
 import { KnownPeers, type LineageRecord } from "../../core/identity/lineage.js";
 import { makeDirectory } from "../../storage/directory.js";
 import { replaceFile, replaceFileNow } from "../../storage/replace-file.js";

@@ -1,13 +1,13 @@
 /** Opens the store and the Raft log of a data directory, or creates them. */
 
 import { join } from "node:path";
+import { nextTurn } from "../../base/async/next-turn.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { nextTurn } from "../../base/next-turn.js";
-import type { Start } from "../../core/lifecycle/next-step.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import type { Start } from "../../core/start/next-step.js";
 import { pause } from "../../member/pause.js";
 import type { OpenedLog } from "../../member/ports.js";
 import { decodeIdentity, encodeIdentity } from "../../member/start/log-identity.js";

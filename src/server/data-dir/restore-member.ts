@@ -4,10 +4,10 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
+import { inSteps } from "../../base/async/next-turn.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
-import { inSteps } from "../../base/next-turn.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
@@ -23,11 +23,11 @@ import {
   startTimeline,
 } from "../../storage/etcd/restore-store.js";
 import { createWal } from "../../storage/wal/open.js";
-import { lookupAll } from "../bootstrap/host-resolver.js";
-import { foundingOf, parseInitialCluster, verifyCluster } from "../bootstrap/initial-cluster.js";
 import { ConfigError } from "../flags/config-error.js";
 import { parseServerUrls } from "../flags/urls.js";
 import { nodeClock } from "../process/node-clock.js";
+import { lookupAll } from "../start/discovery/host-resolver.js";
+import { foundingOf, parseInitialCluster, verifyCluster } from "../start/discovery/initial-cluster.js";
 import { withClosedStore } from "./closed-store.js";
 import { isUnused, removeUnfinishedRestores, restoringFolder } from "./data-dir.js";
 import { keepEtcdOut } from "./etcd-guard.js";

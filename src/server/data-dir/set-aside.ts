@@ -1,5 +1,5 @@
 /**
- * Moves the data of a removed member out of the way of the next one (core/lifecycle/disk.ts), and is the only code that deletes a member's
+ * Moves the data of a removed member out of the way of the next one (core/start/disk.ts), and is the only code that deletes a member's
  * directory. It does so if the data are damaged and their own cluster replaces them, or if the operator names them in `--discard-data`.
  *
  *   <data-dir>/member.replaced    damaged data, until the successor has a vote, and with it all data
@@ -13,9 +13,9 @@ import { dirname, join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
-import type { Disposal } from "../../core/lifecycle/disk.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
+import type { Disposal } from "../../core/start/disk.js";
 import { renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
 import { explainUnmovable, walExists } from "../../storage/wal/open.js";

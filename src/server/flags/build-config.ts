@@ -80,7 +80,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     tlsPolicy,
     /** Ignored if the member already has data. */
     bootstrap: {
-      /** "name=url,name=url" (bootstrap/initial-cluster.ts). "" if DNS or a discovery service lists the members. */
+      /** "name=url,name=url" (start/discovery/initial-cluster.ts). "" if DNS or a discovery service lists the members. */
       initialCluster: initialCluster(values, name, advertisePeerUrls),
       state: clusterState(values),
       serviceUrls: values.urls("peer-service-url"),

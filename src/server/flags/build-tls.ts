@@ -1,5 +1,5 @@
 /** Converts the values of the TLS flags to settings. */
-import { isHostOrAddress } from "../../http2/certificate-name.js";
+import { isHostOrAddress } from "../../http2/tls/certificate-name.js";
 import type { TlsPolicy } from "./config-parts.js";
 import type { FlagValues } from "./flag-values.js";
 import { isBroken, tlsPolicy } from "./tls-policy.js";

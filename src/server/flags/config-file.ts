@@ -4,8 +4,8 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { toUtf8 } from "../../base/given-text.js";
-import { similarName } from "../../base/similar-name.js";
+import { toUtf8 } from "../../base/text/given-text.js";
+import { similarName } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
 import type { FlagSpec } from "./flag-spec.js";
 import type { FlagTable } from "./flag-table.js";

@@ -2,8 +2,8 @@
  * Reads flags from the environment: `ETCD_NAME=…` sets `--name`. Like etcd, a member does not start if the command line sets
  * the flag too, even to the same value.
  */
-import { carriageReturnText } from "../../base/given-text.js";
-import { hidden, isSecret, withoutCredentials } from "../../base/shown-arguments.js";
+import { carriageReturnText } from "../../base/text/given-text.js";
+import { hidden, isSecret, withoutCredentials } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { environmentName } from "./flag-table.js";
 import type { FlagValues, Notice } from "./flag-values.js";

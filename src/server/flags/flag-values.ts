@@ -2,11 +2,12 @@
  * The values of all flags while they are collected from defaults, command line, environment or file. Each
  * text is checked when it is set, so that the error can name its source.
  */
-import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/argument-bytes.js";
+
 import { assert } from "../../base/assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../../base/go/values.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
-import { isSecret } from "../../base/shown-arguments.js";
+import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/text/argument-bytes.js";
+import { isSecret } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { type FeatureGates, inertGatesIn, parseFeatureGates } from "./feature-gates.js";
 import type { FlagSpec } from "./flag-spec.js";

@@ -5,7 +5,7 @@
  */
 
 import { splitOnce } from "../../base/go/values.js";
-import { flagSuggestion } from "../../base/similar-name.js";
+import { flagSuggestion } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
 import type { FlagSpec } from "./flag-spec.js";
 import type { FlagValues } from "./flag-values.js";

@@ -3,7 +3,7 @@ import { SocketAddress as IpAddress, isIP, isIPv4, isIPv6 } from "node:net";
 import { basename } from "node:path";
 import { type AddressUrl, parseAddressUrl } from "../../base/go/url.js";
 import { GoValueError } from "../../base/go/values.js";
-import type { SocketAddress } from "../../http2/server-contract.js";
+import type { SocketAddress } from "../../http2/server/server-contract.js";
 import { ConfigError } from "./config-error.js";
 
 /** The host is in its one form, for comparisons. */

@@ -5,7 +5,7 @@ import { rm, stat } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
-import { oneAtATime } from "../../base/one-at-a-time.js";
+import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import {
   compressedEnding,
   type RotatedFile,

@@ -3,15 +3,15 @@
 import { lstatSync, rmSync } from "node:fs";
 import { createServer, isIPv4, isIPv6 } from "node:net";
 import type { Logger } from "../../base/logger.js";
-import { GrpcServer } from "../../http2/server.js";
-import type { GrpcServerOptions } from "../../http2/server-contract.js";
+import { GrpcServer } from "../../http2/server/server.js";
+import type { GrpcServerOptions } from "../../http2/server/server-contract.js";
 import type { Memory } from "../../memory/memory.js";
-import { lookupAll } from "../bootstrap/host-resolver.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { isUnix, type ServerUrl, socketAddress, usesTls, withPort } from "../flags/urls.js";
+import { lookupAll } from "../start/discovery/host-resolver.js";
+import type { Resolver } from "../tls/certificate-rules.js";
 import { type ListenAddress, listenTls } from "../tls/tls.js";
-import type { Resolver } from "../tls/tls-admission.js";
 
 export type ListenOptions = Omit<GrpcServerOptions, "tls" | "holdsProcess">;
 

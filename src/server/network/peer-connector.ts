@@ -3,14 +3,18 @@
 import type { X509Certificate } from "node:crypto";
 import { Agent, type AgentOptions, type ClientRequestArgs, request as requestHttp } from "node:http";
 import { connect, type Socket } from "node:net";
+import {
+  closedAfterHandshake,
+  type TlsSocketError,
+  tlsErrorText,
+} from "../../base/certificates/tls-error.js";
+import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import { dial, whenConnected } from "../../base/dial.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../base/tls-error.js";
-import { trustedCas } from "../../base/trusted-cas.js";
-import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
-import { secureSocket } from "../../http2/client-tls.js";
+import { connectGrpc, type GrpcChannel } from "../../http2/client/client.js";
 import { fairTimeout } from "../../http2/fair-timer.js";
+import { secureSocket } from "../../http2/tls/client-tls.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../net/peer/lane.js";
 import type { ServerConfig } from "../flags/server-config.js";

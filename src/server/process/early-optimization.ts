@@ -4,8 +4,8 @@
  * 150 requests with early optimisation, and 330 without (load average 25 on two cores).
  */
 
+import { sharedInterval } from "../../base/async/shared-interval.js";
 import type { Thresholds } from "../../base/runtime/early-optimizer.js";
-import { sharedInterval } from "../../base/shared-interval.js";
 import type { CpuWait } from "../../storage/wal/cpu-wait.js";
 import { cpuMeter } from "./idle-collector.js";
 

@@ -3,8 +3,8 @@
  * outside its heap hardly counts for that, so the garbage of a busy time would stay in memory.
  */
 import v8 from "node:v8";
+import { sharedInterval } from "../../base/async/shared-interval.js";
 import { limits } from "../../base/limits.js";
-import { sharedInterval } from "../../base/shared-interval.js";
 
 /** The CPU time of the member is measured in intervals of this length. */
 const intervalMs = 500;

@@ -4,7 +4,7 @@ import type { MemberCore } from "../../core/member/core.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryBudget } from "../../memory/budget.js";
 import { MemoryUse } from "../../memory/budget.js";
-import type { DataSizes } from "../../memory/data-admission.js";
+import type { DataSizes } from "../../memory/data-guard.js";
 import { Pressure } from "../../memory/gauge.js";
 import type { MemoryPort } from "../../memory/port.js";
 

@@ -1,5 +1,5 @@
 /** Implements the Clock port with the clocks and timers of Node.js. */
-import { sharedInterval, sharedIntervalMs } from "../../base/shared-interval.js";
+import { sharedInterval, sharedIntervalMs } from "../../base/async/shared-interval.js";
 import { setInterval, setTimeout } from "../../base/timers.js";
 import type { Clock } from "../../core/ports/clock.js";
 

@@ -11,7 +11,7 @@
 import { AssertionError } from "../../base/assert.js";
 import { ignoresHangup } from "../../base/runtime/signals.js";
 import { setTimeout } from "../../base/timers.js";
-import { reason } from "../../core/lifecycle/reasons.js";
+import { reason } from "../../core/start/reasons.js";
 import type { RunningServer } from "../compose.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { LogWriter } from "../log/log-writer.js";

@@ -1,10 +1,11 @@
 /** What this process has to work with, and its fallbacks for what it lacks. A member logs both at its start, and `quorate why` reports the fallbacks. */
+
+import { isPoolSmall, poolThreads } from "../../base/async/thread-pool.js";
 import { hasWebAssemblyCrc32c, offerNativeCrc32c } from "../../base/crc32c.js";
 import type { Logger } from "../../base/logger.js";
-import { isPoolSmall, poolThreads } from "../../base/thread-pool.js";
 import type { Fallback } from "../../gen/quorate.js";
 import type { MemoryReadings } from "../../memory/readings.js";
-import { readerThreadFailure } from "../../storage/leveldb/file-reads.js";
+import { readerThreadFailure } from "../../storage/leveldb/reads/file-reads.js";
 import { loadNativeCrc32c } from "../native-crc32c.js";
 import { loadBcrypt } from "../password-hasher.js";
 import { hasGlibc, loadTrim } from "./free-pages.js";

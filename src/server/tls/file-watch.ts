@@ -1,8 +1,8 @@
 /** Files that are read again after they changed. Certificates are renewed while a member runs. */
 import { type BigIntStats, statSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { readOrElse } from "../../base/one-at-a-time.js";
-import { loadPem, loadPemInPool, type PemFile } from "../../base/pem.js";
+import { readOrElse } from "../../base/async/one-at-a-time.js";
+import { loadPem, loadPemInPool, type PemFile } from "../../base/certificates/pem.js";
 
 /** What `parse` made of the files. */
 interface Parsed<Value> {

@@ -1,9 +1,9 @@
 /** Finds out whether the peer port admits the callers that the client port only admits as clients. There, they have the rights of a member. */
 import type { X509Certificate } from "node:crypto";
-import { hasIssued } from "../../base/certificate-chain.js";
+import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { readCertificates } from "../../base/certificates/pem.js";
+import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import type { Logger } from "../../base/logger.js";
-import { readCertificates } from "../../base/pem.js";
-import { trustedCas } from "../../base/trusted-cas.js";
 import type { ServerConfig, TlsConfig } from "../flags/server-config.js";
 import { isUnix, usesTls } from "../flags/urls.js";
 import { WatchedFiles } from "./file-watch.js";

@@ -2,8 +2,8 @@
  * Reads the serial numbers in a certificate revocation list (RFC 5280, section 5.1), in DER or PEM. Like in etcd, the
  * signature and dates of the list are not checked, because the operator provides the file.
  */
-import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../base/der.js";
-import { pemBlocks } from "../../base/pem.js";
+import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../base/certificates/der.js";
+import { pemBlocks } from "../../base/certificates/pem.js";
 
 /**
  * The revoked serial numbers. In PEM there may be several lists, for example of a CA and of those below it. Throws

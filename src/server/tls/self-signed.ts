@@ -4,7 +4,7 @@
  */
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP, isIPv4 } from "node:net";
-import { encodeDer as element, DerTag as Tag } from "../../base/der.js";
+import { encodeDer as element, DerTag as Tag } from "../../base/certificates/der.js";
 
 export interface SelfSigned {
   /** Both in PEM. */

@@ -2,19 +2,19 @@
 
 import { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
-import { type ChainFault, chainFault } from "../../base/certificate-chain.js";
+import { type ChainFault, chainFault } from "../../base/certificates/certificate-chain.js";
+import { type KeyPair, loadPem, readKeyPair } from "../../base/certificates/pem.js";
+import { chainError, tlsErrorText } from "../../base/certificates/tls-error.js";
+import { trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
 import type { Logger } from "../../base/logger.js";
-import { type KeyPair, loadPem, readKeyPair } from "../../base/pem.js";
-import { chainError, tlsErrorText } from "../../base/tls-error.js";
-import { trustedCas, trustIn } from "../../base/trusted-cas.js";
-import { type ClientTls, clientTls, oncePerText } from "../../http2/client-tls.js";
-import type { TlsListenOptions } from "../../http2/server-contract.js";
-import { clientContext } from "../../http2/tls-context.js";
+import type { TlsListenOptions } from "../../http2/server/server-contract.js";
+import { type ClientTls, clientTls, oncePerText } from "../../http2/tls/client-tls.js";
+import { clientContext } from "../../http2/tls/tls-context.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
+import { Admission, isAllowed, notAllowedText, type Resolver } from "./certificate-rules.js";
 import { WatchedFiles } from "./file-watch.js";
-import { Admission, isAllowed, notAllowedText, type Resolver } from "./tls-admission.js";
 
 export interface ListenAddress {
   readonly url: string;

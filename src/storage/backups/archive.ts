@@ -5,10 +5,10 @@
 import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { assert } from "../../base/assert.js";
+import { inParts } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import { concatBytes } from "../../base/bytes.js";
 import { DamageError } from "../../base/etcd/errors.js";
-import { inParts } from "../../base/next-turn.js";
 import { EtcdFile } from "../etcd/etcd-file.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
 import { positionOf, type SnapshotPosition } from "../etcd/snapshot-position.js";

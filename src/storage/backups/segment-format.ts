@@ -18,7 +18,7 @@
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
 import { allocateBytes, concatBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import { decodeRaftRequest } from "../../core/apply/raft-request.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import { entrySizeBytes, readEntry, writeEntry } from "../../core/raft/codec.js";

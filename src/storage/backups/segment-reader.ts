@@ -5,7 +5,7 @@
 
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
 import type { ReadableFile } from "./backup-disk.js";
 import {

@@ -1,9 +1,9 @@
 /** Etcd's database file as a file on disk, with the SHA-256 that a snapshot has after its last page. */
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { finish, type Steps } from "../../base/async/steps.js";
 import { allocateBytes, emptyBytes, equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { finish, type Steps } from "../../base/steps.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { SnapshotError } from "./snapshot-error.js";
 

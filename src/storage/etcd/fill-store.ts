@@ -1,6 +1,6 @@
 /** Moves the content of etcd's file into an empty store, with little memory and in short steps. */
 
-import { nextTurn } from "../../base/next-turn.js";
+import { nextTurn } from "../../base/async/next-turn.js";
 import {
   encodeNumber,
   finishedCompactionKey,

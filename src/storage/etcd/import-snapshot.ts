@@ -1,10 +1,10 @@
 /** Turns the content of etcd's file into revisions and state records of ours. */
 import { createHash } from "node:crypto";
+import type { Steps } from "../../base/async/steps.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import type { StateRecords } from "../../base/state-records.js";
-import type { Steps } from "../../base/steps.js";
 import { alarmKey } from "../../core/apply/alarms.js";
 import { authRecords, decodeRole, decodeUser, encodeRole, encodeUser } from "../../core/auth/records.js";
 import { decodeLease, encodeLease } from "../../core/lease/lease.js";
@@ -12,7 +12,7 @@ import { leaseRecordKey } from "../../core/lease/lease-table.js";
 import { encodeNumber } from "../../core/member/replicated-state.js";
 import type { RevisionLog, RevisionRecord } from "../../core/mvcc/contract.js";
 import { AlarmMember, AlarmType } from "../../gen/etcdserver.js";
-import { subMax } from "../leveldb/revision-columns.js";
+import { subMax } from "../leveldb/pending/revision-columns.js";
 import { DatabaseReader, type FileBytes, type Pair } from "./bbolt/reader.js";
 import { authKeys, decodeUint64, metaKeys } from "./etcd-schema.js";
 import { readRevision, revisionOf } from "./revision-of.js";

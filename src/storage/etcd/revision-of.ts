@@ -1,6 +1,6 @@
 /** Reads revisions as etcd stores them: in the bucket `key`, and in `meta` those of compactions. */
 import type { Revision } from "../../base/brand.js";
-import { ProtoError } from "../../base/protowire.js";
+import { ProtoError } from "../../base/protobuf/protowire.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
 import { KeyValueHead } from "../../core/mvcc/key-value.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";

@@ -4,7 +4,7 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import { HashKv, type HashSource } from "../../core/mvcc/hash-kv.js";
-import { KeyIndex } from "../../core/mvcc/key-index.js";
+import { KeyIndex } from "../../core/mvcc/key-index/key-index.js";
 import { KeyValueHead } from "../../core/mvcc/key-value.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { metaKeys } from "./etcd-schema.js";

@@ -5,11 +5,11 @@
  */
 
 import { assert } from "../../base/assert.js";
+import { inSteps, nextTurn } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
-import { inSteps, nextTurn } from "../../base/next-turn.js";
 import {
   decodeNumber,
   finishedCompactionKey,

@@ -4,10 +4,10 @@
  */
 
 import { noteAllocation } from "../../base/allocations.js";
+import type { Steps } from "../../base/async/steps.js";
 import { emptyBytes } from "../../base/bytes.js";
+import { StepSort } from "../../base/collections/step-sort.js";
 import { limits } from "../../base/limits.js";
-import { StepSort } from "../../base/step-sort.js";
-import type { Steps } from "../../base/steps.js";
 import type { BucketName } from "./etcd-schema.js";
 import type { BucketPair } from "./save-state.js";
 

@@ -1,14 +1,14 @@
 /** The durable content at one moment, decoded and without the revisions that were marked as dead then. */
 import type { Revision } from "../../base/brand.js";
-import { keyAfter } from "../../base/key-interval.js";
+import { keyAfter } from "../../base/collections/key-interval.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
-import { Block, encodeBlock } from "./block-codec.js";
+import { Block, encodeBlock } from "./blocks/block-codec.js";
+import { type DeadRecords, liveRecords } from "./compaction/dead-records.js";
 import { damagedStore } from "./damage.js";
-import { type DeadRecords, liveRecords } from "./dead-records.js";
 import type { DurableContent, HeldView } from "./durable-content.js";
 import { allBlocks, allState, decodeStoredKey, encodeStateKey } from "./keys.js";
 import type { StoreMark } from "./mark.js";
-import { columnsOf } from "./revision-columns.js";
+import { columnsOf } from "./pending/revision-columns.js";
 import { stateRecords } from "./state-table.js";
 import { blocksWithoutHeads, everyBlock, type Pass } from "./stored-entries.js";
 

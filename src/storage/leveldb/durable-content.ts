@@ -6,15 +6,21 @@ import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { MemoryPort } from "../../memory/port.js";
-import type { Block } from "./block-codec.js";
-import { BlockFiles } from "./block-files.js";
-import { headsOf } from "./block-heads.js";
-import { type BlockSplice, BlockTable, type PlacedBlock } from "./block-table.js";
+import type { Block } from "./blocks/block-codec.js";
+import { BlockFiles } from "./blocks/block-files.js";
+import { headsOf } from "./blocks/block-heads.js";
+import { type BlockSplice, BlockTable, type PlacedBlock } from "./blocks/block-table.js";
 import { encodeBlockKey, encodeStateKey, encodeStoredKey, markKey, type StoredBlockKey } from "./keys.js";
+import type {
+  KeyRange,
+  OrderedStore,
+  OrderedView,
+  StoreEntry,
+  StoreOperation,
+} from "./level/ordered-store.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
-import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
-import type { StateChanges } from "./pending-units.js";
+import type { StateChanges } from "./pending/pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
 import { type Pass, storedEntries } from "./stored-entries.js";
 
@@ -156,7 +162,7 @@ export class DurableContent {
   }
 
   /**
-   * Writes one batch, after the large blocks that it names. Only one may run at a time (write-turns.ts). Calls `beforeWrite`
+   * Writes one batch, after the large blocks that it names. Only one may run at a time (writer-lock.ts). Calls `beforeWrite`
    * when the batch is built.
    */
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {

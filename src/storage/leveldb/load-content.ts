@@ -1,9 +1,9 @@
 /** Reads the mark, the state records and the block keys at start, and verifies that they belong together. */
 
 import { refusal } from "../refusal.js";
-import { BlockFiles } from "./block-files.js";
-import { type IndexedBlock, indexedBlock } from "./block-index.js";
-import { BlockTable, blockName } from "./block-table.js";
+import { BlockFiles } from "./blocks/block-files.js";
+import { type IndexedBlock, indexedBlock } from "./blocks/block-index.js";
+import { BlockTable, blockName } from "./blocks/block-table.js";
 import { damagedStore } from "./damage.js";
 import {
   allBlocks,
@@ -13,8 +13,8 @@ import {
   type StoredBlockKey,
   withoutLocation,
 } from "./keys.js";
+import type { OrderedStore } from "./level/ordered-store.js";
 import { ContentSummary, decodeMark, encodeMark, type StoreMark } from "./mark.js";
-import type { OrderedStore } from "./ordered-store.js";
 import { type StateTable, stateRecords } from "./state-table.js";
 
 type StateLoader = Pick<StateTable, "load">;

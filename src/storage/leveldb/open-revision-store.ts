@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import type { RefusalError } from "../../base/etcd/errors.js";
 import { makeDirectory, syncDirectory } from "../directory.js";
 import { refusal } from "../refusal.js";
-import { openLevelStore } from "./level-store.js";
+import { openLevelStore } from "./level/level-store.js";
 import { LevelRevisionStore, type RevisionStoreOptions } from "./revision-store.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import {

@@ -7,7 +7,7 @@
  *   read ─→ PendingUnits, then BlockTable: index → cache → disk
  *   fetch ─→ ValueFetch: reads in the thread pool, so that `read` need not go to the disk
  *
- * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
+ * Writers take turns (writer-lock.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
  *
  * On disk, the store may lag behind the Raft log but is never ahead of it. The caller guarantees three things: it tells `flush` when
@@ -15,11 +15,11 @@
  */
 
 import { assert } from "../../base/assert.js";
+import { waitOver } from "../../base/async/next-turn.js";
+import type { Wait } from "../../base/async/steps.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { keptLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
-import { waitOver } from "../../base/next-turn.js";
-import type { Wait } from "../../base/steps.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type {
   Fetch,
@@ -41,22 +41,22 @@ import type {
 } from "../../core/ports/revision-store.js";
 import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
-import { BlockCheck } from "./block-check.js";
-import { type Block, blockHeaderBytes } from "./block-codec.js";
-import { joinBlocks, packBlocks, trailingBlocksToJoin } from "./block-packer.js";
-import type { BlockSplice } from "./block-table.js";
+import { BlockCheck } from "./blocks/block-check.js";
+import { type Block, blockHeaderBytes } from "./blocks/block-codec.js";
+import { joinBlocks, packBlocks, trailingBlocksToJoin } from "./blocks/block-packer.js";
+import type { BlockSplice } from "./blocks/block-table.js";
+import { noteDead } from "./compaction/noted-dead.js";
+import { Reclaimer } from "./compaction/reclaimer.js";
 import { ContentView } from "./content-view.js";
-import { originsOfBlock } from "./deferred-values.js";
 import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
-import { noteDead } from "./noted-dead.js";
-import type { OrderedStore } from "./ordered-store.js";
-import { type PendingBatch, PendingUnits } from "./pending-units.js";
-import { Reclaimer } from "./reclaimer.js";
-import { ReplacedPairs } from "./replaced-pairs.js";
+import type { OrderedStore } from "./level/ordered-store.js";
+import { originsOfBlock } from "./pending/deferred-values.js";
+import { type PendingBatch, PendingUnits } from "./pending/pending-units.js";
+import { ReplacedPairs } from "./reads/replaced-pairs.js";
+import { Fetches, ValueFetch } from "./reads/value-fetch.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
-import { Fetches, ValueFetch } from "./value-fetch.js";
-import { WriteTurns } from "./write-turns.js";
+import { WriteTurns } from "./writer-lock.js";
 
 export interface RevisionStoreOptions {
   /** Bytes of blocks kept in memory for reads: shares.blockCacheBytesMax. */

@@ -4,11 +4,11 @@
  */
 
 import { allocatePooledBytes, bytesToLatin1, keptLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { LargeMap } from "../../base/collections/large-map.js";
 import { crc32c } from "../../base/crc32c.js";
-import { LargeMap } from "../../base/large-map.js";
 import { damagedStore } from "./damage.js";
 import { encodeStateKey } from "./keys.js";
-import type { StoreEntry } from "./ordered-store.js";
+import type { StoreEntry } from "./level/ordered-store.js";
 
 interface StateRecord {
   /**

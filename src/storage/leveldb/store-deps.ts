@@ -19,7 +19,7 @@ export interface RevisionStoreDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly observer: RevisionStoreObserver;
   /**
-   * Lets other work run between the slices of a long operation (base/next-turn.ts). The simulator also lets time pass
+   * Lets other work run between the slices of a long operation (base/async/next-turn.ts). The simulator also lets time pass
    * here.
    */
   readonly yieldTurn: () => Promise<unknown>;

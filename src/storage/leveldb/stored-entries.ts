@@ -6,10 +6,10 @@
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { BufferPool } from "../../memory/port.js";
-import type { BlockFiles } from "./block-files.js";
-import type { FilePart } from "./file-runs.js";
+import type { BlockFiles } from "./blocks/block-files.js";
 import { decodeStoredKey, recordKinds, type StoredBlockKey, withoutLocation } from "./keys.js";
-import type { KeyRange, OrderedStore, OrderedView, StoreEntry } from "./ordered-store.js";
+import type { KeyRange, OrderedStore, OrderedView, StoreEntry } from "./level/ordered-store.js";
+import type { FilePart } from "./reads/file-runs.js";
 
 /**
  * Says whether a block in a file is read. If not, its entry is that of LevelDB: the key has the location, and the value is `heads`

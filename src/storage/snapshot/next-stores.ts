@@ -5,7 +5,7 @@
 
 import { rm } from "node:fs/promises";
 import type { RevisionStore, StoreSnapshot } from "../../core/ports/revision-store.js";
-import { openLevelStore } from "../leveldb/level-store.js";
+import { openLevelStore } from "../leveldb/level/level-store.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
 import { copyNext, findNext, makeIncoming, removeNextUpTo } from "../leveldb/store-directory.js";

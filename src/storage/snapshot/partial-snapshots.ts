@@ -8,7 +8,7 @@ import type { BlockTaker } from "../../core/ports/revision-store.js";
 import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
 import { allBlocks } from "../leveldb/keys.js";
-import { openLevelStore } from "../leveldb/level-store.js";
+import { openLevelStore } from "../leveldb/level/level-store.js";
 import { type Incoming, makeIncoming } from "../leveldb/store-directory.js";
 import { encodeHeld } from "./held-blocks.js";
 

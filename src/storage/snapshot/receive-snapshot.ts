@@ -11,7 +11,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
-import { openLevelStore } from "../leveldb/level-store.js";
+import { openLevelStore } from "../leveldb/level/level-store.js";
 import { verifyContent } from "../leveldb/load-content.js";
 import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";

@@ -8,7 +8,7 @@ import type { BlockTaker } from "../../core/ports/revision-store.js";
 import { makeSubdirectory, syncDirectory } from "../directory.js";
 import type { HeldView } from "../leveldb/durable-content.js";
 import { allBlocks, decodeStoredKey } from "../leveldb/keys.js";
-import type { StoreOperation } from "../leveldb/ordered-store.js";
+import type { StoreOperation } from "../leveldb/level/ordered-store.js";
 
 /** `from` is the directory of the other database, and `view` its content. */
 export async function shareBlocks(view: HeldView, from: string, to: BlockTaker): Promise<void> {

@@ -11,7 +11,7 @@
  * the trailer.
  */
 import { allocateBytes, concatBytes, latin1ToBytes } from "../../base/bytes.js";
-import { decodeBlock } from "../leveldb/block-codec.js";
+import { decodeBlock } from "../leveldb/blocks/block-codec.js";
 import { decodeBlockKey, recordKinds } from "../leveldb/keys.js";
 import type { ContentSummary } from "../leveldb/mark.js";
 import { decodeState } from "../leveldb/state-table.js";

@@ -1,7 +1,8 @@
 /** Sends a snapshot: the durable store at one moment, in the format of snapshot-format.ts. Blocks go as they are, and the receiver finds their dead revisions as a start does. */
+
+import { nextTurn } from "../../base/async/next-turn.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { nextTurn } from "../../base/next-turn.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import { Chunks, withHash } from "../chunks.js";
 import { ContentView } from "../leveldb/content-view.js";

@@ -7,9 +7,9 @@ import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { MemoryShares } from "../../memory/port.js";
-import { Block } from "../leveldb/block-codec.js";
-import { BlockFiles } from "../leveldb/block-files.js";
-import { headsOf } from "../leveldb/block-heads.js";
+import { Block } from "../leveldb/blocks/block-codec.js";
+import { BlockFiles } from "../leveldb/blocks/block-files.js";
+import { headsOf } from "../leveldb/blocks/block-heads.js";
 import {
   allBlocks,
   allState,
@@ -19,8 +19,8 @@ import {
   markKey,
   type StoredBlockKey,
 } from "../leveldb/keys.js";
+import type { OrderedStore, StoreOperation } from "../leveldb/level/ordered-store.js";
 import { encodeMark, type StoreMark } from "../leveldb/mark.js";
-import type { OrderedStore, StoreOperation } from "../leveldb/ordered-store.js";
 import { HeldBlocks, isSame } from "./held-blocks.js";
 import { refusedSnapshot, type SnapshotReader } from "./snapshot-reader.js";
 

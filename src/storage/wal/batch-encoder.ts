@@ -5,8 +5,8 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
-import { PartWriter } from "../../base/part-writer.js";
-import { varintSize } from "../../base/protowire.js";
+import { PartWriter } from "../../base/protobuf/part-writer.js";
+import { varintSize } from "../../base/protobuf/protowire.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import { encodeHardState, entrySizeBytes, writeEntryStart } from "../../core/raft/codec.js";
 import type { Entry, HardState } from "../../core/raft/types.js";

@@ -13,7 +13,7 @@
  */
 import type { Index, Term } from "../../base/brand.js";
 import { copyBytes, equalBytes } from "../../base/bytes.js";
-import { ProtoError, ProtoReader } from "../../base/protowire.js";
+import { ProtoError, ProtoReader } from "../../base/protobuf/protowire.js";
 import type { RecoveredLog, SnapshotRecord } from "../../core/ports/durable-log.js";
 import { decodeHardState, readEntry } from "../../core/raft/codec.js";
 import { type Entry, EntryType, type HardState } from "../../core/raft/types.js";

@@ -1,6 +1,6 @@
 /** The codec of walpb.Snapshot, the log position of a snapshot of the store. */
-import { field, messageReader } from "../../base/message-reader.js";
-import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
+import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import { count, readConfState, writeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";

@@ -1,7 +1,7 @@
 /** Metrics have etcd's names and meanings, because dashboards and alerts depend on them. */
 
 import { describe, expect } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import {
   CompactionRequest,
   CompactionResponse,

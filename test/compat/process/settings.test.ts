@@ -3,7 +3,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { PutRequest, PutResponse } from "../../../src/gen/etcdserver.js";
 import { RawClient } from "../../net/api/raw-client.js";
 import { runToEnd, TestProcess } from "../../support/child-process.js";

@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeLeaseCheckpoints, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
 import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";

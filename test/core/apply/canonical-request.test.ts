@@ -3,7 +3,7 @@ import { type DescMessage, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { ProtoWriter } from "../../../src/base/protowire.js";
+import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { canonicalRequest } from "../../../src/core/apply/canonical-request.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";

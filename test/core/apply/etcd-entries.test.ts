@@ -3,8 +3,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { latin1ToBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { ProtoWriter } from "../../../src/base/protowire.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { GrantEntry } from "../../../src/core/apply/auth-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { needsNesting, nestRanges, unnested } from "../../../src/core/apply/txn-ranges.js";

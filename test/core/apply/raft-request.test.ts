@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
-import { ProtoError, ProtoWriter } from "../../../src/base/protowire.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import {
   decodeLeaseCheckpoints,
   decodeLeaseGrant,

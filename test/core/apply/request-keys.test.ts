@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { utf8Bytes, utf8Text } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { changedKeys, namedKeys } from "../../../src/core/apply/request-keys.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";

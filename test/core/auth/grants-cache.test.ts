@@ -1,7 +1,7 @@
 /** If this fails, users who share a large role fill the memory of every member when their writes are applied. */
 import { afterEach, expect, test } from "vitest";
 import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
-import { keyAlone } from "../../../src/base/key-interval.js";
+import { keyAlone } from "../../../src/base/collections/key-interval.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import * as bytes from "../../../src/base/bytes.js";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
-import { keyAlone, rangeOf } from "../../../src/base/key-interval.js";
+import { keyAlone, rangeOf } from "../../../src/base/collections/key-interval.js";
 import { grantsOfRoles } from "../../../src/core/auth/grants.js";
 import type { Role } from "../../../src/core/auth/records.js";
 import { Permission_Type } from "../../../src/gen/auth.js";

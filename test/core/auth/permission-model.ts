@@ -2,7 +2,7 @@
  * What a request needs, and whether permissions allow it, in the plainest way. Tests and the simulator compare src/core/auth with it.
  */
 
-import type { KeySpan } from "../../../src/base/key-interval.js";
+import type { KeySpan } from "../../../src/base/collections/key-interval.js";
 import type { RequestOp, TxnRequest } from "../../../src/core/mvcc/requests.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 

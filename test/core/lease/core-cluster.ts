@@ -6,8 +6,8 @@
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";

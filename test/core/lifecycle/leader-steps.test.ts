@@ -1,5 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { JoinRequest } from "../../../src/core/lifecycle/join.js";
+import type { MemberChange } from "../../../src/core/membership/change.js";
+import type { LearnerPlan, MemberRecord } from "../../../src/core/membership/member-record.js";
+import { changeText, firstRecord, recordAfter } from "../../../src/core/membership/self-managed-record.js";
+import type { JoinRequest } from "../../../src/core/self-managed/join.js";
 import {
   type Findings,
   type JoinStep,
@@ -8,11 +11,8 @@ import {
   rebuildIntervalMs,
   type UpkeepStep,
   upkeepSteps,
-} from "../../../src/core/lifecycle/leader-steps.js";
-import { changeRefusal, type ManagedCluster, sizeRefusal } from "../../../src/core/lifecycle/size.js";
-import type { MemberChange } from "../../../src/core/membership/change.js";
-import { changeText, firstRecord, recordAfter } from "../../../src/core/membership/lifecycle-record.js";
-import type { LearnerPlan, MemberRecord } from "../../../src/core/membership/member-record.js";
+} from "../../../src/core/self-managed/leader-steps.js";
+import { changeRefusal, type ManagedCluster, sizeRefusal } from "../../../src/core/self-managed/size.js";
 import type { LifecycleEntry } from "../../../src/gen/lifecycle.js";
 
 const urlsOf = (name: string): string[] => [`http://${name}:2380`];

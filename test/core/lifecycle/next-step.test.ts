@@ -1,11 +1,11 @@
 /** The decisions of a starting process. A wrong one forms a second cluster, or replaces the last copy. */
 import { expect, test } from "vitest";
-import { type Disk, emptyDisk } from "../../../src/core/lifecycle/disk.js";
-import type { StoredPlace } from "../../../src/core/lifecycle/force.js";
-import { nextStep, type Policy, type Round } from "../../../src/core/lifecycle/next-step.js";
-import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/lifecycle/waiting.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../../src/core/ports/peer-rpcs.js";
+import { type Disk, emptyDisk } from "../../../src/core/start/disk.js";
+import type { StoredPlace } from "../../../src/core/start/force.js";
+import { nextStep, type Policy, type Round } from "../../../src/core/start/next-step.js";
+import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/start/waiting.js";
 
 const agreement = { dataIds: ["a", "b", "c"], backup: "", revisionBump: 0 };
 

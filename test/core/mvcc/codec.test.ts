@@ -7,8 +7,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { ProtoError, ProtoWriter } from "../../../src/base/protowire.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import * as codec from "../../../src/core/mvcc/codec.js";
 import { headerBytes } from "../../../src/core/mvcc/encode.js";
 import { encodeTombstone, KeyValueHead } from "../../../src/core/mvcc/key-value.js";

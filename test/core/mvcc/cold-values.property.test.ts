@@ -4,12 +4,12 @@
  */
 import fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
+import { waitOver } from "../../../src/base/async/next-turn.js";
+import { type Steps, waitIn } from "../../../src/base/async/steps.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { waitOver } from "../../../src/base/next-turn.js";
-import { type Steps, waitIn } from "../../../src/base/steps.js";
 import { checkTxnWrites } from "../../../src/core/mvcc/checks.js";
 import type { RevisionLog } from "../../../src/core/mvcc/contract.js";
-import { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
+import { RangeCursor } from "../../../src/core/mvcc/range/range-cursor.js";
 import type { RequestOp } from "../../../src/core/mvcc/requests.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
 import { openOn } from "../../storage/leveldb/fixture.js";

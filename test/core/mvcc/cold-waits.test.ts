@@ -1,9 +1,9 @@
 /** If this fails, values on disk block the event loop, or a request waits for each of them in turn. */
 import { afterEach, expect, test, vi } from "vitest";
+import { waitOver } from "../../../src/base/async/next-turn.js";
+import { waitIn } from "../../../src/base/async/steps.js";
 import { concatBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
-import { waitOver } from "../../../src/base/next-turn.js";
-import { waitIn } from "../../../src/base/steps.js";
 import { fetchOne } from "../../../src/core/mvcc/fetch-values.js";
 import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import { CompareResult, CompareTarget, type RequestOp } from "../../../src/core/mvcc/requests.js";
@@ -12,7 +12,7 @@ import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
-import { ValueFetch } from "../../../src/storage/leveldb/value-fetch.js";
+import { ValueFetch } from "../../../src/storage/leveldb/reads/value-fetch.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";

@@ -1,7 +1,7 @@
 /** If this fails, clients get other results than from etcd after a failover, or members of two releases diverge. */
 import { expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
-import { finish } from "../../../src/base/steps.js";
+import { finish } from "../../../src/base/async/steps.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { canonicalRequest } from "../../../src/core/apply/canonical-request.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";

@@ -1,9 +1,9 @@
 /** If this fails, a member that is full of keys cannot delete them, start again, or install a snapshot. */
 
 import { afterEach, expect, test } from "vitest";
+import { finish } from "../../../src/base/async/steps.js";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
-import { finish } from "../../../src/base/steps.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { del, freshStore, put, range, sliceOf } from "./fakes.js";
 

@@ -3,8 +3,8 @@ import { deepStrictEqual as same } from "node:assert";
 import { afterEach, expect, test } from "vitest";
 import { hearAllocations } from "../../../src/base/allocations.js";
 import { limits } from "../../../src/base/limits.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
-import type { KeyRevision } from "../../../src/core/mvcc/key-revisions.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
+import type { KeyRevision } from "../../../src/core/mvcc/key-index/key-revisions.js";
 
 const mib = 2 ** 20;
 const rowBytes = 32;

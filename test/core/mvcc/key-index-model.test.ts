@@ -1,9 +1,9 @@
 /** The key index beside a map of keys. If it fails, a get returns the value of another key or misses an existing key, or counts are wrong. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { allKeys } from "../../../src/base/key-interval.js";
+import { allKeys } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import { runs } from "../../support/runs.js";
 
 const everything = Number.POSITIVE_INFINITY;

@@ -3,9 +3,9 @@
  * fails, keys are missing from listings, or counts are wrong.
  */
 import { expect, test } from "vitest";
-import { allKeys, type KeyInterval } from "../../../src/base/key-interval.js";
+import { allKeys, type KeyInterval } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 
 const everything = Number.POSITIVE_INFINITY;
 

@@ -1,10 +1,10 @@
 /** The key index beside lists of revisions, with keys and numbers of all sizes. If it fails, pages mix up keys or their revisions. */
 import { deepStrictEqual as same } from "node:assert";
 import { expect, test } from "vitest";
-import { allKeys } from "../../../src/base/key-interval.js";
+import { allKeys } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
-import type { KeyRevision, SizedRevision } from "../../../src/core/mvcc/key-revisions.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
+import type { KeyRevision, SizedRevision } from "../../../src/core/mvcc/key-index/key-revisions.js";
 import { runs } from "../../support/runs.js";
 
 const everything = Number.POSITIVE_INFINITY;

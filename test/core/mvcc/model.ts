@@ -3,8 +3,8 @@
  * limits its reads and drops nothing, so a comparison shows whatever the real compaction loses.
  */
 import type { LeaseId } from "../../../src/base/brand.js";
+import type { KeySpan } from "../../../src/base/collections/key-interval.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
-import type { KeySpan } from "../../../src/base/key-interval.js";
 import type {
   Compare,
   DeleteRangeRequest,

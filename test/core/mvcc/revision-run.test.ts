@@ -1,10 +1,10 @@
 /** If this fails, a start adds the revisions of a key out of order, or is slow. */
 import { expect, test } from "vitest";
+import { finish } from "../../../src/base/async/steps.js";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { finish } from "../../../src/base/steps.js";
+import { RevisionRun } from "../../../src/core/mvcc/key-index/revision-run.js";
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
-import { RevisionRun } from "../../../src/core/mvcc/revision-run.js";
 
 test("each run comes out in order of keys and revisions, with its leases", () => {
   const random = seededRandom(1);

@@ -1,6 +1,6 @@
 /** A store whose long methods run in one step, for tests and benchmarks in which nothing else happens meanwhile. */
-import { finish } from "../../../src/base/steps.js";
-import type { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
+import { finish } from "../../../src/base/async/steps.js";
+import type { RangeCursor } from "../../../src/core/mvcc/range/range-cursor.js";
 import type { DeleteRangeRequest, TxnRequest } from "../../../src/core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../../src/core/mvcc/results.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";

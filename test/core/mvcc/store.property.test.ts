@@ -5,13 +5,13 @@
 
 import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
+import { finish, type Steps } from "../../../src/base/async/steps.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { finish, type Steps } from "../../../src/base/steps.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/codec.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import type { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
-import type { RangeResult } from "../../../src/core/mvcc/range-result.js";
+import type { RangeCursor } from "../../../src/core/mvcc/range/range-cursor.js";
+import type { RangeResult } from "../../../src/core/mvcc/range/range-result.js";
 import {
   CompareTarget,
   type RangeRequest,

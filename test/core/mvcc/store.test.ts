@@ -1,13 +1,13 @@
 /** Scenarios for the store: the behaviour that clients of etcd rely on, and bugs that similar stores have had. */
 import { describe, expect, test, vi } from "vitest";
 import { assert } from "../../../src/base/assert.js";
+import { finish, type Steps } from "../../../src/base/async/steps.js";
 import { emptyBytes } from "../../../src/base/bytes.js";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { finish, type Steps } from "../../../src/base/steps.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/codec.js";
 import { storedKey } from "../../../src/core/mvcc/key-value.js";
-import type { RangeResult } from "../../../src/core/mvcc/range-result.js";
+import type { RangeResult } from "../../../src/core/mvcc/range/range-result.js";
 import {
   type Compare,
   CompareResult,

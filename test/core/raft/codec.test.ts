@@ -3,8 +3,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { emptyBytes, equalBytes, utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { ProtoError, ProtoReader, ProtoWriter } from "../../../src/base/protowire.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { ProtoError, ProtoReader, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import type { ConfChange, ConfChangeV2 } from "../../../src/core/raft/changes/conf-change.js";
 import * as codec from "../../../src/core/raft/codec.js";
 import type { Message } from "../../../src/core/raft/message.js";

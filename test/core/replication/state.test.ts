@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { authRecords } from "../../../src/core/auth/records.js";

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { AuditFile, type AuditOutput } from "../../../src/extensions/audit/audit-file.js";
 import { searchAuditLog } from "../../../src/extensions/audit/audit-reader.js";
 import { AuditWriter } from "../../../src/extensions/audit/audit-writer.js";

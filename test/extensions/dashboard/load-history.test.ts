@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { DurationCounts } from "../../../src/base/duration-counts.js";
+import { DurationCounts } from "../../../src/base/collections/duration-counts.js";
 import { VirtualClock } from "../../../src/embedded/cluster-time.js";
 import { LoadHistory, type LoadHistoryDeps } from "../../../src/extensions/dashboard/load-history.js";
 import { SlowRequests } from "../../../src/net/api/slow-requests.js";

@@ -1,9 +1,9 @@
 /** The copy of the records in the DNS thread stays equal to the store, whatever happens between them. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { nextTurn } from "../../../src/base/next-turn.js";
 import { RecordFeed } from "../../../src/extensions/dns/record-feed.js";
 import type { FeedMessage } from "../../../src/extensions/dns/records.js";
 import type { Keys } from "../../../src/member/contract.js";

@@ -1,6 +1,6 @@
 /** The tree of keys with its sizes. If this fails, operators look for full space in the wrong place, or do not find a key. */
 import { expect, test } from "vitest";
-import { finish } from "../../../src/base/steps.js";
+import { finish } from "../../../src/base/async/steps.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
 import { type KeyListRequest, listKeys } from "../../../src/extensions/keys/key-list.js";
 import { del, freshStore, put, sliceOf } from "../../core/mvcc/fakes.js";

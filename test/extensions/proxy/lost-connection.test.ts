@@ -2,10 +2,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
-import type { GrpcChannel } from "../../../src/http2/client.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { StatusCode } from "../../../src/http2/rpc.js";
 import { type BreakingProxy, startProxy as startWire } from "../../client/breaking-proxy.js";
 import { planCluster, type RunningMember, startMember } from "../../support/cluster.js";

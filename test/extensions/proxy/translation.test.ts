@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { emptyBytes, utf8Bytes, utf8Text } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { ProtoWriter } from "../../../src/base/protowire.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { Namespace } from "../../../src/extensions/proxy/namespace.js";
 import {
   LeaseTimeToLiveResponse,

@@ -1,7 +1,7 @@
 /** Equal watches of many clients share one at the member, and no client notices: not by an event, nor by its order. */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient, type Watcher } from "../../../src/client/index.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { planCluster, type RunningMember, startMember } from "../../support/cluster.js";

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { ProtoWriter } from "../../../src/base/protowire.js";
+import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { type Span, SpanExporter } from "../../../src/extensions/tracing/span-exporter.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";

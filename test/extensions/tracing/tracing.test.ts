@@ -2,7 +2,7 @@
 
 import { Metadata } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { startCluster, startServer as startMember } from "../../../src/embedded/testing.js";
 import { PutRequest, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../../http2/grpc-js-client.js";

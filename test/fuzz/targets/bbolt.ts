@@ -1,5 +1,5 @@
 /** etcd's database file, through the readers of `snapshot status`, `hashkv`, a restore and backups. The first byte chooses one. */
-import { finish } from "../../../src/base/steps.js";
+import { finish } from "../../../src/base/async/steps.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import {
   revisionKeyBytes,

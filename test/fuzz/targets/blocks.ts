@@ -2,8 +2,8 @@
 import { equal } from "node:assert/strict";
 import { crc32c } from "../../../src/base/crc32c.js";
 import { DamageError, RefusalError } from "../../../src/base/etcd/errors.js";
-import { blockHeaderBytes, decodeAt, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
-import { columnsOf } from "../../../src/storage/leveldb/revision-columns.js";
+import { blockHeaderBytes, decodeAt, encodeBlock } from "../../../src/storage/leveldb/blocks/block-codec.js";
+import { columnsOf } from "../../../src/storage/leveldb/pending/revision-columns.js";
 import { revisions } from "../samples.js";
 import type { FuzzTarget } from "../target.js";
 

@@ -1,6 +1,6 @@
 /** Certificates and revocation lists. */
-import { parseCertificate } from "../../../src/base/certificate-fields.js";
-import { DerError, DerTag, encodeDer } from "../../../src/base/der.js";
+import { parseCertificate } from "../../../src/base/certificates/certificate-fields.js";
+import { DerError, DerTag, encodeDer } from "../../../src/base/certificates/der.js";
 import { parseRevocationLists } from "../../../src/server/tls/revocation-list.js";
 import { dnsName, ext, extension, loopback, uriName } from "../../support/built-certificates.js";
 import { choose, chosenSeed, type FuzzTarget } from "../target.js";

@@ -1,6 +1,6 @@
 /** Length-prefixed messages. They are the same wherever the stream is cut. */
 import { deepEqual } from "node:assert/strict";
-import { MessageReader, messagePrefix, newMemory } from "../../../src/http2/grpc-framing.js";
+import { MessageReader, messagePrefix, newMemory } from "../../../src/http2/grpc/grpc-framing.js";
 import { RpcStatus } from "../../../src/http2/rpc.js";
 import { chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 

@@ -1,8 +1,8 @@
 /** Header blocks, one after the other, so that each finds the dynamic table that the one before has left. */
 import { deepEqual } from "node:assert/strict";
-import { HpackDecoder } from "../../../src/http2/hpack-decoder.js";
-import { encodeHeaders, encodeIndexedLiteral } from "../../../src/http2/hpack-encoder.js";
-import { ConnectionError } from "../../../src/http2/protocol.js";
+import { ConnectionError } from "../../../src/http2/frames/protocol.js";
+import { HpackDecoder } from "../../../src/http2/hpack/hpack-decoder.js";
+import { encodeHeaders, encodeIndexedLiteral } from "../../../src/http2/hpack/hpack-encoder.js";
 import { chunksOf, type FuzzTarget } from "../target.js";
 
 const decode = (decoder: HpackDecoder, block: Buffer) =>

@@ -1,10 +1,10 @@
 /** The frames of a client after its preface, through a whole server session with gRPC calls and HTTP requests. */
 import { equal } from "node:assert/strict";
 import { gzipSync } from "node:zlib";
-import { GrpcService } from "../../../src/http2/grpc-service.js";
-import { encodeHeaders, encodeIndexedLiteral } from "../../../src/http2/hpack-encoder.js";
-import { Flag, FrameType, SettingId } from "../../../src/http2/protocol.js";
-import { ServerSession } from "../../../src/http2/server-session.js";
+import { Flag, FrameType, SettingId } from "../../../src/http2/frames/protocol.js";
+import { GrpcService } from "../../../src/http2/grpc/grpc-service.js";
+import { encodeHeaders, encodeIndexedLiteral } from "../../../src/http2/hpack/hpack-encoder.js";
+import { ServerSession } from "../../../src/http2/server/server-session.js";
 import {
   echoHttp,
   frame,

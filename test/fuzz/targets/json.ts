@@ -1,6 +1,6 @@
 /** The body of a request of the JSON API, for each type of request. What it accepts is protobuf that the library can read. */
 import { fromBinary, toJsonString } from "@bufbuild/protobuf";
-import { finish } from "../../../src/base/steps.js";
+import { finish } from "../../../src/base/async/steps.js";
 import { RpcStatus } from "../../../src/http2/rpc.js";
 import { readMessage } from "../../../src/net/api/json/read-message.js";
 import { RequestBody } from "../../../src/net/api/json/requests.js";

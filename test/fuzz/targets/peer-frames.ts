@@ -1,6 +1,6 @@
 /** Both streams of etcd's peer protocol, with the Raft messages in them. The messages are the same wherever a stream is cut. */
 import { deepEqual } from "node:assert/strict";
-import { ProtoError, ProtoWriter } from "../../../src/base/protowire.js";
+import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { writeEntry } from "../../../src/core/raft/codec.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { encodeMessage, encodeParts } from "../../../src/core/raft/message-codec.js";

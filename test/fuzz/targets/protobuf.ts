@@ -1,6 +1,6 @@
 /** The protobuf decoders that are not generated: requests, log entries and stored records. */
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { ProtoError } from "../../../src/base/protowire.js";
+import { ProtoError } from "../../../src/base/protobuf/protowire.js";
 import * as leases from "../../../src/core/apply/lease-requests.js";
 import { decodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { decodeLease } from "../../../src/core/lease/lease.js";

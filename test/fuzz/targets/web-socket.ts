@@ -4,9 +4,9 @@
  */
 import { equal } from "node:assert/strict";
 import { createServer } from "node:http";
-import { accountOf, openAccount } from "../../../src/http2/open-connections.js";
-import type { HttpRequest } from "../../../src/http2/server-contract.js";
-import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/web-socket.js";
+import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/http/web-socket.js";
+import { accountOf, openAccount } from "../../../src/http2/server/open-connections.js";
+import type { HttpRequest } from "../../../src/http2/server/server-contract.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
 import { clientFrame, upgradeRequest } from "../../support/web-socket.js";
 import { memorySocket, play } from "../memory-socket.js";
@@ -49,7 +49,7 @@ export const target: FuzzTarget = {
   ],
   async parse(input) {
     // Otherwise the first input would be over before the server has loaded it.
-    await import("../../../src/http2/web-socket-exchange.js");
+    await import("../../../src/http2/http/web-socket-exchange.js");
     const socket = memorySocket().on("error", () => {});
     openAccount(socket, memoryOfProcess().budget, () => socket.destroy());
     http1.emit("connection", socket);

@@ -5,10 +5,10 @@
 
 import { create, type DescField, type DescMessage, ScalarType, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import { concatBytes, emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { Later } from "../../../src/base/later.js";
 import { checkCurrent } from "../../../src/core/auth/access.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
 import { Permission_Type } from "../../../src/gen/auth.js";

@@ -4,8 +4,8 @@ import { StoreError } from "../../../src/base/etcd/errors.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
 import { type CallContext, noConnection } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import { passingShortage } from "../../../src/memory/admission.js";
-import { lackOfSpace, refuseForSpace } from "../../../src/net/api/quota.js";
+import { passingShortage } from "../../../src/memory/data-limit.js";
+import { lackOfSpace, refuseForSpace } from "../../../src/net/api/kv/quota.js";
 
 test("refuses requests that add data like a full store, but without an alarm that somebody must end", () => {
   let shortage: string | undefined;

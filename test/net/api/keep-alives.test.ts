@@ -1,11 +1,11 @@
 /** The order of the answers to keep-alives. If it breaks, a client takes the time of one lease for that of another. */
 
 import { expect, test } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import type { LeaseId } from "../../../src/base/brand.js";
-import { Later } from "../../../src/base/later.js";
 import { limits } from "../../../src/base/limits.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
-import { keepAliveMethod } from "../../../src/net/api/keep-alives.js";
+import { keepAliveMethod } from "../../../src/net/api/lease/keep-alives.js";
 import { patientCall, patientClient } from "../../support/callers.js";
 import { FakeMemory } from "../../support/fake-memory.js";
 import { requestStream } from "../../support/request-stream.js";

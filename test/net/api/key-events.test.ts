@@ -1,7 +1,7 @@
 /** If this fails, each client that ever waited for a lock leaves its watches in the member's memory. */
 import { expect, test } from "vitest";
 import type { Member } from "../../../src/member/contract.js";
-import { KeyEventReader } from "../../../src/net/api/key-events.js";
+import { KeyEventReader } from "../../../src/net/api/watch/key-events.js";
 import { range } from "../../core/mvcc/fakes.js";
 import { WatchBench } from "../../core/mvcc/watch/fixture.js";
 import { patientCall } from "../../support/callers.js";

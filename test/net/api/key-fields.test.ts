@@ -6,7 +6,7 @@ import type { DescField, DescMessage } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { utf8Bytes, utf8Text } from "../../../src/base/bytes.js";
-import { ProtoWriter } from "../../../src/base/protowire.js";
+import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import type { Member } from "../../../src/member/contract.js";
 import { type KeyFieldKind, keyFields } from "../../../src/net/api/json/key-fields.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";

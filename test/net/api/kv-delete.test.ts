@@ -1,16 +1,16 @@
 /** Deletes on a nearly full disk. If these fail, a member cannot flush and so cannot compact, or refuses writes on a half-empty disk. */
 import { expect, test, vi } from "vitest";
-import { Later } from "../../../src/base/later.js";
+import { Later } from "../../../src/base/async/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { tombstoneBytes } from "../../../src/core/mvcc/key-value.js";
 import type { DeleteRangeRequest } from "../../../src/core/mvcc/requests.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import type { Member } from "../../../src/member/contract.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store-keeper.js";
-import { deleteIfFits, deletesIn } from "../../../src/net/api/kv-delete.js";
+import { deleteIfFits, deletesIn } from "../../../src/net/api/kv/kv-delete.js";
 import { ReservedHeadroom } from "../../../src/storage/disk-headroom.js";
 import type { ReserveDisk } from "../../../src/storage/disk-space.js";
-import { directoryEntryBytes } from "../../../src/storage/leveldb/block-codec.js";
+import { directoryEntryBytes } from "../../../src/storage/leveldb/blocks/block-codec.js";
 import { del, freshStore, put, txn } from "../../core/mvcc/fakes.js";
 import { fakeDriver } from "../../member/fakes.js";
 

@@ -1,11 +1,11 @@
 /** If this fails, a compaction breaks off the list of a lease's keys, or waits for a list that has ended. */
 import { expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import type { LongMessage } from "../../../src/base/long-message.js";
+import type { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { otherMember } from "../../../src/core/auth/caller.js";
 import type { Member } from "../../../src/member/contract.js";
 import { LeaseRouter } from "../../../src/member/leases/lease-router.js";
-import { leaseMethods } from "../../../src/net/api/lease.js";
+import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import type { UnaryService } from "../../../src/net/api/service.js";
 import { freshStore, put } from "../../core/mvcc/fakes.js";
 import { fakeDriver, type Parts } from "../../member/fakes.js";

@@ -1,10 +1,10 @@
 /** If this fails, a disconnected client keeps its place in the queue, and all others wait until its lease ends. */
 
 import { expect, test } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
-import { Later } from "../../../src/base/later.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
@@ -12,8 +12,8 @@ import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
 import { CampaignRequest } from "../../../src/gen/election.js";
 import { LockRequest } from "../../../src/gen/lock.js";
 import type { Member } from "../../../src/member/contract.js";
-import { electionMethods } from "../../../src/net/api/election.js";
-import { lockMethods } from "../../../src/net/api/lock.js";
+import { electionMethods } from "../../../src/net/api/locks/election.js";
+import { lockMethods } from "../../../src/net/api/locks/lock.js";
 import type { UnaryService } from "../../../src/net/api/service.js";
 import { freshStore, put, range } from "../../core/mvcc/fakes.js";
 import type { StoreAtOnce } from "../../core/mvcc/store-at-once.js";

@@ -3,9 +3,9 @@
  * the time of an answer tells which users exist.
  */
 import { beforeEach, expect, test } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { nextTurn } from "../../../src/base/next-turn.js";
 import type { PasswordHasher } from "../../../src/net/api/auth/hash-queue.js";
 import { type LogIn, Passwords } from "../../../src/net/api/auth/passwords.js";
 

@@ -4,11 +4,11 @@
  */
 
 import { beforeEach, expect, test } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { Later } from "../../../src/base/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { checkCurrent } from "../../../src/core/auth/access.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
 import { Audit, auditedMethod } from "../../../src/extensions/audit/audit.js";
@@ -20,9 +20,9 @@ import { type CallContext, type RequestStream, type RpcMethod, StatusCode } from
 import type { Member } from "../../../src/member/contract.js";
 import type { Refused } from "../../../src/net/api/auth/caller-check.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
-import { kvMethods } from "../../../src/net/api/kv.js";
+import { kvMethods } from "../../../src/net/api/kv/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
-import { leaseMethods } from "../../../src/net/api/lease.js";
+import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import { type Admit, type ServiceMethod, served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";

@@ -1,7 +1,7 @@
 /** If this fails, a store grows until its disk is full, and no client can repair that. */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { LockRequest, LockResponse } from "../../../src/gen/lock.js";
 import { type RunningCluster, startCluster } from "../../support/cluster.js";

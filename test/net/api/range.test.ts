@@ -1,12 +1,12 @@
 /** If this fails, the server keeps reading long ranges for clients that have cancelled them. */
 
 import { afterEach, expect, test, vi } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
-import { LongMessage } from "../../../src/base/long-message.js";
-import { nextTurn } from "../../../src/base/next-turn.js";
+import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../../src/base/runtime/garbage-collector.js";
 import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
 import {
@@ -22,8 +22,8 @@ import { TxnReading } from "../../../src/core/mvcc/txn-reading.js";
 import { RangeStreamResponse } from "../../../src/gen/etcdserver.js";
 import type { Member } from "../../../src/member/contract.js";
 import { MemoryUse } from "../../../src/memory/budget.js";
-import { lateAnswer, longTxn, rangeInSlices, rangeStreamMethod } from "../../../src/net/api/range.js";
-import { ReadTimes } from "../../../src/net/api/read-times.js";
+import { lateAnswer, longTxn, rangeInSlices, rangeStreamMethod } from "../../../src/net/api/kv/range.js";
+import { ReadTimes } from "../../../src/net/api/kv/read-times.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { rangeDurations } from "../../../src/server/show-metrics.js";
 import { del, freshStore, put, range, txn } from "../../core/mvcc/fakes.js";

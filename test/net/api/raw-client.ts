@@ -1,10 +1,10 @@
 /** Calls one member with the generated codecs, without retries or failover. */
 
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { MethodPath } from "../../../src/gen/descriptors.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { DeleteRangeRequest, DeleteRangeResponse } from "../../../src/gen/etcdserver.js";
-import type { GrpcChannel } from "../../../src/http2/client.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { openChannel } from "../../support/open-channel.js";
 import { patienceMs } from "../../support/patience.js";
 

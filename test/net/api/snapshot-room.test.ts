@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { Pressure } from "../../../src/memory/gauge.js";
 import type { Wanted } from "../../../src/net/api/long-work.js";
-import { SnapshotRoom } from "../../../src/net/api/snapshot-room.js";
+import { SnapshotRoom } from "../../../src/net/api/maintenance/snapshot-room.js";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

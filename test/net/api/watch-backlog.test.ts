@@ -8,7 +8,7 @@ import type { WatchRequest } from "../../../src/core/mvcc/watch/codec.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { BidiMethod } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import { watchMethods } from "../../../src/net/api/watch.js";
+import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { put } from "../../core/mvcc/fakes.js";
 import { WatchBench, watchCreate } from "../../core/mvcc/watch/fixture.js";

@@ -2,11 +2,11 @@
 import { describe, expect, test } from "vitest";
 import { concatBytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
-import { LongMessage } from "../../../src/base/long-message.js";
+import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
-import { type LongDelivery, sendFragments, sendWhole } from "../../../src/net/api/watch-long.js";
+import { type LongDelivery, sendFragments, sendWhole } from "../../../src/net/api/watch/watch-long.js";
 import { del, put } from "../../core/mvcc/fakes.js";
 import { WatchBench, watchCreate } from "../../core/mvcc/watch/fixture.js";
 

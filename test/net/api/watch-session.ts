@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import * as grpc from "@grpc/grpc-js";
 import type { RecordedAnswer, RecordedPair } from "../../../cluster-test/watch-checker.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import {
   CompactionRequest,
   CompactionResponse,

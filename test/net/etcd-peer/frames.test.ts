@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { concatBytes, emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
-import { ProtoError, ProtoWriter } from "../../../src/base/protowire.js";
+import { ProtoError, ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { writeEntry } from "../../../src/core/raft/codec.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { encodeMessage } from "../../../src/core/raft/message-codec.js";

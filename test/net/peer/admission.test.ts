@@ -1,6 +1,6 @@
 /** If this fails, a member with other data never learns that it was removed, and its repair waits for ever. */
 import { expect, test } from "vitest";
-import { type AdmissionDeps, admit, type PeerCaller } from "../../../src/net/peer/admission.js";
+import { type AdmissionDeps, admit, type PeerCaller } from "../../../src/net/peer/caller-check.js";
 
 test("a removed member hears that before anything about its data", async () => {
   const deps: AdmissionDeps = {

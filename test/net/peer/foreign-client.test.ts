@@ -2,7 +2,7 @@
 
 import { Metadata, status } from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import {
   Chunk,

@@ -7,7 +7,7 @@ import type { SnapshotMessage } from "../../../src/core/raft/message.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
 import { VirtualClock } from "../../../src/embedded/cluster-time.js";
 import { HeldBlocks } from "../../../src/gen/peer.js";
-import type { CallEvents, GrpcChannel } from "../../../src/http2/client.js";
+import type { CallEvents, GrpcChannel } from "../../../src/http2/client/client.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { streamSnapshot } from "../../../src/net/peer/snapshots.js";

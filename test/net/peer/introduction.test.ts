@@ -1,6 +1,6 @@
 /** If these fail, members that were restored to different states do not notice it. */
 import { expect, test, vi } from "vitest";
-import type { CallMetadata } from "../../../src/http2/client.js";
+import type { CallMetadata } from "../../../src/http2/client/client.js";
 import { checkAccepted } from "../../../src/net/peer/lane.js";
 import { introductionMetadata, passedMetadata, readCaller } from "../../../src/net/peer/metadata.js";
 

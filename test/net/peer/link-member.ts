@@ -22,9 +22,9 @@ import type {
 import type { Peer } from "../../../src/core/ports/peer-transport.js";
 import type { ReceivedSnapshot } from "../../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
-import { connectGrpc } from "../../../src/http2/client.js";
-import { GrpcService, noCalls } from "../../../src/http2/grpc-service.js";
-import { GrpcServer } from "../../../src/http2/server.js";
+import { connectGrpc } from "../../../src/http2/client/client.js";
+import { GrpcService, noCalls } from "../../../src/http2/grpc/grpc-service.js";
+import { GrpcServer } from "../../../src/http2/server/server.js";
 import { EtcdLink } from "../../../src/net/etcd-peer/etcd-link.js";
 import type { OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
 import { type StreamKind, streamKinds } from "../../../src/net/etcd-peer/frames.js";

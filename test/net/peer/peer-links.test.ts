@@ -2,21 +2,21 @@
 
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { freezeMs } from "../../../src/base/async/shared-interval.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
-import { freezeMs } from "../../../src/base/shared-interval.js";
 import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import type { MemberChange } from "../../../src/core/membership/change.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { type Entry, EntryType, emptyConfState } from "../../../src/core/raft/types.js";
-import type { GrpcChannel } from "../../../src/http2/client.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { answerTo, type OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
 import { introductionHeaders } from "../../../src/net/etcd-peer/protocol.js";
-import { Refusal } from "../../../src/net/peer/admission.js";
 import { askAt } from "../../../src/net/peer/ask.js";
+import { Refusal } from "../../../src/net/peer/caller-check.js";
 import type { ConnectPeer } from "../../../src/net/peer/lane.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";

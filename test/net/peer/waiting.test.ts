@@ -1,7 +1,7 @@
 /** If this fails, a cloned host that resolves its name to itself ignores --force-new-cluster, and writes to the original cluster. */
 import { expect, test } from "vitest";
-import type { WaitingProcess } from "../../../src/core/lifecycle/waiting.js";
-import type { GrpcChannel } from "../../../src/http2/client.js";
+import type { WaitingProcess } from "../../../src/core/start/waiting.js";
+import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import type { UnaryMethod } from "../../../src/http2/rpc.js";
 import { askProcess, waitingMethods } from "../../../src/net/peer/waiting.js";
 import { patientCall } from "../../support/callers.js";

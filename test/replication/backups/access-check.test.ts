@@ -5,7 +5,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { Later } from "../../../src/base/later.js";
+import { Later } from "../../../src/base/async/later.js";
 import { hasBackups } from "../../../src/replication/backups/restore.js";
 import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
 

@@ -5,12 +5,12 @@
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { Later } from "../../../src/base/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";

@@ -2,11 +2,11 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { nextTurn } from "../../../src/base/next-turn.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { BackupReport, PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";

@@ -8,7 +8,7 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";

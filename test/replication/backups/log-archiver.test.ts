@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";

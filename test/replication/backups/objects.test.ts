@@ -3,7 +3,7 @@ import { readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { KnownPeers } from "../../../src/core/identity/lineage.js";
 import { CompactionRequest, LeaseGrantRequest } from "../../../src/gen/etcdserver.js";
 import { newestState } from "../../../src/replication/backups/bootstrap-source.js";

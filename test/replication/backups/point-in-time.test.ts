@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1, utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/codec.js";

@@ -1,7 +1,7 @@
 /** If these fail, a restore to a time lacks writes that were acknowledged before it, and does not say so. */
 import { describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { archiveLimits } from "../../../src/replication/backups/limits.js";
 import { PendingLog } from "../../../src/replication/backups/pending-log.js";

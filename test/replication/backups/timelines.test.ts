@@ -1,7 +1,7 @@
 /** Backups across a change of role. If these fail, `snapshot restore` exits with 0 and a state that the cluster never had. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";

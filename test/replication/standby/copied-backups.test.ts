@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { type LogPosition, nowhere } from "../../../src/core/replication/role.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";

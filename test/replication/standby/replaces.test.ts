@@ -1,6 +1,6 @@
 /** Which of two sites stops. If this fails, both do, neither does, or a standby costs its primary the service. */
 import { expect, test } from "vitest";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import {
   hasAllWrites,
   promotionId,

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { type LogFields, type Logger, silentLogger } from "../../../src/base/logger.js";
-import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/index.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { newTimeline } from "../../../src/core/replication/timelines.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { silentLogger as log } from "../../../src/base/logger.js";
-import { retryingResolver } from "../../../src/server/bootstrap/host-resolver.js";
+import { retryingResolver } from "../../../src/server/start/discovery/host-resolver.js";
 
 test("an unknown host name is tried again until the time is over, and the error has the reason", async () => {
   const time = new AbortController();

@@ -1,14 +1,14 @@
 import { Resolver } from "node:dns/promises";
 import { describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { discoverInitialCluster } from "../../../src/server/bootstrap/dns-discovery.js";
+import { loadConfig } from "../../../src/server/flags/load-config.js";
+import type { ServerConfig } from "../../../src/server/flags/server-config.js";
+import { discoverInitialCluster } from "../../../src/server/start/discovery/dns-discovery.js";
 import {
   formatInitialCluster,
   parseInitialCluster,
   verifyCluster,
-} from "../../../src/server/bootstrap/initial-cluster.js";
-import { loadConfig } from "../../../src/server/flags/load-config.js";
-import type { ServerConfig } from "../../../src/server/flags/server-config.js";
+} from "../../../src/server/start/discovery/initial-cluster.js";
 import { DnsServer } from "../../support/dns-server.js";
 
 async function configOf(...args: readonly string[]): Promise<ServerConfig> {

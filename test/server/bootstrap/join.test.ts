@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { ClusterDirectory } from "../../../src/core/ports/peer-rpcs.js";
-import { matchMembers } from "../../../src/server/bootstrap/join.js";
 import { parseServerUrls } from "../../../src/server/flags/urls.js";
+import { matchMembers } from "../../../src/server/start/discovery/join.js";
 
 const urls: readonly string[] = ["http://10.0.0.1:2380", "http://10.0.0.2:2380", "http://10.0.0.3:2380"];
 const [m1, m2, q] = urls.map(

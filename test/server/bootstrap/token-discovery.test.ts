@@ -2,8 +2,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import type { DiscoveryService, StoredPair } from "../../../src/server/bootstrap/discovery-service.js";
-import { joinDiscovery } from "../../../src/server/bootstrap/token-discovery.js";
+import type { DiscoveryService, StoredPair } from "../../../src/server/start/discovery/discovery-service.js";
+import { joinDiscovery } from "../../../src/server/start/discovery/token-discovery.js";
 
 const sizeKey = "/_etcd/registry/t/_config/size";
 

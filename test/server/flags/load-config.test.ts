@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { EtcdDiscoveryService } from "../../../src/server/bootstrap/discovery-service.js";
 import { fitsPeerFlags } from "../../../src/server/compose.js";
 import { urlTexts } from "../../../src/server/flags/urls.js";
+import { EtcdDiscoveryService } from "../../../src/server/start/discovery/discovery-service.js";
 import { configOf, load, mistakeOf, warningsOf } from "./loaded.js";
 
 describe("defaults are etcd's", () => {

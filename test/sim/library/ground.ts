@@ -1,6 +1,6 @@
 /** What all actors of a run share. */
 import { QuorateClient } from "../../../src/client/client.js";
-import { GrpcConnection } from "../../../src/client/grpc-connection.js";
+import { GrpcConnection } from "../../../src/client/connection/grpc-connection.js";
 import { QuorateClientError } from "../../../src/client/index.js";
 import type { SiteName } from "../sites/link.js";
 import type { World } from "../sites/world.js";

@@ -1,6 +1,7 @@
 /** Known mistakes of the client library, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
+
+import { GrpcConnection } from "../../../src/client/connection/grpc-connection.js";
 import { GrpcCode, isClientError, unsent } from "../../../src/client/errors.js";
-import { GrpcConnection } from "../../../src/client/grpc-connection.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";

@@ -3,15 +3,15 @@
  * the endpoint, deadlines, and the decision whether a call is sent again.
  */
 import { concatBytes } from "../../../src/base/bytes.js";
-import type { Dial, Transport } from "../../../src/client/endpoint-channel.js";
+import type { Dial, Transport } from "../../../src/client/connection/endpoint-channel.js";
 import { WatchRequest } from "../../../src/gen/etcdserver.js";
 import {
   type CallEvents,
   type CallMetadata,
   GrpcChannel,
   type GrpcClientStream,
-} from "../../../src/http2/client.js";
-import { LostStatus } from "../../../src/http2/client-call.js";
+} from "../../../src/http2/client/client.js";
+import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";

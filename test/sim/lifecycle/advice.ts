@@ -1,5 +1,5 @@
 /** Reads what the product prints, as an operator does who looks for something to type. */
-import type { Problem } from "../../../src/cli/top/cluster-view.js";
+import type { Problem } from "../../../src/diagnosis/cluster-view.js";
 
 export type Step =
   | { readonly kind: "command"; readonly words: readonly string[] }

@@ -1,5 +1,5 @@
 /** An operator who types what the product advises, without a thought. Only where that does not help, they open the manual. */
-import type { Problem } from "../../../src/cli/top/cluster-view.js";
+import type { Problem } from "../../../src/diagnosis/cluster-view.js";
 import { Violation } from "../violation.js";
 import { choicesIn, type Step, stepsFor, stepsIn } from "./advice.js";
 import { listed } from "./copies.js";

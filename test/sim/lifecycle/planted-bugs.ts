@@ -18,7 +18,7 @@ export const plantedLifecycleBugs = {
     ignoredSurvivor,
     beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
     beginning(
-      "core/lifecycle/next-step.ts",
+      "core/start/next-step.ts",
       "nextStep",
       'if (disk.kind === "removed") disk = { ...disk, kind: "damaged" }',
     ),
@@ -37,7 +37,7 @@ export const plantedLifecycleBugs = {
   "second-cluster": [
     ignoredSurvivor,
     beginning(
-      "core/lifecycle/next-step.ts",
+      "core/start/next-step.ts",
       "asInitial",
       "answers = answers.filter(({ directory }) => directory.clusterId === own.clusterId)",
     ),
@@ -47,7 +47,7 @@ export const plantedLifecycleBugs = {
     beginning("member/start/survey.ts", "survey", "options = { ...options, serviceUrls: [] }"),
   ],
   /** After the loss of all volumes, the cluster comes up ready and empty beside its backups. */
-  "ignored-backups": [beginning("server/auto/initial-state.ts", "earlierData", 'return ""')],
+  "ignored-backups": [beginning("server/start/initial-state.ts", "earlierData", 'return ""')],
   /** Damaged data count as none. */
   "deletes-damaged": [
     beginning(
@@ -61,27 +61,27 @@ export const plantedLifecycleBugs = {
   /** So do two old volumes of five. */
   "trusted-old-minority": [ignoredLaterList],
   /** --force-new-cluster in the shared flags forces every member. */
-  "forces-all": [
-    beginning("core/lifecycle/force.ts", "forceStep", 'return { kind: "start", isForced: true }'),
-  ],
+  "forces-all": [beginning("core/start/force.ts", "forceStep", 'return { kind: "start", isForced: true }')],
   /** A copy ignores --force-new-cluster, because the old members answer. */
-  "unforced-copy": [beginning("core/lifecycle/force.ts", "forceStep", "place = undefined")],
+  "unforced-copy": [beginning("core/start/force.ts", "forceStep", "place = undefined")],
   /** A copy runs as its member. */
   "ignored-twin": [
     beginning("core/identity/origin.ts", "isTwin", "return false"),
     { file: "net/peer/peer-process.ts", from: /this\.id !== id/, to: "false" },
   ],
   /** `member replace` makes a quorum without an initial member. */
-  "unchecked-replace": [beginning("core/lifecycle/size.ts", "changeRefusal", "return undefined")],
+  "unchecked-replace": [beginning("core/self-managed/size.ts", "changeRefusal", "return undefined")],
   /** `member replace` prints the state `existing` in a self-managed cluster. */
-  "printed-existing": [beginning("cli/commands/member.ts", "settingsText", "sharedFlags = undefined")],
+  "printed-existing": [
+    beginning("cli/commands/cluster/member.ts", "settingsText", "sharedFlags = undefined"),
+  ],
   /** A wiped first member says that nothing is wrong. */
   "ignored-caller": [beginning("member/cluster/cluster-identity.ts", "isStranger", "return false")],
   /** The advice for that member bootstraps it again. */
   "advises-same-flags": [beginning("core/identity/conflicts.ts", "joinFlags", 'return ""')],
   /** The leader waits for a learner that has lost its admission in a crash. */
   "kept-learner": [
-    beginning("core/lifecycle/leader-steps.ts", "renewal", 'if (member.isLearner) return wait("")'),
+    beginning("core/self-managed/leader-steps.ts", "renewal", 'if (member.isLearner) return wait("")'),
   ],
 } satisfies Record<string, readonly Edit[]>;
 

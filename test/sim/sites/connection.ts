@@ -3,13 +3,13 @@
  * link. It reaches the handlers that a server has, as encoded bytes.
  */
 
-import { toClientError } from "../../../src/client/call-error.js";
-import type { CallTarget } from "../../../src/client/call-target.js";
-import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection.js";
+import { toClientError } from "../../../src/client/connection/call-error.js";
+import type { CallTarget } from "../../../src/client/connection/call-target.js";
+import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection/connection.js";
+import type { ClientMethod } from "../../../src/client/connection/method.js";
 import { GrpcCode, QuorateClientError, refusingRole, TlsError, unsent } from "../../../src/client/errors.js";
-import type { ClientMethod } from "../../../src/client/method.js";
 import type { EndpointCallOptions } from "../../../src/client/options.js";
-import { LostStatus } from "../../../src/http2/client-call.js";
+import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { type RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";

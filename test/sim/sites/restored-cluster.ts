@@ -6,7 +6,7 @@ import { EntryType } from "../../../src/core/raft/types.js";
 import type { FileBytes } from "../../../src/storage/etcd/bbolt/reader.js";
 import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore, startTimeline } from "../../../src/storage/etcd/restore-store.js";
-import type { OrderedStore } from "../../../src/storage/leveldb/ordered-store.js";
+import type { OrderedStore } from "../../../src/storage/leveldb/level/ordered-store.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
 import { deps as storeDeps, options as storeOptions } from "../../storage/leveldb/fixture.js";

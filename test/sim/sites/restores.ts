@@ -1,5 +1,5 @@
 /** Restores snapshots and backup directories with the code of `snapshot restore`, and checks that the result is a state that a cluster had. */
-import { finish } from "../../../src/base/steps.js";
+import { finish } from "../../../src/base/async/steps.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import type { SnapshotRecord } from "../../../src/core/ports/durable-log.js";

@@ -5,11 +5,11 @@
  */
 
 import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { QuorateClient } from "../../../src/client/client.js";
-import type { DuplexStream } from "../../../src/client/connection.js";
+import type { DuplexStream } from "../../../src/client/connection/connection.js";
+import { clientMethod } from "../../../src/client/connection/method.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
-import { clientMethod } from "../../../src/client/method.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { Event_EventType } from "../../../src/gen/kv.js";
 import { Dice } from "../dice.js";

@@ -11,7 +11,7 @@
 import { utf8Text } from "../../../src/base/bytes.js";
 import type { QuorateClient } from "../../../src/client/client.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
-import { compare, put } from "../../../src/client/operation.js";
+import { compare, put } from "../../../src/client/services/operation.js";
 import { optionsOf, type SimOptions } from "../options.js";
 import { outsidePromises } from "../scheduler.js";
 import type { SimulatedCluster } from "../sites/cluster.js";

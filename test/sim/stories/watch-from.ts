@@ -1,8 +1,8 @@
 /** What a watch of all keys gets first that resumes from a revision. */
 
 import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
-import { clientMethod } from "../../../src/client/method.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { clientMethod } from "../../../src/client/connection/method.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { SiteName } from "../sites/link.js";
 import type { World } from "../sites/world.js";

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { bytesToLatin1, emptyBytes } from "../../../src/base/bytes.js";
-import { newMessage } from "../../../src/base/new-message.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { alarmKey } from "../../../src/core/apply/alarms.js";
 import { usageLimitsKey } from "../../../src/core/apply/usage-limits.js";
 import { authRecords, decodeUser, encodeRole, encodeUser } from "../../../src/core/auth/records.js";

@@ -1,7 +1,7 @@
 /** If this fails, a snapshot has users or roles that etcd cannot find, or the wrong bytes for them. */
 import { expect, test } from "vitest";
+import { finish } from "../../../src/base/async/steps.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { finish } from "../../../src/base/steps.js";
 import type { BucketPair } from "../../../src/storage/etcd/save-state.js";
 import { WaitingPairs } from "../../../src/storage/etcd/waiting-pairs.js";
 import { testMemory } from "../../support/test-memory.js";

@@ -1,9 +1,9 @@
 /** If the cache keeps unread blocks, an idle member wastes memory. If it drops blocks in use, reads are slow. */
 import { describe, expect, it } from "vitest";
-import { BlockCache } from "../../../src/storage/leveldb/block-cache.js";
-import { type Block, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
-import { BlockIndex, indexedBlock } from "../../../src/storage/leveldb/block-index.js";
-import { columnsOf } from "../../../src/storage/leveldb/revision-columns.js";
+import { BlockCache } from "../../../src/storage/leveldb/blocks/block-cache.js";
+import { type Block, encodeBlock } from "../../../src/storage/leveldb/blocks/block-codec.js";
+import { BlockIndex, indexedBlock } from "../../../src/storage/leveldb/blocks/block-index.js";
+import { columnsOf } from "../../../src/storage/leveldb/pending/revision-columns.js";
 
 const blockBytes = 1_000;
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { RefusalError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { BlockDirectory } from "../../../src/storage/leveldb/block-directory.js";
+import { BlockDirectory } from "../../../src/storage/leveldb/blocks/block-directory.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";

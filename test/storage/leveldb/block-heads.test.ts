@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import { RevisionHash } from "../../../src/core/mvcc/compaction-hash.js";
-import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";

@@ -1,6 +1,6 @@
 /** If these fail, reads look for a revision in the wrong block after a compaction. */
 import { expect, test } from "vitest";
-import { BlockIndex, indexedBlock } from "../../../src/storage/leveldb/block-index.js";
+import { BlockIndex, indexedBlock } from "../../../src/storage/leveldb/blocks/block-index.js";
 
 const blocksAt = (...mains: number[]) =>
   mains.map((main) => indexedBlock({ main, sub: 0, sizeBytes: main, checksum: 0 }, undefined));

@@ -3,10 +3,15 @@ import { describe, expect, it } from "vitest";
 import { crc32c } from "../../../src/base/crc32c.js";
 import { limits } from "../../../src/base/limits.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import { type Block, decodeAt, decodeBlock, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
-import { packBlocks, trailingBlocksToJoin } from "../../../src/storage/leveldb/block-packer.js";
+import {
+  type Block,
+  decodeAt,
+  decodeBlock,
+  encodeBlock,
+} from "../../../src/storage/leveldb/blocks/block-codec.js";
+import { packBlocks, trailingBlocksToJoin } from "../../../src/storage/leveldb/blocks/block-packer.js";
 import { decodeBlockKey, encodeBlockKey } from "../../../src/storage/leveldb/keys.js";
-import { columnsOf, subMax } from "../../../src/storage/leveldb/revision-columns.js";
+import { columnsOf, subMax } from "../../../src/storage/leveldb/pending/revision-columns.js";
 import { runs } from "../../support/runs.js";
 import { testMemory } from "../../support/test-memory.js";
 

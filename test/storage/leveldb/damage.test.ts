@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
-import type { StoreOperation } from "../../../src/storage/leveldb/ordered-store.js";
+import type { StoreOperation } from "../../../src/storage/leveldb/level/ordered-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";

@@ -1,8 +1,8 @@
 /** Dead revisions stay on disk. If these fail, a deleted key comes back, members report different hashes, or the disk fills. */
 import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
+import { finish } from "../../../src/base/async/steps.js";
 import { seededRandom } from "../../../src/base/prng.js";
-import { finish } from "../../../src/base/steps.js";
 import {
   encodeNumber,
   revisionKey,

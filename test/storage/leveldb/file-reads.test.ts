@@ -4,9 +4,9 @@ import { randomBytes } from "node:crypto";
 import { mkdir, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { poolThreads } from "../../../src/base/async/thread-pool.js";
 import { limits } from "../../../src/base/limits.js";
-import { poolThreads } from "../../../src/base/thread-pool.js";
-import { FileReads } from "../../../src/storage/leveldb/file-reads.js";
+import { FileReads } from "../../../src/storage/leveldb/reads/file-reads.js";
 import { withDirectory } from "./fixture.js";
 
 const content = randomBytes(500_000);

@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
-import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
+import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import { planCluster } from "../../support/cluster.js";
 import { isLeftOut } from "../../support/leave-out.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/small-disks.js";

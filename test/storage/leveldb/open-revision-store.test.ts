@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { DamageError, isStoreError, RefusalError } from "../../../src/base/etcd/errors.js";
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
-import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
+import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import { openInstalledStore } from "../../../src/storage/leveldb/open-revision-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { testMemory } from "../../support/test-memory.js";

@@ -3,9 +3,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import { packBlocks } from "../../../src/storage/leveldb/block-packer.js";
-import { PendingUnits } from "../../../src/storage/leveldb/pending-units.js";
-import { RevisionColumns } from "../../../src/storage/leveldb/revision-columns.js";
+import { packBlocks } from "../../../src/storage/leveldb/blocks/block-packer.js";
+import { PendingUnits } from "../../../src/storage/leveldb/pending/pending-units.js";
+import { RevisionColumns } from "../../../src/storage/leveldb/pending/revision-columns.js";
 import { runs } from "../../support/runs.js";
 import { testMemory } from "../../support/test-memory.js";
 

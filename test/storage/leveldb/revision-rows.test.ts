@@ -1,6 +1,6 @@
 /** If this fails, a large delete is flushed with wrong revisions. */
 import { expect, test } from "vitest";
-import { RevisionRows } from "../../../src/storage/leveldb/revision-rows.js";
+import { RevisionRows } from "../../../src/storage/leveldb/pending/revision-rows.js";
 
 test("rows keep their numbers while chunks are added and dropped", () => {
   const rows = new RevisionRows(3);

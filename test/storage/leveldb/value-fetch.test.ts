@@ -1,8 +1,8 @@
 /** If these fail, reads of a store that is larger than its cache cost many times what they return, or return damaged values. */
 import { afterEach, describe, expect, it } from "vitest";
+import { nextTurn, waitOver } from "../../../src/base/async/next-turn.js";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { nextTurn, waitOver } from "../../../src/base/next-turn.js";
 import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import type { Fetch, FetchPurpose } from "../../../src/core/mvcc/contract.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";

@@ -3,8 +3,8 @@
 import type { Revision } from "../../../base/brand.js";
 import { allocateBytes, utf8Bytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import { type Field, field, messageReader } from "../../../base/message-reader.js";
-import { ProtoReader, ProtoWriter, wireBytes } from "../../../base/protowire.js";
+import { type Field, field, messageReader } from "../../../base/protobuf/message-reader.js";
+import { ProtoReader, ProtoWriter, wireBytes } from "../../../base/protobuf/protowire.js";
 import { headerBytes, type ResponseHeader } from "../encode.js";
 import type { EncodedEvents } from "./event-batch.js";
 import type { WatchCreate, WatchId } from "./watch.js";

@@ -7,8 +7,8 @@
  */
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { PartWriter } from "../../../base/part-writer.js";
-import { varintSize } from "../../../base/protowire.js";
+import { PartWriter } from "../../../base/protobuf/part-writer.js";
+import { varintSize } from "../../../base/protobuf/protowire.js";
 import { WatchOption } from "./watch-options.js";
 
 export interface WatchedWrite {

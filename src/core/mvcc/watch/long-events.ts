@@ -2,14 +2,15 @@
  * The events of one revision that is too large to keep in memory, such as the deletion of a million keys. They are read from the store
  * in parts, as fast as the client takes them.
  */
+
+import type { Wait } from "../../../base/async/steps.js";
 import type { Revision } from "../../../base/brand.js";
 import { copyPooledBytes } from "../../../base/bytes.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
-import type { Wait } from "../../../base/steps.js";
 import type { RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
-import type { Hold } from "../held-revisions.js";
 import { encodeDeleted, storedKey, storedKeyBytes } from "../key-value.js";
+import type { Hold } from "../range/held-revisions.js";
 import type { MvccStore } from "../store.js";
 import { EncodedEvents, type Event, eventBytes, isFiltered, type WatchedWrite } from "./event-batch.js";
 import { WatchOption } from "./watch-options.js";

@@ -1,8 +1,8 @@
 /** Brings into memory what `readSlice` needs: revisions, and the pairs before them that watches want. One fetch is under way at a time. */
 
+import type { Wait } from "../../../base/async/steps.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import type { Wait } from "../../../base/steps.js";
 import type { Fetch } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import { revisionBefore, type WatchSource } from "./history-slice.js";

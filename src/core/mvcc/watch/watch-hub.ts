@@ -20,7 +20,7 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { keyAlone } from "../../../base/key-interval.js";
+import { keyAlone } from "../../../base/collections/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { PreviousWatches, StoreWatches } from "../fetch-values.js";
 import type { MvccStore } from "../store.js";

@@ -1,10 +1,10 @@
 /** The watches of one client stream, and the answers that go to it. */
 
 import { assert } from "../../../base/assert.js";
+import type { Steps } from "../../../base/async/steps.js";
 import type { Revision } from "../../../base/brand.js";
 import { bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import type { Steps } from "../../../base/steps.js";
 import type { EncodedEvents } from "./event-batch.js";
 import type { LongEvents } from "./long-events.js";
 import type { StreamOfWatch } from "./watch.js";

@@ -1,7 +1,7 @@
 /** One watch: its keys, its options, and how far it has been served. */
 
 import type { Revision } from "../../../base/brand.js";
-import type { KeySpan } from "../../../base/key-interval.js";
+import type { KeySpan } from "../../../base/collections/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
 import type { LongEvents } from "./long-events.js";

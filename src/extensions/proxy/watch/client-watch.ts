@@ -1,8 +1,8 @@
 /** One watch of a client. */
 import { emptyBytes } from "../../../base/bytes.js";
-import { ProtoWriter } from "../../../base/protowire.js";
+import { ProtoWriter } from "../../../base/protobuf/protowire.js";
 import type { ResponseHeader, WatchCreateRequest } from "../../../gen/etcdserver.js";
-import type { CallMetadata } from "../../../http2/client.js";
+import type { CallMetadata } from "../../../http2/client/client.js";
 
 const watchIdField = 2;
 

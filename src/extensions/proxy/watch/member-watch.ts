@@ -6,8 +6,8 @@ import {
   WatchRequest,
   WatchResponse,
 } from "../../../gen/etcdserver.js";
-import type { GrpcChannel, GrpcClientStream } from "../../../http2/client.js";
-import { pathOf } from "../../../http2/generated-codec.js";
+import type { GrpcChannel, GrpcClientStream } from "../../../http2/client/client.js";
+import { pathOf } from "../../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { ClientWatch, EventSource } from "./client-watch.js";
 

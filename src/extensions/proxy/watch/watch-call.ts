@@ -1,7 +1,7 @@
 /** The Watch service of the proxy. One call of a client has many watches, as at a member. */
 
 import { bytesToLatin1 } from "../../../base/bytes.js";
-import { newMessage } from "../../../base/new-message.js";
+import { newMessage } from "../../../base/protobuf/new-message.js";
 import {
   ResponseHeader,
   WatchCreateRequest,
@@ -9,8 +9,8 @@ import {
   WatchRequest,
   WatchResponse,
 } from "../../../gen/etcdserver.js";
-import type { CallMetadata } from "../../../http2/client.js";
-import { pathOf } from "../../../http2/generated-codec.js";
+import type { CallMetadata } from "../../../http2/client/client.js";
+import { pathOf } from "../../../http2/grpc/generated-codec.js";
 import {
   type BidiMethod,
   type CallContext,

@@ -3,9 +3,9 @@
  * others. Clients that need the same hash share it.
  */
 
+import { nextTurn } from "../../../base/async/next-turn.js";
 import { storeError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
-import { nextTurn } from "../../../base/next-turn.js";
 import type { Clock } from "../../../core/ports/clock.js";
 
 export interface PasswordHasher {

@@ -1,8 +1,8 @@
 /** The answer with the names of all users or roles. They may fill much of the heap, so a long list is encoded while it is sent. */
 import { utf8Bytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import { LongMessage } from "../../../base/long-message.js";
-import { bytesFieldSize, ProtoWriter, wireBytes } from "../../../base/protowire.js";
+import { LongMessage } from "../../../base/protobuf/long-message.js";
+import { bytesFieldSize, ProtoWriter, wireBytes } from "../../../base/protobuf/protowire.js";
 import { AuthRoleListResponse, type ResponseHeader } from "../../../gen/etcdserver.js";
 
 /** Both answers have the header first, and the names in this field. */

@@ -15,13 +15,18 @@ import type { Caller } from "../../../core/auth/caller.js";
 import type { User } from "../../../core/auth/records.js";
 import { Permission_Type } from "../../../gen/auth.js";
 import { AuthDefinition, InternalAuthenticateRequest, type ResponseHeader } from "../../../gen/etcdserver.js";
-import type { CallName, GeneratedMessage, RequestOf, ResponseOf } from "../../../http2/generated-codec.js";
+import type {
+  CallName,
+  GeneratedMessage,
+  RequestOf,
+  ResponseOf,
+} from "../../../http2/grpc/generated-codec.js";
 import type { Answered, CallContext } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRow, Permission } from "../call-row.js";
 import { generatedHeader } from "../header.js";
+import { refuseWithoutMemory } from "../kv/quota.js";
 import { turnOf } from "../long-work.js";
-import { refuseWithoutMemory } from "../quota.js";
 import { type ServiceMethod, unary } from "../service.js";
 import { longNameList } from "./name-list.js";
 import type { Passwords } from "./passwords.js";

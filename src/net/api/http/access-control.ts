@@ -5,9 +5,9 @@
 
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../../../base/logger.js";
-import { shell } from "../../../base/printed-text.js";
-import { respondError } from "../../../http2/respond.js";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { shell } from "../../../base/text/printed-text.js";
+import { respondError } from "../../../http2/http/respond.js";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 
 export interface AccessOptions {
   /** "*" allows every origin. */

@@ -1,10 +1,10 @@
 /** `/debug/vars` in the format of Go's expvar: the variables that apply here, under the names that scripts read. */
 import { getHeapStatistics } from "node:v8";
 import { residentBytes } from "../../../base/resident-bytes.js";
-import { shownArguments } from "../../../base/shown-arguments.js";
-import { openFileLimit } from "../../../http2/open-connections.js";
-import { onlyGet, respond } from "../../../http2/respond.js";
-import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { shownArguments } from "../../../base/text/shown-arguments.js";
+import { onlyGet, respond } from "../../../http2/http/respond.js";
+import { openFileLimit } from "../../../http2/server/open-connections.js";
+import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import type { Member } from "../../../member/contract.js";
 
 export function debugVarsEndpoint(member: Member, request: HttpRequest, response: HttpResponse): void {

@@ -1,7 +1,7 @@
 /** Puts the HTTP endpoints of extensions behind the member's gate (member/client-gate.ts). */
 import { StoreError } from "../../../base/etcd/errors.js";
 import { ownServer } from "../../../core/auth/caller.js";
-import { respond } from "../../../http2/respond.js";
+import { respond } from "../../../http2/http/respond.js";
 import type { Gate } from "../../../member/contract.js";
 import type { Endpoint } from "./health.js";
 

@@ -9,13 +9,13 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import type { Logger } from "../../../base/logger.js";
 import { ownServer } from "../../../core/auth/caller.js";
 import { wholeRange } from "../../../core/mvcc/requests.js";
-import { onlyGet, respond, respondError, respondText } from "../../../http2/respond.js";
-import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { onlyGet, respond, respondError, respondText } from "../../../http2/http/respond.js";
+import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import type { Member } from "../../../member/contract.js";
 import { corruptionAdvice } from "../../../member/corruption/corruption-checks.js";
-import { passingShortage } from "../../../memory/admission.js";
-import { degradationText, unreadyText } from "../degradation.js";
+import { passingShortage } from "../../../memory/data-limit.js";
 import { toRpcStatus } from "../error-table.js";
+import { degradationText, unreadyText } from "../maintenance/degradation.js";
 
 const caller = "api/health";
 

@@ -5,8 +5,8 @@ import { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { quorateCommit } from "../../../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import { shortVersion } from "../../../core/membership/cluster-version.js";
-import { respond } from "../../../http2/respond.js";
-import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { respond } from "../../../http2/http/respond.js";
+import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import type { Member } from "../../../member/contract.js";
 import { refreshProcessMetrics } from "./process-metrics.js";
 

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { residentBytes } from "../../../base/resident-bytes.js";
 import { WallTime } from "../../../base/wall-time.js";
-import { openFileLimit } from "../../../http2/open-connections.js";
+import { openFileLimit } from "../../../http2/server/open-connections.js";
 
 /** Only a real correction of the clock may look like another start. */
 const startTime = new WallTime(1_000);

@@ -3,8 +3,8 @@
  * clients may escape any character of a path.
  */
 import { posix } from "node:path";
-import { respond, respondError } from "../../../http2/respond.js";
-import type { HttpHandler } from "../../../http2/server-contract.js";
+import { respond, respondError } from "../../../http2/http/respond.js";
+import type { HttpHandler } from "../../../http2/server/server-contract.js";
 
 const schemeAndAuthority = /^[a-z][-+.a-z\d]*:(?:\/\/([^/?]*))?/i;
 /** A path begins with "/", or is "*". Each "%" begins an escaped character. */

@@ -6,11 +6,11 @@
  * Texts are latin1 strings with one character for each byte of the answer's UTF-8. Node.js copies those fastest.
  */
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import type { Wait } from "../../../base/async/steps.js";
 import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import type { LongMessage } from "../../../base/long-message.js";
-import { wireBytes } from "../../../base/protowire.js";
-import type { Wait } from "../../../base/steps.js";
+import type { LongMessage } from "../../../base/protobuf/long-message.js";
+import { wireBytes } from "../../../base/protobuf/protowire.js";
 import type { BufferPool } from "../../../memory/port.js";
 import { PartReader } from "./part-reader.js";
 import { enumNumber, numberCodecs } from "./scalars.js";

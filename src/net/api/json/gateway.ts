@@ -6,22 +6,22 @@
  * The gateway calls the same methods as gRPC does, with encoded messages. So every service has only one entry.
  */
 
+import { followed } from "../../../base/async/later.js";
+import { socketsRead } from "../../../base/async/next-turn.js";
+import { wasFrozen } from "../../../base/async/shared-interval.js";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
-import { followed } from "../../../base/later.js";
 import { limits } from "../../../base/limits.js";
-import { LongMessage } from "../../../base/long-message.js";
-import { socketsRead } from "../../../base/next-turn.js";
-import { wasFrozen } from "../../../base/shared-interval.js";
+import { LongMessage } from "../../../base/protobuf/long-message.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
-import { connectionIdentity } from "../../../http2/connection-identity.js";
-import { decodeFailure } from "../../../http2/grpc-call.js";
-import { checkMessageSize } from "../../../http2/grpc-framing.js";
-import type { GrpcService, ServedMethod } from "../../../http2/grpc-service.js";
-import { accountOf } from "../../../http2/open-connections.js";
-import { respondError, targetOf } from "../../../http2/respond.js";
+import { decodeFailure } from "../../../http2/grpc/grpc-call.js";
+import { checkMessageSize } from "../../../http2/grpc/grpc-framing.js";
+import type { GrpcService, ServedMethod } from "../../../http2/grpc/grpc-service.js";
+import { respondError, targetOf } from "../../../http2/http/respond.js";
 import { type RequestTaker, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { accountOf } from "../../../http2/server/open-connections.js";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
+import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
 import type { BufferPool } from "../../../memory/port.js";

@@ -2,12 +2,11 @@
 import { performance } from "node:perf_hooks";
 import { partsBytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { LongMessage } from "../../../base/long-message.js";
+import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { setTimeout } from "../../../base/timers.js";
-import type { CallMeter } from "../../../http2/call-meter.js";
-import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc-status.js";
-import { formatRemoteAddress } from "../../../http2/remote-address.js";
-import { respond } from "../../../http2/respond.js";
+import type { CallMeter } from "../../../http2/grpc/call-meter.js";
+import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc/grpc-status.js";
+import { respond } from "../../../http2/http/respond.js";
 import {
   type Answered,
   type CallContext,
@@ -17,7 +16,8 @@ import {
   StatusCode,
 } from "../../../http2/rpc.js";
 import { cancelledStatus, ServedCall } from "../../../http2/served-call.js";
-import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
+import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import type { MemoryAccount } from "../../../memory/budget.js";
 import type { Frame } from "./answer-text.js";
 import { type LongText, TextSender } from "./text-sender.js";

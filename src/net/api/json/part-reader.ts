@@ -1,9 +1,9 @@
 /** Reads an encoded message that lies in several parts. The memory of a part is free when the next part begins. */
 import { assert } from "../../../base/assert.js";
+import type { Wait } from "../../../base/async/steps.js";
 import { allocatePooledBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
-import { LongMessage } from "../../../base/long-message.js";
-import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
-import type { Wait } from "../../../base/steps.js";
+import { LongMessage } from "../../../base/protobuf/long-message.js";
+import { wireBytes, wireFixed64, wireVarint } from "../../../base/protobuf/protowire.js";
 import type { BufferPool } from "../../../memory/port.js";
 
 /** A varint of this many bytes has 49 bits, which a number holds. */

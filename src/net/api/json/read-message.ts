@@ -11,10 +11,16 @@ import {
   type DescOneof,
   ScalarType,
 } from "@bufbuild/protobuf";
+import type { Steps } from "../../../base/async/steps.js";
 import { concatBytes, partsBytes, utf8Bytes, withoutBlock } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import { ProtoWriter, wireBytes, wireFixed32, wireFixed64, wireVarint } from "../../../base/protowire.js";
-import type { Steps } from "../../../base/steps.js";
+import {
+  ProtoWriter,
+  wireBytes,
+  wireFixed32,
+  wireFixed64,
+  wireVarint,
+} from "../../../base/protobuf/protowire.js";
 import { RpcStatus } from "../../../http2/rpc.js";
 import { invalid, JsonTokens } from "./json-tokens.js";
 import { enumNumber, numberCodecs } from "./scalars.js";

@@ -1,11 +1,11 @@
 /** Reads the requests of a body: JSON objects, one after the other. */
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
+import { nextShare } from "../../../base/async/next-turn.js";
 import { limits } from "../../../base/limits.js";
-import { nextShare } from "../../../base/next-turn.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
-import type { HttpRequest } from "../../../http2/server-contract.js";
+import type { HttpRequest } from "../../../http2/server/server-contract.js";
 import { unlimitedAccount } from "../../../memory/budget.js";
 import { invalid } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";

@@ -6,10 +6,11 @@
  * HTTP/1.1: etcd does this, and some clients (OpenStack's etcd3gw) take such a chunk for an answer. Only a text that is too long
  * for memory is sent in chunks there too.
  */
+
+import { nextShare, waitOver } from "../../../base/async/next-turn.js";
+import type { Wait } from "../../../base/async/steps.js";
 import { limits } from "../../../base/limits.js";
-import { nextShare, waitOver } from "../../../base/next-turn.js";
-import type { Wait } from "../../../base/steps.js";
-import type { HttpResponse } from "../../../http2/server-contract.js";
+import type { HttpResponse } from "../../../http2/server/server-contract.js";
 import { MemoryUse, Tally, unlimitedAccount } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
 

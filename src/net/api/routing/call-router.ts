@@ -1,5 +1,5 @@
 /** Routes one call. It is decided, and decided again while it certainly has had no effect. */
-import { atMost } from "../../../base/at-most.js";
+import { atMost } from "../../../base/async/at-most.js";
 import { isNotBegun } from "../../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import type { Clock } from "../../../core/ports/clock.js";

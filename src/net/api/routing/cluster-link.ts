@@ -2,11 +2,11 @@
  * The connections on which a proxy or a member forwards calls. New calls go to one member. They go to the next one when the connection to it is lost,
  * or when it answers that it is unavailable. Calls that are running stay where they are.
  */
-import { atMost } from "../../../base/at-most.js";
+import { atMost } from "../../../base/async/at-most.js";
 import type { Logger } from "../../../base/logger.js";
 import { pause } from "../../../base/timers.js";
 import type { Clock } from "../../../core/ports/clock.js";
-import type { GrpcChannel } from "../../../http2/client.js";
+import type { GrpcChannel } from "../../../http2/client/client.js";
 import { noConnection } from "./clients.js";
 
 const caller = "api/cluster-link";

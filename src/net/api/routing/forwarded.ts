@@ -9,8 +9,8 @@
 
 import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { ProtoWriter } from "../../../base/protowire.js";
-import type { CallMetadata } from "../../../http2/client.js";
+import { ProtoWriter } from "../../../base/protobuf/protowire.js";
+import type { CallMetadata } from "../../../http2/client/client.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { metadataOf } from "./relay.js";
 

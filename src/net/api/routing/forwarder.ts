@@ -1,8 +1,8 @@
 /** The members to which this one forwards calls. It connects when the first call needs that. */
 
-import { atMost } from "../../../base/at-most.js";
+import { atMost } from "../../../base/async/at-most.js";
 import { emptyBytes } from "../../../base/bytes.js";
-import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
+import type { CallMetadata, GrpcChannel } from "../../../http2/client/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { stretched, type Timers } from "../../../member/settings.js";

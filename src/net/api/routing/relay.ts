@@ -1,8 +1,8 @@
 /** Passes a call on to another server as it came: messages, metadata, deadline, cancellation and errors. Members and the proxy use it. */
 
-import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client.js";
-import { newMemory } from "../../../http2/grpc-framing.js";
-import { formatTimeout } from "../../../http2/grpc-status.js";
+import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client/client.js";
+import { newMemory } from "../../../http2/grpc/grpc-framing.js";
+import { formatTimeout } from "../../../http2/grpc/grpc-status.js";
 import {
   type CallContext,
   type RequestTaker,

@@ -3,10 +3,10 @@
  * caller, so permissions, limits and the audit log see a call once, at the member that serves it.
  */
 import { assert } from "../../../base/assert.js";
+import { Later } from "../../../base/async/later.js";
 import { copyBytes, emptyBytes } from "../../../base/bytes.js";
-import { Later } from "../../../base/later.js";
-import { decodeFailure } from "../../../http2/grpc-call.js";
-import { newMemory } from "../../../http2/grpc-framing.js";
+import { decodeFailure } from "../../../http2/grpc/grpc-call.js";
+import { newMemory } from "../../../http2/grpc/grpc-framing.js";
 import type {
   BidiMethod,
   CallContext,

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { fileErrorText } from "../../../base/file-error.js";
-import { toUtf8 } from "../../../base/given-text.js";
-import { privateKeyPrefix } from "../../../base/shown-arguments.js";
+import { toUtf8 } from "../../../base/text/given-text.js";
+import { privateKeyPrefix } from "../../../base/text/shown-arguments.js";
 import { backupThread } from "../thread/backup-thread.js";
 import type { KeyKind } from "../thread/jobs.js";
 import { BackupKeyError } from "./key-error.js";

@@ -2,8 +2,8 @@
 import { S3Client } from "@aws-sdk/client-s3";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
 import { getProfileName, parseKnownFiles } from "@smithy/core/config";
-import { loadPem } from "../../../base/pem.js";
-import { trustedCas, trustIn } from "../../../base/trusted-cas.js";
+import { loadPem } from "../../../base/certificates/pem.js";
+import { trustedCas, trustIn } from "../../../base/certificates/trusted-cas.js";
 import { proxyAgent } from "./https-proxy.js";
 
 /** A connection is closed after this time without a byte. A transfer that progresses may take any time. */

@@ -3,8 +3,8 @@
  * upload, and read files synchronously. It starts with the first job, and keeps the process alive only while a caller waits for it.
  */
 import { MessageChannel, Worker } from "node:worker_threads";
+import { onAbort } from "../../../base/async/on-abort.js";
 import { builtFile } from "../../../base/built-file.js";
-import { onAbort } from "../../../base/on-abort.js";
 import type { Job, JobMessage } from "./jobs.js";
 import { receiveStream, type SentError, sendStream } from "./port-stream.js";
 

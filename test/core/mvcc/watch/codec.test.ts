@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { concatBytes } from "../../../../src/base/bytes.js";
-import { newMessage } from "../../../../src/base/new-message.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import {
   decodeWatchRequest,
   encodeWatchAnswer,

@@ -2,8 +2,8 @@
 
 import { describe, expect, test, vi } from "vitest";
 import { checkWatches } from "../../../../cluster-test/watch-checker.js";
+import { finish } from "../../../../src/base/async/steps.js";
 import { limits } from "../../../../src/base/limits.js";
-import { finish } from "../../../../src/base/steps.js";
 import { noWatchId } from "../../../../src/core/mvcc/watch/watch.js";
 import { WatchIndex } from "../../../../src/core/mvcc/watch/watch-index.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect } from "vitest";
 import { checkWatches, type RecordedWatch } from "../../../../cluster-test/watch-checker.js";
-import { finish } from "../../../../src/base/steps.js";
+import { finish } from "../../../../src/base/async/steps.js";
 import type { WatchCreate } from "../../../../src/core/mvcc/watch/watch.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
 import { del, put, txn } from "../fakes.js";

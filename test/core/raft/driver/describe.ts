@@ -2,7 +2,7 @@
 import type { MemberId } from "../../../../src/base/brand.js";
 import { bytesToLatin1 } from "../../../../src/base/bytes.js";
 import { escapedCharacters } from "../../../../src/base/go/values.js";
-import { ProtoError } from "../../../../src/base/protowire.js";
+import { ProtoError } from "../../../../src/base/protobuf/protowire.js";
 import type { ConfChangeSingle } from "../../../../src/core/raft/changes/conf-change.js";
 import { ConfChangeType, toConfChangeV2 } from "../../../../src/core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../../../src/core/raft/codec.js";

@@ -8,7 +8,7 @@ import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
 import { quorateCommit } from "../../../../src/base/etcd/release.js";
 import { quorateVersion } from "../../../../src/base/etcd/version.js";
 import { silentLogger } from "../../../../src/base/logger.js";
-import { respond } from "../../../../src/http2/respond.js";
+import { respond } from "../../../../src/http2/http/respond.js";
 import {
   createHttpHandler,
   createMetricsHandler,

@@ -1,8 +1,8 @@
 import { type DescMessage, fromBinary, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../../src/base/limits.js";
-import { LongMessage } from "../../../../src/base/long-message.js";
-import { newMessage } from "../../../../src/base/new-message.js";
+import { LongMessage } from "../../../../src/base/protobuf/long-message.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import { RangeResponse } from "../../../../src/gen/etcdserver.js";
 import { KeyValue } from "../../../../src/gen/kv.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";

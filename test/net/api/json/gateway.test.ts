@@ -2,17 +2,17 @@ import { EventEmitter, once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { sharedInterval, sharedIntervalMs } from "../../../../src/base/async/shared-interval.js";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
-import { newMessage } from "../../../../src/base/new-message.js";
-import { sharedInterval, sharedIntervalMs } from "../../../../src/base/shared-interval.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   PutRequest,
   PutResponse,
 } from "../../../../src/gen/etcdserver.js";
-import { generatedCodec } from "../../../../src/http2/generated-codec.js";
-import { GrpcService } from "../../../../src/http2/grpc-service.js";
+import { generatedCodec } from "../../../../src/http2/grpc/generated-codec.js";
+import { GrpcService } from "../../../../src/http2/grpc/grpc-service.js";
 import {
   type CallContext,
   type RequestStream,

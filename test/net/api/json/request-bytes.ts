@@ -1,4 +1,4 @@
-import { finish } from "../../../../src/base/steps.js";
+import { finish } from "../../../../src/base/async/steps.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readMessage } from "../../../../src/net/api/json/read-message.js";
 import { everyJsonPath } from "../every-method.js";

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { describe, expect, test } from "vitest";
 import { LeaseKeepAliveRequest } from "../../../../src/gen/etcdserver.js";
-import type { HttpRequest } from "../../../../src/http2/server-contract.js";
+import type { HttpRequest } from "../../../../src/http2/server/server-contract.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readRequests } from "../../../../src/net/api/json/requests.js";
 

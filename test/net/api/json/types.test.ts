@@ -14,7 +14,7 @@ import {
   FileDescriptorSetSchema,
 } from "@bufbuild/protobuf/wkt";
 import { describe, expect, test } from "vitest";
-import { finish } from "../../../../src/base/steps.js";
+import { finish } from "../../../../src/base/async/steps.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readMessage } from "../../../../src/net/api/json/read-message.js";

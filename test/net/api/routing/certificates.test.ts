@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { silentLogger } from "../../../../src/base/logger.js";
-import { newMessage } from "../../../../src/base/new-message.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import { type ConnectOptions, connect } from "../../../../src/client/index.js";
 import { flagTexts } from "../../../../src/embedded/flag-texts.js";
 import {
@@ -13,7 +13,7 @@ import {
 } from "../../../../src/embedded/temporary-directory.js";
 import { type ServerFlags, startServer, type TestServer } from "../../../../src/embedded/testing.js";
 import { RangeRequest } from "../../../../src/gen/etcdserver.js";
-import type { CallMetadata } from "../../../../src/http2/client.js";
+import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import { introductionMetadata } from "../../../../src/net/peer/metadata.js";

@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { type ServerFlags, startCluster, type TestMember } from "../../../../src/embedded/testing.js";
 import * as pb from "../../../../src/gen/etcdserver.js";
-import type { CallMetadata } from "../../../../src/http2/client.js";
+import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import type { RunningServer } from "../../../../src/server/embed.js";

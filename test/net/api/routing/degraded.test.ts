@@ -1,14 +1,14 @@
 /** The calls of a degraded member. If this fails, its clients wait or fail although a majority is healthy, or lose events of their watches. */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { Later } from "../../../../src/base/async/later.js";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { storeError } from "../../../../src/base/etcd/errors.js";
-import { Later } from "../../../../src/base/later.js";
-import { newMessage } from "../../../../src/base/new-message.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import { type ServerFlags, startCluster, type TestMember } from "../../../../src/embedded/testing.js";
 import * as pb from "../../../../src/gen/etcdserver.js";
 import { HealthCheckResponse, HealthCheckResponse_ServingStatus } from "../../../../src/gen/health.js";
-import type { CallMetadata } from "../../../../src/http2/client.js";
-import { ReadTurns } from "../../../../src/http2/read-turns.js";
+import type { CallMetadata } from "../../../../src/http2/client/client.js";
+import { ReadTurns } from "../../../../src/http2/connection/read-turns.js";
 import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";

@@ -1,5 +1,5 @@
 /** A process on a simulated host, as its files, sockets and timers see it. */
-import { Later } from "../../../../src/base/later.js";
+import { Later } from "../../../../src/base/async/later.js";
 import type { Dice } from "../../dice.js";
 import type { Owner, Scheduler } from "../../scheduler.js";
 import { SimulatedCrash } from "../../violation.js";

@@ -1,0 +1,172 @@
+import { useState } from "preact/hooks";
+import { Code, GatewayError } from "../api/gateway.js";
+import { useLiveEntries } from "../api/live-entries.js";
+import { usePolled } from "../api/polled.js";
+import { ageText, secondsText } from "../numbers.js";
+import { Card, Page } from "../parts/page.js";
+import { Badge, Empty, Loaded } from "../parts/states.js";
+import { Table } from "../parts/table.js";
+import { type LeaseView, loadEachLease } from "./leases.js";
+import {
+  formats,
+  type GoneInstance,
+  grpcFormat,
+  loadGone,
+  type Service,
+  servicesOf,
+} from "./services-data.js";
+
+const intervalMs = 5_000;
+const leasesMax = 100;
+const shownMax = 50;
+const goneShownMax = 3;
+
+/** What the entries do not say. */
+interface Details {
+  /** By format. */
+  readonly gone: readonly (readonly GoneInstance[])[];
+  /** By id. */
+  readonly leases: ReadonlyMap<string, LeaseView>;
+}
+
+/** The entries are always as they are now. The rest is asked for from time to time, and when they change. */
+function useServices(grpcPrefix: string) {
+  const [dns, registrator] = formats;
+  const all = [...formats, grpcFormat(grpcPrefix)];
+  const found = [
+    useLiveEntries(dns!.prefix),
+    useLiveEntries(registrator!.prefix),
+    useLiveEntries(grpcPrefix),
+  ];
+  const leases = found.flatMap(({ value = [] }) => value.map(([, { lease }]) => String(lease ?? 0)));
+  const known = [...new Set(leases)].filter((id) => id !== "0").slice(0, leasesMax);
+  const details = usePolled(
+    async (signal): Promise<Details> => {
+      const [views, ...gone] = await Promise.all([
+        leasesOf(known, signal),
+        ...all.map((format) => loadGone(format, signal)),
+      ]);
+      return { gone, leases: new Map(views.map((lease) => [lease.id, lease])) };
+    },
+    intervalMs,
+    [known.join(), found.map(({ value }) => value?.length).join()],
+  );
+  const services = all.flatMap((format, at) =>
+    servicesOf(format, found[at]!.value ?? [], details.value?.gone[at] ?? []),
+  );
+  // A new prefix for gRPC does not hide the others while its entries are read.
+  const isRead = formats.every((_, at) => found[at]!.value !== undefined);
+  return {
+    ...details,
+    value:
+      isRead && details.value !== undefined
+        ? { services: services.toSorted((a, b) => (a.name < b.name ? -1 : 1)), leases: details.value.leases }
+        : undefined,
+    error: found.find(({ error }) => error !== undefined)?.error ?? details.error,
+  };
+}
+
+/** Services that are found by name, and whether their addresses are still there. */
+export function Services() {
+  const [grpcPrefix, setGrpcPrefix] = useState("");
+  const services = useServices(grpcPrefix);
+  return (
+    <Page
+      title="Services"
+      about="Addresses that programs have registered. One disappears when its program exits or its check fails."
+    >
+      <input
+        type="search"
+        aria-label="Prefix of services for gRPC"
+        placeholder="Prefix of gRPC services…"
+        value={grpcPrefix}
+        onInput={({ currentTarget }) => setGrpcPrefix(currentTarget.value)}
+      />
+      <Loaded from={services}>
+        {({ services: found, leases }) =>
+          found.length === 0 ? (
+            <Empty title="No services">
+              Register one: <code>quorate service register shop 10.0.0.7:8080 --check-http …</code>
+            </Empty>
+          ) : (
+            <Card title={summaryOf(found)}>
+              <Table
+                label="Services"
+                rows={found}
+                keyOf={({ name, format }) => `${format} ${name}`}
+                columns={[
+                  { title: "Service", sortBy: ({ name }) => name, cell: ({ name }) => name },
+                  {
+                    title: "State",
+                    sortBy: ({ instances }) => instances.length,
+                    cell: (service) => <State {...service} />,
+                  },
+                  { title: "Addresses", cell: (service) => <Instances {...{ service, leases }} /> },
+                  { title: "Read by", cell: ({ format }) => format },
+                ]}
+              />
+            </Card>
+          )
+        }
+      </Loaded>
+    </Page>
+  );
+}
+
+/** When programs have renewed what they registered. */
+async function leasesOf(ids: readonly string[], signal: AbortSignal): Promise<readonly LeaseView[]> {
+  try {
+    return await loadEachLease(ids, signal);
+  } catch (error) {
+    // A user who may read the services alone sees no leases.
+    if (error instanceof GatewayError && error.code === Code.PermissionDenied) return [];
+    throw error;
+  }
+}
+
+function summaryOf(services: readonly Service[]): string {
+  const down = services.filter(({ instances }) => instances.length === 0).length;
+  const all = services.length === 1 ? "1 service" : `${services.length} services`;
+  return down === 0 ? `${all}, each with an address` : `${down} of ${all} without an address`;
+}
+
+function State({ instances, gone }: Service) {
+  if (instances.length === 0) return <Badge kind="warn">no instances</Badge>;
+  return (
+    <span>
+      <Badge kind="good">{instances.length === 1 ? "1 instance" : `${instances.length} instances`}</Badge>{" "}
+      {gone.length > 0 && <span class="quiet">{gone.length} gone</span>}
+    </span>
+  );
+}
+
+function Instances({
+  service: { instances, gone },
+  leases,
+}: {
+  readonly service: Service;
+  readonly leases: Details["leases"];
+}) {
+  return (
+    <ul class="items">
+      {instances.slice(0, shownMax).map(({ key, address, lease }) => (
+        <li key={key}>
+          {address} <span class="quiet">{renewalText(lease, leases)}</span>
+        </li>
+      ))}
+      {instances.length > shownMax && <li>and {instances.length - shownMax} more</li>}
+      {gone.slice(0, goneShownMax).map(({ key, address, sinceMs }) => (
+        <li key={key} class="quiet">
+          {address} gone{sinceMs !== undefined && `, ${ageText((Date.now() - sinceMs) / 1_000)} ago`}
+        </li>
+      ))}
+      {gone.length > goneShownMax && <li class="quiet">and more that are gone</li>}
+    </ul>
+  );
+}
+
+function renewalText(lease: string, leases: Details["leases"]): string {
+  if (lease === "0") return "stays until somebody deletes it";
+  const found = leases.get(lease);
+  return found ? `renewed ${secondsText(found.grantedSeconds - found.leftSeconds)} ago` : "";
+}

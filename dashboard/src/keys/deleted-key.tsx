@@ -1,0 +1,58 @@
+import { useState } from "preact/hooks";
+import { sameBytes, shownKey } from "../api/bytes.js";
+import { neverMs, usePolled } from "../api/polled.js";
+import { get, type Pair, putIfSame } from "../api/store.js";
+import { Empty, Loaded, Notice } from "../parts/states.js";
+import { listKeys } from "./key-list.js";
+import { preview } from "./value-editor.js";
+
+export interface DeletedKeyProps {
+  readonly of: Uint8Array;
+  readonly readOnly: boolean;
+  readonly onChanged: (next: Uint8Array) => void;
+}
+
+/** A key that does not exist: its last value can be brought back until a compaction drops it. */
+export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
+  const last = usePolled(async () => ({ pair: await lastValueOf(key) }), neverMs, [shownKey(key)]);
+  const [problem, setProblem] = useState<string>();
+  const restore = async ({ value }: Pair): Promise<void> => {
+    try {
+      if (await putIfSame(key, value, "0")) onChanged(key);
+      else setProblem("Somebody else has written this key meanwhile.");
+    } catch (error) {
+      setProblem((error as Error).message);
+    }
+  };
+  return (
+    <Loaded from={last}>
+      {({ pair }) =>
+        pair === undefined ? (
+          <Empty title="There is no such key now" />
+        ) : (
+          <>
+            <Notice kind="quiet">
+              There is no such key now. It was deleted, and its last value is still here.
+            </Notice>
+            <p>
+              <code>{preview(pair.value)}</code>
+            </p>
+            {problem && <Notice kind="bad">{problem}</Notice>}
+            {!readOnly && (
+              <button type="button" onClick={() => restore(pair)}>
+                Restore
+              </button>
+            )}
+          </>
+        )
+      }
+    </Loaded>
+  );
+}
+
+async function lastValueOf(key: Uint8Array): Promise<Pair | undefined> {
+  const { entries } = await listKeys({ prefix: key, isFlat: true, deleted: true, limit: 1 });
+  const [found] = entries;
+  if (found === undefined || !sameBytes(found.key, key)) return undefined;
+  return get(key, String(BigInt(found.modRevision) - 1n));
+}

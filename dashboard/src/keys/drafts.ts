@@ -1,0 +1,79 @@
+/**
+ * What somebody has typed and not saved. It stays while other keys and pages are looked at, and the browser asks before it closes the
+ * page.
+ */
+import { useEffect, useState } from "preact/hooks";
+import { shownKey } from "../api/bytes.js";
+import { session } from "../api/session.js";
+import type { Pair } from "../api/store.js";
+import type { Form } from "./value-forms.js";
+
+/** A changed value. */
+export interface Draft {
+  readonly text: string;
+  readonly form: Form;
+  /** What it changes. A newer pair must not replace it: saving would overwrite that unseen. */
+  readonly of: Pair;
+}
+
+export interface NewKeyDraft {
+  readonly key: string;
+  readonly value: string;
+}
+
+interface Drafts {
+  /** By the shown names of their keys. */
+  readonly values: Map<string, Draft>;
+  newKey: NewKeyDraft | undefined;
+}
+
+/** By user: the next one in this tab must not see them. They come back with their user. */
+const byUser = new Map<string, Drafts>();
+const listeners = new Set<() => void>();
+
+/** Browsers show their own text. Some look at the one and some at the other. */
+const askToStay = (event: BeforeUnloadEvent): void => {
+  event.preventDefault();
+  event.returnValue = true;
+};
+
+function own(): Drafts {
+  const current = session();
+  const user = current.kind === "loggedIn" ? current.user : "";
+  const drafts = byUser.get(user) ?? { values: new Map(), newKey: undefined };
+  byUser.set(user, drafts);
+  return drafts;
+}
+
+function changed(): void {
+  const hasText = [...byUser.values()].some(
+    ({ values, newKey }) => values.size > 0 || (newKey !== undefined && newKey.key + newKey.value !== ""),
+  );
+  if (hasText) addEventListener("beforeunload", askToStay);
+  else removeEventListener("beforeunload", askToStay);
+  for (const listener of listeners) listener();
+}
+
+export function setDraft(key: Uint8Array, draft: Draft | undefined): void {
+  const { values } = own();
+  if (draft === undefined) values.delete(shownKey(key));
+  else values.set(shownKey(key), draft);
+  changed();
+}
+
+/** Undefined: nobody adds a key. */
+export function setNewKey(draft: NewKeyDraft | undefined): void {
+  own().newKey = draft;
+  changed();
+}
+
+/** The drafts of this user, always the newest. */
+export function useDrafts(): Readonly<Drafts> {
+  const [, render] = useState(0);
+  useEffect(() => {
+    const listener = (): void => render((old) => old + 1);
+    listeners.add(listener);
+    return () => void listeners.delete(listener);
+  }, []);
+  return own();
+}

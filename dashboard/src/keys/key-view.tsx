@@ -1,0 +1,85 @@
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { shownKey } from "../api/bytes.js";
+import { usePolled } from "../api/polled.js";
+import { get, type Pair, range } from "../api/store.js";
+import { bytesText } from "../numbers.js";
+import { Loaded, Notice } from "../parts/states.js";
+import { DeletedKey } from "./deleted-key.js";
+import { useDrafts } from "./drafts.js";
+import { KeyActions } from "./key-actions.js";
+import { KeyHistory } from "./key-history.js";
+import { ValueEditor } from "./value-editor.js";
+import { WhoChanged } from "./who-changed.js";
+
+const intervalMs = 3_000;
+
+export interface KeyViewProps {
+  readonly of: Uint8Array;
+  readonly readOnly: boolean;
+  /** Keys were added or removed; the next one to show. */
+  readonly onChanged: (next: Uint8Array | undefined) => void;
+}
+
+/** One key: its value, what can be done with it, and what it was before. */
+export function KeyView({ of: key, readOnly, onChanged }: KeyViewProps) {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useLayoutEffect(() => {
+    // On a phone, the key replaces the tree, where the focus was.
+    if (document.activeElement?.checkVisibility() === false) heading.current?.focus();
+  }, []);
+  const newest = useRef<Pair | undefined>(undefined);
+  const found = usePolled(async () => {
+    // Read the value only if it has changed: it can have a megabyte, and the page can stay open for days.
+    const [head] = (await range(key, { keysOnly: true })).pairs;
+    if (head?.modRevision !== newest.current?.modRevision) newest.current = await get(key);
+    return { pair: newest.current };
+  }, intervalMs);
+  const { refresh } = found;
+  const draft = useDrafts().values.get(shownKey(key));
+  return (
+    <article class="card">
+      <h2 ref={heading} tabIndex={-1}>
+        {shownKey(key)}
+      </h2>
+      <Loaded from={found}>
+        {({ pair }) => {
+          if (pair !== undefined) return <Present {...{ pair, readOnly, onChanged, refresh }} />;
+          if (draft === undefined) return <DeletedKey {...{ of: key, readOnly, onChanged }} />;
+          return (
+            <>
+              <Notice kind="warn">Somebody has deleted this key. Your text is still here.</Notice>
+              <ValueEditor {...{ pair: draft.of, readOnly, onSaved: refresh }} />
+            </>
+          );
+        }}
+      </Loaded>
+      <WhoChanged keyBytes={key} />
+    </article>
+  );
+}
+
+interface PresentProps extends Omit<KeyViewProps, "of"> {
+  readonly pair: Pair;
+  readonly refresh: () => void;
+}
+
+function Present({ pair, readOnly, onChanged, refresh }: PresentProps) {
+  const [showsHistory, setShowsHistory] = useState(false);
+  const { version, modRevision, lease, value } = pair;
+  return (
+    <>
+      <p class="quiet">
+        Version {version}, written at revision {modRevision}, {bytesText(value.length)}
+        {lease !== "0" && `, lease ${BigInt(lease).toString(16)}`}
+      </p>
+      <ValueEditor {...{ pair, readOnly, onSaved: refresh }} />
+      <div class="row">
+        <button type="button" aria-expanded={showsHistory} onClick={() => setShowsHistory(!showsHistory)}>
+          History
+        </button>
+        {!readOnly && <KeyActions pair={pair} onChanged={onChanged} />}
+      </div>
+      {showsHistory && <KeyHistory key={modRevision} {...{ pair, readOnly, onRestored: refresh }} />}
+    </>
+  );
+}

@@ -1,0 +1,22 @@
+/** Members in words. */
+import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
+import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
+
+/** Before its first start, a member has no name. Commands know it by its id in hexadecimal. */
+export function nameOf({ name, id }: MemberView): string {
+  return name || BigInt(id).toString(16);
+}
+
+export function roleOf({ isLearner, status, isAwaited }: MemberView): string {
+  const role = isLearner ? "learner" : status?.isLeader ? "leader" : "follower";
+  return status === undefined ? `${isLearner ? "learner, " : ""}no answer${isAwaited ? " yet" : ""}` : role;
+}
+
+/** How many of the voting members may fail at the same time, once `leaver` has left. */
+export function tolerated({ members }: ClusterView, leaver?: MemberView): number {
+  return Math.max(0, toleranceOf(members.filter(({ id }) => id !== leaver?.id)).spare);
+}
+
+export function votersOf({ members }: ClusterView): readonly MemberView[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}

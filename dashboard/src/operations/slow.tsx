@@ -1,0 +1,193 @@
+/** The slowest requests of the last minutes, at all members. */
+import { useState } from "preact/hooks";
+import { fromBase64, shownKey } from "../api/bytes.js";
+import { loadCluster } from "../api/cluster.js";
+import { Code, call, GatewayError } from "../api/gateway.js";
+import { usePolled } from "../api/polled.js";
+import { nameOf } from "../members/member-text.js";
+import { bytesText, clockText } from "../numbers.js";
+import { Choice } from "../parts/choice.js";
+import { Card, Page } from "../parts/page.js";
+import { Badge, Empty, Loaded } from "../parts/states.js";
+import { type Column, Table } from "../parts/table.js";
+
+const intervalMs = 5_000;
+
+interface SlowRequest {
+  readonly atMs: number;
+  readonly tookMs: number;
+  readonly kind: string;
+  readonly key: string;
+  readonly user: string;
+  readonly bytes: number;
+  readonly failed: boolean;
+  readonly member: string;
+}
+
+interface JsonRequest {
+  readonly at_ms: string;
+  readonly took_us: string;
+  readonly kind: string;
+  readonly key?: string;
+  readonly user?: string;
+  readonly bytes?: string;
+  readonly failed?: boolean;
+}
+
+/** Errors: GatewayError if this user may not see it. */
+async function loadSlow(signal: AbortSignal): Promise<readonly SlowRequest[]> {
+  const { members } = await loadCluster(signal);
+  const found = await Promise.all(
+    members
+      .filter(({ status }) => status !== undefined)
+      .map(async (member) => {
+        try {
+          const options = { endpoint: member.urls[0], signal };
+          const { requests = [] } = await call<{ requests?: readonly JsonRequest[] }>(
+            "slow-requests",
+            {},
+            options,
+          );
+          return requests.map((json) => requestOf(json, nameOf(member)));
+        } catch (error) {
+          // A member of etcd does not know the call.
+          if (!(error instanceof GatewayError) || error.code === Code.PermissionDenied) throw error;
+          return [];
+        }
+      }),
+  );
+  return found.flat().sort((a, b) => b.tookMs - a.tookMs);
+}
+
+function requestOf(json: JsonRequest, member: string): SlowRequest {
+  const { at_ms, took_us, kind, key, user = "", bytes = "0", failed = false } = json;
+  return {
+    atMs: Number(at_ms),
+    tookMs: Number(took_us) / 1_000,
+    kind,
+    key: shownKey(fromBase64(key)),
+    user,
+    bytes: Number(bytes),
+    failed,
+    member,
+  };
+}
+
+type Grouping = "none" | "folder" | "kind" | "user";
+
+const groupings: Readonly<Record<Grouping, string>> = {
+  none: "Each",
+  folder: "Prefix",
+  kind: "Kind",
+  user: "User",
+};
+
+export function Slow() {
+  const requests = usePolled(loadSlow, intervalMs);
+  const [grouping, setGrouping] = useState<Grouping>("none");
+  return (
+    <Page
+      title="Slow requests"
+      about="The 20 slowest of each minute at each member, from 10 ms on, in the last ten minutes."
+      actions={<Choice label="Group by" options={groupings} value={grouping} onChange={setGrouping} />}
+    >
+      <Loaded from={requests}>
+        {(found) => {
+          if (found.length === 0)
+            return <Empty title="Nothing is slow">All requests took less than 10 ms.</Empty>;
+          return (
+            <Card
+              title={grouping === "none" ? "The slowest first" : `By ${groupings[grouping].toLowerCase()}`}
+            >
+              {grouping === "none" ? <Requests rows={found} /> : <Groups {...{ found, grouping }} />}
+            </Card>
+          );
+        }}
+      </Loaded>
+    </Page>
+  );
+}
+
+const columns: readonly Column<SlowRequest>[] = [
+  { title: "Key", sortBy: ({ key }) => key, cell: ({ key }) => <span class="long">{key || "none"}</span> },
+  { title: "Took", isNumber: true, sortBy: ({ tookMs }) => tookMs, cell: ({ tookMs }) => timeText(tookMs) },
+  {
+    title: "Kind",
+    sortBy: ({ kind }) => kind,
+    cell: ({ kind, failed }) => (
+      <span>
+        {kind} {failed && <Badge kind="bad">failed</Badge>}
+      </span>
+    ),
+  },
+  { title: "User", sortBy: ({ user }) => user, cell: ({ user }) => user },
+  { title: "Size", isNumber: true, sortBy: ({ bytes }) => bytes, cell: ({ bytes }) => bytesText(bytes) },
+  { title: "At", sortBy: ({ atMs }) => atMs, cell: ({ atMs }) => clockText(atMs, { seconds: true }) },
+  { title: "Member", sortBy: ({ member }) => member, cell: ({ member }) => member },
+];
+
+function Requests({ rows }: { readonly rows: readonly SlowRequest[] }) {
+  const keyOf = ({ member, atMs, tookMs }: SlowRequest) => `${member} ${atMs} ${tookMs}`;
+  return <Table label="Slow requests" {...{ columns, rows, keyOf }} />;
+}
+
+interface RequestGroup {
+  readonly name: string;
+  readonly count: number;
+  readonly longestMs: number;
+  readonly bytes: number;
+}
+
+function Groups({
+  found,
+  grouping,
+}: {
+  readonly found: readonly SlowRequest[];
+  readonly grouping: Grouping;
+}) {
+  const groups = new Map<string, RequestGroup>();
+  for (const request of found) {
+    const name = groupOf(request, grouping);
+    const { count, longestMs, bytes } = groups.get(name) ?? { count: 0, longestMs: 0, bytes: 0 };
+    groups.set(name, {
+      name,
+      count: count + 1,
+      longestMs: Math.max(longestMs, request.tookMs),
+      bytes: Math.max(bytes, request.bytes),
+    });
+  }
+  return (
+    <Table
+      label="Groups of slow requests"
+      rows={[...groups.values()]}
+      keyOf={({ name }) => name}
+      columns={[
+        { title: "Group", sortBy: ({ name }) => name, cell: ({ name }) => name },
+        { title: "Requests", isNumber: true, sortBy: ({ count }) => count, cell: ({ count }) => count },
+        {
+          title: "Longest",
+          isNumber: true,
+          sortBy: ({ longestMs }) => longestMs,
+          cell: ({ longestMs }) => timeText(longestMs),
+        },
+        {
+          title: "Largest",
+          isNumber: true,
+          sortBy: ({ bytes }) => bytes,
+          cell: ({ bytes }) => bytesText(bytes),
+        },
+      ]}
+    />
+  );
+}
+
+function groupOf({ key, kind, user }: SlowRequest, grouping: Grouping): string {
+  if (grouping === "kind") return kind;
+  if (grouping === "user") return user || "no user";
+  // Up to the second slash that is not the first letter: "/registry/pods/".
+  return /^\/?[^/]*\/(?:[^/]*\/)?/.exec(key)?.[0] ?? (key || "no key");
+}
+
+function timeText(ms: number): string {
+  return ms >= 1_000 ? `${(ms / 1_000).toFixed(1)} s` : `${Math.round(ms)} ms`;
+}

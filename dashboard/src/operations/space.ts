@@ -1,0 +1,50 @@
+/** What takes the space of the store: keys with their values, and their history, by prefix. */
+import { call } from "../api/gateway.js";
+import { type KeyList, listedMax, listKeys } from "../keys/key-list.js";
+
+export interface Space {
+  /** Folders and keys below `prefix`, the largest first. */
+  readonly list: KeyList;
+  /** The first folder in which there is more than one. */
+  readonly prefix: Uint8Array;
+  readonly usedBytes: number;
+  /** Negative: no quota. */
+  readonly quotaBytes: number;
+  /** The oldest look of this member at itself in the last hour; undefined if it has just started. */
+  readonly before: Before | undefined;
+}
+
+/** What a member knew of itself at an earlier time. */
+export interface Before {
+  readonly atMs: number;
+  readonly storeBytes: number;
+  readonly revision: number;
+}
+
+/** etcd's default, where a server does not say it. */
+const defaultQuotaBytes = 2 * 1024 ** 3;
+
+/** Errors: GatewayError. */
+export async function loadSpace(wanted: Uint8Array, signal: AbortSignal): Promise<Space> {
+  const [status, samples] = await Promise.all([
+    call<{ dbSizeInUse?: string; dbSizeQuota?: string }>("maintenance/status", {}, { signal }),
+    fetch("load", { signal }).then((response) => response.json() as Promise<readonly Before[]>),
+  ]);
+  const [before] = samples;
+  const since = before && { since: String(before.revision) };
+  const options = { order: "size", limit: listedMax, deleted: true, ...since } as const;
+  let list = await listKeys({ ...options, prefix: wanted }, signal);
+  let prefix = wanted;
+  const [only] = list.entries;
+  if (list.entryCount === 1 && only?.isFolder) {
+    prefix = only.key;
+    list = await listKeys({ ...options, prefix }, signal);
+  }
+  return {
+    list,
+    prefix,
+    usedBytes: Number(status.dbSizeInUse ?? 0),
+    quotaBytes: Number(status.dbSizeQuota ?? 0) || defaultQuotaBytes,
+    before,
+  };
+}

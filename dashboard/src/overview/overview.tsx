@@ -1,0 +1,75 @@
+/** The first screen: what is wrong and what to do, the members, and their last hour. */
+import { type ClusterView, shownName } from "../../../src/diagnosis/cluster-view.js";
+import { automaticChanges } from "../../../src/diagnosis/membership.js";
+import { problemsOf } from "../../../src/diagnosis/problems.js";
+import { loadCluster } from "../api/cluster.js";
+import { usePolled } from "../api/polled.js";
+import { Members } from "../members/member-list.js";
+import { Page } from "../parts/page.js";
+import { Loaded, Notice } from "../parts/states.js";
+import { loadHistory } from "./load.js";
+import { LoadView } from "./load-view.js";
+
+const pageTitles = { members: "Members", space: "Space" } as const;
+
+const intervalMs = 2_000;
+const historyIntervalMs = 10_000;
+
+export function Overview() {
+  const cluster = usePolled(loadCluster, intervalMs);
+  return (
+    <Page title="Overview">
+      <Loaded from={cluster}>{(value) => <Cluster cluster={value} />}</Loaded>
+    </Page>
+  );
+}
+
+function Cluster({ cluster }: { readonly cluster: ClusterView }) {
+  const { members } = cluster;
+  const answering = members.filter(({ status }) => status !== undefined).map(({ id }) => id);
+  const history = usePolled((signal) => loadHistory(members, signal), historyIntervalMs, [answering.join()]);
+  const problems = problemsOf(cluster);
+  const changes = automaticChanges(members);
+  const awaited = members.filter(({ isAwaited }) => isAwaited).map(shownName);
+  return (
+    <>
+      {awaited.length > 0 && <Notice kind="quiet">No answer yet from {awaited.join(", ")}</Notice>}
+      {problems.length === 0 && awaited.length === 0 && (
+        <Notice kind="good">All members answer. Nothing is wrong.</Notice>
+      )}
+      {problems.length > 0 && (
+        <Notice kind="bad">
+          <dl class="problems">
+            {problems.map(({ text, advice, page }) => (
+              <div key={text}>
+                <dt>{text}</dt>
+                <dd>{advice}</dd>
+                {page && (
+                  <dd>
+                    <a class="button" href={`#${page}`}>
+                      {pageTitles[page]}
+                    </a>
+                  </dd>
+                )}
+              </div>
+            ))}
+          </dl>
+        </Notice>
+      )}
+      <Members cluster={cluster} history={history.value} />
+      {changes.length > 0 && (
+        <Notice kind="quiet">
+          <dl class="problems">
+            <div>
+              <dt>Automatic changes</dt>
+              {changes.map((change) => (
+                <dd key={change}>{change}</dd>
+              ))}
+            </div>
+          </dl>
+        </Notice>
+      )}
+      <LoadView members={members} history={history} />
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+/** The work of the members since the last request of the page, and their busiest users and prefixes. `quorate top` measures the same. */
+import type { BrokenLink, BusyCaller, MemberPace } from "../../../src/diagnosis/cluster-view.js";
+import { busiestOf, type LoadCounts, paceOf, workBetween } from "../../../src/diagnosis/rates.js";
+import { fromBase64, shownKey } from "../api/bytes.js";
+import { type CallOptions, call } from "../api/gateway.js";
+
+interface JsonBusyName {
+  readonly name?: string;
+  readonly requests_per_second?: number;
+}
+
+/** Zeros and empty lists are left out. */
+interface JsonLoad {
+  readonly uptime_ms?: string;
+  readonly processor_ms?: string;
+  readonly processor_wait_ms?: string;
+  readonly syncing_ms?: string;
+  readonly reads?: readonly string[];
+  readonly writes?: readonly string[];
+  readonly syncs?: readonly string[];
+  readonly busy_prefixes?: readonly JsonBusyName[];
+  readonly busy_users?: readonly JsonBusyName[];
+  readonly busy_addresses?: readonly JsonBusyName[];
+  readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
+  readonly peer_exposure?: string;
+  readonly broken_links?: readonly {
+    readonly member: string;
+    readonly reason?: string;
+    readonly is_refusal?: boolean;
+    readonly relay?: string;
+  }[];
+}
+
+export interface MemberWork {
+  /** Undefined for the first answer. */
+  readonly pace: MemberPace | undefined;
+  /** Prefixes, users and addresses. */
+  readonly callers: readonly (readonly BusyCaller[])[];
+  /** As in `MemberView`. */
+  readonly clocks: ReadonlyMap<string, number>;
+  readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
+  readonly peerExposure: string | undefined;
+}
+
+/** By id of the member. */
+const known = new Map<string, LoadCounts>();
+
+/** Undefined for a member of etcd, or if it does not answer. */
+export async function workOf(id: string, options: CallOptions): Promise<MemberWork | undefined> {
+  const load = await call<JsonLoad>("member/load", {}, options).catch(() => undefined);
+  if (load === undefined) return undefined;
+  const now = countsOf(load);
+  const before = known.get(id);
+  known.set(id, now);
+  const work = before && workBetween(now, before);
+  return {
+    pace: work && paceOf(work),
+    clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
+    peerExposure: load.peer_exposure || undefined,
+    brokenLinks: new Map(
+      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false, relay = 0 }) => [
+        member,
+        { reason, isRefusal, relay: BigInt(relay) },
+      ]),
+    ),
+    callers: [
+      callersOf("prefix", load.busy_prefixes),
+      callersOf("user", load.busy_users),
+      callersOf("address", load.busy_addresses),
+    ],
+  };
+}
+
+/** The busiest of all members together. */
+export function busiestCallers(works: readonly (MemberWork | undefined)[]): readonly BusyCaller[] {
+  return [0, 1, 2].flatMap((kind) => busiestOf(works.map((work) => work?.callers[kind] ?? [])));
+}
+
+function countsOf(load: JsonLoad): LoadCounts {
+  const counts = (texts: readonly string[] = []): bigint[] => texts.map(BigInt);
+  return {
+    uptimeMs: BigInt(load.uptime_ms ?? 0),
+    processorMs: BigInt(load.processor_ms ?? 0),
+    processorWaitMs: BigInt(load.processor_wait_ms ?? 0),
+    syncingMs: BigInt(load.syncing_ms ?? 0),
+    reads: counts(load.reads),
+    writes: counts(load.writes),
+    syncs: counts(load.syncs),
+  };
+}
+
+function callersOf(kind: BusyCaller["kind"], names: readonly JsonBusyName[] = []): readonly BusyCaller[] {
+  return names.map(({ name, requests_per_second: requestsPerSecond = 0 }) => {
+    const bytes = fromBase64(name);
+    return { kind, name: shownKey(bytes), bytes, requestsPerSecond };
+  });
+}

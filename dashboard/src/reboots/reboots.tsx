@@ -1,0 +1,142 @@
+/** Machines that reboot one after the other, in groups. */
+
+import { usePolled } from "../api/polled.js";
+import { secondsText } from "../numbers.js";
+import { AskFirst } from "../parts/dialog.js";
+import { Card, Page } from "../parts/page.js";
+import { Badge, Empty, Loaded, Notice } from "../parts/states.js";
+import { Table } from "../parts/table.js";
+import type { PanelProps } from "../shell/panel-props";
+import { GroupRules, NewGroup } from "./reboot-rules.js";
+import { freeSlot, type GroupView, loadReboots, removeGroup } from "./reboots-data.js";
+
+const intervalMs = 5_000;
+
+type Machine = GroupView["machines"][number];
+
+interface GroupProps extends GroupView {
+  readonly readOnly: boolean;
+  readonly onChanged: () => void;
+}
+
+export function Reboots({ readOnly }: PanelProps) {
+  const reboots = usePolled(loadReboots, intervalMs);
+  return (
+    <Page
+      title="Reboots"
+      about="Machines ask here before they reboot, so that only a few are away at once."
+      actions={!readOnly && <NewGroup onChanged={reboots.refresh} />}
+    >
+      <Loaded from={reboots}>
+        {({ groups, problems }) => (
+          <>
+            {problems.map((problem) => (
+              <Notice key={problem} kind="bad">
+                {problem}
+              </Notice>
+            ))}
+            {groups.length === 0 && (
+              <Empty title="No machine has asked yet">
+                Point Zincati to this address with <code>/fleetlock/</code> at its end, or use{" "}
+                <code>quorate reboot lock</code>.
+              </Empty>
+            )}
+            <div class="cards">
+              {groups.map((view) => (
+                <GroupCard key={view.group.name} {...view} readOnly={readOnly} onChanged={reboots.refresh} />
+              ))}
+            </div>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
+  const { name, semaphore, settings } = group;
+  const free = Math.max(0, semaphore.slots - semaphore.holders.length);
+  const release = ({ machine, state }: Machine) =>
+    state !== "waits" && <Free {...{ machine, onChanged }} group={name} />;
+  const times =
+    settings.windows.length === 0 ? "at any time" : `${settings.windows.join(", ")} (${settings.timeZone})`;
+  const pause = settings.pauseMs > 0 ? `, ${secondsText(settings.pauseMs / 1_000)} apart` : "";
+  return (
+    <Card
+      title={name}
+      aside={
+        !readOnly && (
+          <div class="actions">
+            <GroupRules {...{ group, onChanged }} />
+            {semaphore.holders.length === 0 && <Delete {...{ group: name, onChanged }} />}
+          </div>
+        )
+      }
+    >
+      <p class="quiet inset">{`${free} of ${semaphore.slots} slots free, ${times}${pause}`}</p>
+      {machines.length === 0 && <Empty title="No machine reboots or waits" />}
+      {machines.length > 0 && (
+        <Table
+          label={`Machines of ${name}`}
+          rows={machines}
+          keyOf={({ machine }) => machine}
+          columns={[
+            { title: "Machine", cell: ({ machine }) => machine },
+            { title: "State", cell: stateOf },
+            ...(readOnly ? [] : [{ title: "", cell: release }]),
+          ]}
+        />
+      )}
+    </Card>
+  );
+}
+
+function stateOf({ state, sinceMs, reason }: Machine) {
+  const time = sinceMs === undefined ? "" : ` for ${secondsText((Date.now() - sinceMs) / 1_000)}`;
+  if (state === "overdue") return <Badge kind="bad">{`has not come back${time}`}</Badge>;
+  if (state === "reboots") return <Badge kind="accent">{`reboots${time}`}</Badge>;
+  return (
+    <span>
+      <Badge kind="quiet">{`waits${time}`}</Badge> {reason || "gets a slot when it asks again"}
+    </span>
+  );
+}
+
+interface ChangeProps {
+  readonly group: string;
+  readonly onChanged: () => void;
+}
+
+function Free({ group, machine, onChanged }: ChangeProps & { readonly machine: string }) {
+  return (
+    <AskFirst
+      label="Free…"
+      title={`Free the slot of ${machine}?`}
+      safe="Let it keep the slot"
+      action="Free the slot"
+      run={() => freeSlot(group, machine).then(onChanged)}
+    >
+      <p>
+        <strong>Another machine of {group} may then reboot.</strong> If {machine} is still away, one more is
+        away than you allow. Free it if the machine is gone for good, or is back and did not say so.
+      </p>
+    </AskFirst>
+  );
+}
+
+function Delete({ group, onChanged }: ChangeProps) {
+  return (
+    <AskFirst
+      label="Delete…"
+      title={`Delete the group ${group}?`}
+      safe="Keep the group"
+      action={`Delete ${group}`}
+      run={() => removeGroup(group).then(onChanged)}
+    >
+      <p>
+        <strong>Its rules and its history are lost</strong>, and its machines get no slot any more: they stay
+        without updates that need a reboot.
+      </p>
+    </AskFirst>
+  );
+}

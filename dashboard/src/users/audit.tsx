@@ -1,0 +1,56 @@
+import { useState } from "preact/hooks";
+import { prefixEnd, utf8 } from "../api/bytes.js";
+import { AuditList } from "../keys/who-changed.js";
+import { Card, Page } from "../parts/page.js";
+import type { AuditQuery } from "./audit-data.js";
+
+const everything: AuditQuery = { keys: undefined, user: "", all: false };
+
+/** Who did what, from the audit logs of all members. */
+export function Audit() {
+  const [query, setQuery] = useState(everything);
+  const search = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const fields = new FormData(event.currentTarget as HTMLFormElement);
+    const key = utf8(String(fields.get("key")));
+    const end = fields.has("prefix") ? prefixEnd(key) : new Uint8Array();
+    setQuery({
+      keys: key.length === 0 ? undefined : { key, end },
+      user: String(fields.get("user")),
+      all: fields.has("all"),
+    });
+  };
+  return (
+    <Page title="Audit" about="Who changed what, from the audit logs of all members.">
+      <Card title="Find">
+        <form class="row find" onSubmit={search}>
+          <input
+            type="search"
+            class="rest"
+            name="key"
+            aria-label="Key"
+            placeholder="A key, or its beginning"
+          />
+          <input name="user" aria-label="User" placeholder="Any user" autocomplete="off" />
+          <label class="row">
+            <input type="checkbox" name="prefix" defaultChecked />
+            All keys with this prefix
+          </label>
+          <label class="row">
+            <input type="checkbox" name="all" />
+            Include failed calls
+          </label>
+          <button type="submit" class="primary">
+            Search
+          </button>
+        </form>
+      </Card>
+      <Card title="Calls, the newest first">
+        <AuditList
+          key={JSON.stringify([query.user, query.all, query.keys?.key.join(), query.keys?.end.join()])}
+          query={query}
+        />
+      </Card>
+    </Page>
+  );
+}

@@ -1,0 +1,200 @@
+/** Roles and their permissions. */
+import { useState } from "preact/hooks";
+import { call } from "../api/gateway.js";
+import { Choice } from "../parts/choice.js";
+import { AskFirst, Question } from "../parts/dialog.js";
+import { DialogButton } from "../parts/dialog-button.js";
+import { Card } from "../parts/page.js";
+import { Empty } from "../parts/states.js";
+import { Table } from "../parts/table.js";
+import {
+  type Access,
+  keysText,
+  type Permission,
+  permissionFor,
+  permissionJson,
+  type Role,
+  type User,
+  type Users as UsersData,
+} from "./users-data.js";
+
+const accessTexts: Readonly<Record<Access, string>> = {
+  READ: "reads",
+  WRITE: "writes",
+  READWRITE: "reads and writes",
+};
+
+export function RoleCard({ data, readOnly, onChanged }: UsersCardProps) {
+  const holders = ({ name }: Role): readonly User[] => data.users.filter(({ roles }) => roles.includes(name));
+  const permissions = (role: Role) => (
+    <ul class="items">
+      {role.permissions.map((permission) => (
+        <li key={`${permission.access} ${keysText(permission)}`} class="actions">
+          <span>
+            {accessTexts[permission.access]} <code>{keysText(permission)}</code>
+          </span>
+          {!readOnly && <Revoke {...{ role, permission, onChanged }} holders={holders(role)} />}
+        </li>
+      ))}
+    </ul>
+  );
+  const actions = (role: Role) => (
+    <div class="actions">
+      <Grant {...{ role, onChanged }} />
+      <Delete {...{ role, onChanged }} holders={holders(role)} />
+    </div>
+  );
+  return (
+    <Card title="Roles" aside={!readOnly && <NewRole onChanged={onChanged} />}>
+      {data.roles.length === 0 && <Empty title="There are no roles" />}
+      {data.roles.length > 0 && (
+        <Table
+          label="Roles"
+          rows={data.roles}
+          keyOf={({ name }) => name}
+          columns={[
+            { title: "Role", sortBy: ({ name }) => name, cell: ({ name }) => name },
+            {
+              title: "What it allows",
+              cell: (role) => (role.name === "root" ? "everything" : permissions(role)),
+            },
+            ...(readOnly ? [] : [{ title: "", cell: actions }]),
+          ]}
+        />
+      )}
+    </Card>
+  );
+}
+
+type ChangedProps = Pick<UsersCardProps, "onChanged">;
+
+function NewRole(props: ChangedProps) {
+  return (
+    <DialogButton label="Add…">{(onClose) => <NewRoleForm {...props} onClose={onClose} />}</DialogButton>
+  );
+}
+
+function NewRoleForm({ onChanged, onClose }: ChangedProps & { readonly onClose: () => void }) {
+  const [name, setName] = useState("");
+  return (
+    <Question
+      title="Add a role"
+      action="Add"
+      isHarmless
+      isBlocked={name === ""}
+      run={async () => {
+        await call("auth/role/add", { name });
+        onChanged();
+      }}
+      onClose={onClose}
+    >
+      <label class="field">
+        Name of the role
+        <input value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
+      </label>
+    </Question>
+  );
+}
+
+interface RoleProps {
+  readonly role: Role;
+  readonly onChanged: () => void;
+}
+
+function Grant(props: RoleProps) {
+  return (
+    <DialogButton label="Grant…">{(onClose) => <GrantForm {...props} onClose={onClose} />}</DialogButton>
+  );
+}
+
+function GrantForm({ role, onChanged, onClose }: RoleProps & { readonly onClose: () => void }) {
+  const [access, setAccess] = useState<Access>("READ");
+  const [key, setKey] = useState("");
+  const [isPrefix, setPrefix] = useState(true);
+  return (
+    <Question
+      title={`Grant a permission to ${role.name}`}
+      action="Grant"
+      isHarmless
+      isBlocked={key === "" && !isPrefix}
+      run={async () => {
+        const perm = permissionJson(permissionFor(access, key, isPrefix));
+        await call("auth/role/grant", { name: role.name, perm });
+        onChanged();
+      }}
+      onClose={onClose}
+    >
+      <div class="form">
+        <Choice label="Access" options={accessTexts} value={access} onChange={setAccess} />
+        <label class="field">
+          {isPrefix ? "Keys that begin with (empty: all keys)" : "The key"}
+          <input value={key} onInput={({ currentTarget }) => setKey(currentTarget.value)} />
+        </label>
+        <label class="row">
+          <input
+            type="checkbox"
+            checked={!isPrefix}
+            onChange={({ currentTarget }) => setPrefix(!currentTarget.checked)}
+          />
+          Only this key
+        </label>
+      </div>
+    </Question>
+  );
+}
+
+type LossProps = RoleProps & { readonly holders: readonly User[] };
+
+function Revoke({ role, permission, holders, onChanged }: LossProps & { readonly permission: Permission }) {
+  const keys = keysText(permission);
+  return (
+    <AskFirst
+      label="Revoke…"
+      title={`Revoke this permission from ${role.name}?`}
+      safe="Keep the permission"
+      action="Revoke"
+      run={() => {
+        const { key, range_end } = permissionJson(permission);
+        return call("auth/role/revoke", { role: role.name, key, range_end }).then(onChanged);
+      }}
+    >
+      <p>
+        <Holders of={holders} /> no longer {accessTexts[permission.access].replace(/s\b/g, "")}{" "}
+        <code>{keys}</code>, from now on.
+      </p>
+    </AskFirst>
+  );
+}
+
+function Delete({ role, holders, onChanged }: LossProps) {
+  return (
+    <AskFirst
+      label="Delete…"
+      title={`Delete the role ${role.name}?`}
+      safe="Keep the role"
+      action={`Delete ${role.name}`}
+      run={() => call("auth/role/delete", { role: role.name }).then(onChanged)}
+    >
+      <p>
+        <Holders of={holders} /> lose at once what this role allows:{" "}
+        {role.permissions.length === 1 ? "1 permission" : `${role.permissions.length} permissions`}.
+      </p>
+    </AskFirst>
+  );
+}
+
+function Holders({ of: holders }: { readonly of: readonly User[] }) {
+  if (holders.length === 0) return <>Nobody has this role. Its later holders</>;
+  return (
+    <strong>
+      {holders.length === 1 ? "1 user" : `${holders.length} users`} (
+      {holders.map(({ name }) => name).join(", ")})
+    </strong>
+  );
+}
+
+export interface UsersCardProps {
+  readonly data: UsersData;
+  readonly readOnly: boolean;
+  readonly onChanged: () => void;
+}

@@ -1,0 +1,175 @@
+/** `backup`: shows and checks continuous backups. It needs no running member. */
+
+import { rmSync } from "node:fs";
+import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { durationFlag, textFlag } from "../../../base/go/flags.js";
+import { listRestorable, type SeriesRanges } from "../../../replication/backups/restorable-ranges.js";
+import {
+  type FoundRestore,
+  findRestore,
+  isRestoreFailure,
+  type Restored,
+} from "../../../replication/backups/restore.js";
+import type { RestorePoint, RoughInterval } from "../../../replication/backups/rough-times.js";
+import { isDatedAhead } from "../../../storage/backups/backup-files.js";
+import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
+import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
+import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { log, loggerOf } from "../../global-flags.js";
+import type { Rows } from "../../printers/printable.js";
+import { loadPrinter } from "../../printers/printer.js";
+
+/** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
+const usualAgeMsMax = 3_600_000;
+const ageTexts = {
+  old: {
+    error: "that is older than --max-age",
+    warning: "the backups end more than an hour ago, so later writes are missing",
+  },
+  ahead: {
+    error: "that is in the future, so its age is unknown; check the clocks of this host and of the members",
+    warning: "the backups end in the future, so their age is unknown",
+  },
+};
+
+const listCommand: Subcommand = {
+  use: "list <directory or URL>",
+  summary: "Shows which revisions and times can be restored, and each gap",
+  description: `Shows which revisions and times can be restored, each gap, and where the times of writes are known only roughly.
+It needs no private key, and does not check the content of objects.
+
+$ quorate backup list s3://bucket/prefix`,
+  async run(context) {
+    const location = onlyArgument(context.positional, "backup list requires one directory or URL");
+    const print = await printerOf(context);
+    const all = await listRestorable(location, Date.now()).catch(explain);
+    if (all.length === 0) throw failure(`${location} has no backup that can be restored`);
+    const header = ["backups", "from", "revision", "to", "revision", "note"];
+    print({ header, rows: all.flatMap(rowsOf) }, { series: all.map(dataOf) });
+  },
+};
+
+const verifyCommand: Subcommand = {
+  use: "verify [options] <directory or URL>",
+  summary: "Restores the newest state into a temporary directory, and checks its hash",
+  description: `Restores the newest state into a temporary directory, and compares its keys with the hashes that the cluster has recorded.
+Exits with status 1 if they differ, if there is no hash, if a part of the log is missing, or if the state is older than --max-age.
+The backups of an idle cluster do not age. TMPDIR needs twice the size of the store.
+
+$ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
+  flags: [
+    textFlag("backup-identity-file", "file with the age private keys of encrypted backups"),
+    durationFlag("max-age", 0, "fail if the backups end longer ago than this (default: only warn, after 1h)"),
+  ],
+  async run(context) {
+    const { positional, flags, host } = context;
+    const location = onlyArgument(positional, "backup verify requires one directory or URL");
+    const print = await printerOf(context);
+    const options = {
+      identityFile: flags.string("backup-identity-file"),
+      logger: loggerOf(host),
+      checksHashes: true,
+    };
+    const ageMsMax = flags.durationMs("max-age");
+    if (ageMsMax < 0) throw badArguments("--max-age must not be negative");
+    const startedMs = Date.now();
+    backupThread.sizeForCommand();
+    const found = await findRestore(location, { kind: "newest" }, options).catch(explain);
+    const state = await restoreAndDelete(found, host.untilInterrupted()).catch(explain);
+    const { verified } = state;
+    const restored = `revision ${state.revision} of ${pointOf(state).time} was restored`;
+    if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);
+    if (verified === undefined)
+      throw failure(`${restored}, but the cluster has recorded no hash since its last snapshot`);
+    const isAhead = isDatedAhead(state.timeMs, Date.now());
+    if (isAhead || startedMs - state.timeMs > (ageMsMax || usualAgeMsMax)) {
+      const { error, warning } = ageTexts[isAhead ? "ahead" : "old"];
+      if (ageMsMax > 0) throw failure(`${restored}, but ${error}`);
+      log(host, "warn", warning, pointOf(state));
+    }
+    const header = ["restored to", "revision", "verified hash", "at revision"];
+    const row = [...cellsOf(state), String(verified.hash), String(verified.hashRevision)];
+    print({ header, rows: [row] }, { ...pointOf(state), ...verified });
+  },
+};
+
+export const backupCommand: CommandSpec = {
+  use: "backup <subcommand>",
+  children: subcommands(listCommand, verifyCommand),
+};
+
+/** The directory has decrypted data, so it also goes after Ctrl-C. */
+async function restoreAndDelete(found: FoundRestore, interrupted: AbortSignal): Promise<Restored> {
+  const dataDir = await mkdtemp(join(tmpdir(), "quorate-verify-"));
+  const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
+  interrupted.addEventListener("abort", () => {
+    remove();
+    process.exit(ExitCode.Interrupted);
+  });
+  const [name, peerUrl] = ["verify", "http://127.0.0.1:2380"];
+  const cluster = {
+    initialCluster: `${name}=${peerUrl}`,
+    initialClusterToken: name,
+    advertisePeerUrls: [peerUrl],
+  };
+  return found
+    .restore({ ...cluster, name, dataDir, walDir: undefined, revisionBump: 0, skipHashCheck: false })
+    .finally(remove);
+}
+
+function rowsOf({ location, isDefault, ranges }: SeriesRanges): Rows["rows"] {
+  return ranges.flatMap(({ from, to, gap, rough }, at) => {
+    const notes = [
+      ...(isDefault && at === ranges.length - 1 ? ["restored by default"] : []),
+      ...(gap === undefined ? [] : [`then a gap: ${gap}`]),
+    ];
+    // The last row is the newest state.
+    return [
+      ...rough.map((part) => [
+        location,
+        ...cellsOf(part.from),
+        ...cellsOf(part.to),
+        "times in this part are rough",
+      ]),
+      [location, ...cellsOf(from), ...cellsOf(to), notes.join("; ")],
+    ];
+  });
+}
+
+function dataOf({ location, isDefault, clusterId, snapshots, ranges }: SeriesRanges) {
+  return {
+    location,
+    isDefault,
+    clusterId: clusterId?.toString(16),
+    snapshots: snapshots.map(({ path, isEncrypted, ...point }) => ({ path, isEncrypted, ...pointOf(point) })),
+    ranges: ranges.map((range) => ({ ...endsOf(range), gap: range.gap, rough: range.rough.map(endsOf) })),
+  };
+}
+
+function endsOf({ from, to }: RoughInterval) {
+  return { from: pointOf(from), to: pointOf(to) };
+}
+
+/** As `--to-time` and `--to-revision` take them. */
+function pointOf({ timeMs, revision }: RestorePoint) {
+  return { time: new Date(timeMs).toISOString(), revision };
+}
+
+function cellsOf(point: RestorePoint): readonly string[] {
+  return Object.values(pointOf(point)).map(String);
+}
+
+async function printerOf({ host, flags }: CommandContext): Promise<(rows: Rows, data: object) => void> {
+  const printer = await loadPrinter(flags.string("write-out"), false, (text) => host.out(text));
+  return (rows, data) => printer.print({ kind: "rows", ...rows, data });
+}
+
+function explain(error: unknown): never {
+  throw isRestoreFailure(error) ? failure(error.message) : error;
+}
+
+function failure(text: string): CliFailure {
+  return new CliFailure(ExitCode.Error, text);
+}

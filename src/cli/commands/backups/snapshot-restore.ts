@@ -1,0 +1,135 @@
+/** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
+
+import { statSync } from "node:fs";
+import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { formatId } from "../../../member/ids.js";
+import { parseLocation } from "../../../replication/backups/choose-series.js";
+import type { RestoreTarget } from "../../../replication/backups/find-state.js";
+import { findRestore, isRestoreFailure } from "../../../replication/backups/restore.js";
+import {
+  type RestoredCluster,
+  type RestoreFlags,
+  restoreMember,
+} from "../../../server/data-dir/restore-member.js";
+import { dataDirOf, separateWalDirOf } from "../../../server/flags/data-dir-flag.js";
+import { isUrl } from "../../../storage/backups/object-store.js";
+import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
+import type { CommandSpec } from "../../command.js";
+import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { log, loggerOf } from "../../global-flags.js";
+import { refuseOwnDataDir, withSnapshotFile } from "../../snapshot-file.js";
+
+/** Revisions stay far below 2^53, up to which numbers are exact. */
+const revisionBumpMax = 2 ** 52;
+
+export const snapshotRestoreCommand: CommandSpec = {
+  use: "restore <filename, backup directory or URL> --data-dir {output dir} [options]",
+  examples: `  # The only member of a new cluster
+  etcdutl snapshot restore backup.db --data-dir default.etcd
+
+  # One of three members. Use the same file, --initial-cluster and token for each
+  etcdutl snapshot restore backup.db --name m1 --data-dir m1.etcd --initial-advertise-peer-urls http://10.0.0.1:2380 \\
+    --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
+
+  # From the directory of --backup-dir: the newest state, the state before revision 1001, or that of a moment
+  etcdutl snapshot restore /mnt/backups --data-dir default.etcd
+  etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-revision 1000
+  etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-time 2026-12-19T18:04:05Z
+
+  # From an encrypted bucket
+  etcdutl snapshot restore s3://bucket/prefix --backup-identity-file key.txt --data-dir default.etcd
+
+  # If it has the backups of several clusters: one of the series that the command then lists
+  etcdutl snapshot restore '/mnt/backups#5f0c2a9e41d7b386' --data-dir default.etcd`,
+  flags: [
+    textFlag("data-dir", "the new data directory (default: the name and .etcd)"),
+    textFlag("wal-dir", "directory of the write-ahead log (default: in the data directory)"),
+    textFlag("name", "name of the member", "default"),
+    textFlag("initial-cluster", "all members, as name=URL,name=URL", "default=http://localhost:2380"),
+    textFlag("initial-cluster-token", "token of the new cluster", "etcd-cluster"),
+    textFlag("initial-advertise-peer-urls", "peer URLs of the member", "http://localhost:2380"),
+    switchFlag("skip-hash-check", "accept a file without its SHA-256, such as the copy of a database"),
+    intFlag("bump-revision", "add this to the revision"),
+    switchFlag(
+      "mark-compacted",
+      "count everything before the new revision as compacted (required with --bump-revision)",
+    ),
+    intFlag("to-revision", "restore the state before the next revision"),
+    textFlag(
+      "to-time",
+      "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z",
+    ),
+    textFlag("backup-identity-file", "file with the age private keys for encrypted backups"),
+    intFlag("initial-memory-map-size", "ignored: files are not mapped into memory"),
+  ],
+  async run({ flags, host, positional }) {
+    const path = onlyArgument(positional, "snapshot restore requires exactly one argument");
+    const revisionBump = Number(flags.int("bump-revision"));
+    if (revisionBump < 0 || revisionBump > revisionBumpMax) {
+      throw badArguments(`--bump-revision is not between 0 and ${revisionBumpMax}`);
+    }
+    if (revisionBump > 0 !== flags.bool("mark-compacted")) {
+      throw badArguments("--mark-compacted required if --revision-bump > 0");
+    }
+    const name = flags.string("name");
+    const values = { text: (flag: string) => flags.string(flag) };
+    const dataDir = dataDirOf(values);
+    const fields = { path, "data-dir": dataDir };
+    const member: RestoreFlags = {
+      name,
+      dataDir,
+      walDir: separateWalDirOf(values),
+      initialCluster: flags.string("initial-cluster"),
+      initialClusterToken: flags.string("initial-cluster-token"),
+      advertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
+      revisionBump,
+      skipHashCheck: flags.bool("skip-hash-check"),
+    };
+    const until = targetOf(flags);
+    refuseOwnDataDir(path);
+    // A URL is printed only once it is known to have no password.
+    log(host, "info", "restoring snapshot", isUrl(path) ? { "data-dir": dataDir } : fields);
+    let cluster: RestoredCluster;
+    try {
+      if (isUrl(path) || isDirectory(parseLocation(path).directory)) {
+        const options = { identityFile: flags.string("backup-identity-file"), logger: loggerOf(host) };
+        backupThread.sizeForCommand();
+        cluster = await (await findRestore(path, until, options)).restore(member);
+      } else if (until.kind === "newest")
+        cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
+      else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");
+    } catch (error) {
+      throw isRestoreFailure(error) ? new CliFailure(ExitCode.Error, error.message) : error;
+    }
+    for (const { id, peerUrls } of cluster.members) {
+      log(host, "info", "added member", {
+        "cluster-id": formatId(cluster.clusterId),
+        "added-peer-id": formatId(id),
+        "added-peer-peer-urls": peerUrls,
+      });
+    }
+    log(host, "info", "restored snapshot", { ...fields, revision: cluster.revision });
+  },
+};
+
+/** Errors: CliFailure. */
+function targetOf(flags: FlagValues): RestoreTarget {
+  const revision = Number(flags.int("to-revision"));
+  const time = flags.string("to-time");
+  if (time !== "" && flags.changed("to-revision"))
+    throw badArguments("--to-revision and --to-time exclude each other");
+  if (flags.changed("to-revision")) {
+    if (revision < 1) throw badArguments("--to-revision must be at least 1");
+    return { kind: "revision", revision };
+  }
+  if (time === "") return { kind: "newest" };
+  const timeMs = /^[^T]*T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
+  if (Number.isNaN(timeMs))
+    throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
+  return { kind: "time", timeMs };
+}
+
+/** A path that does not exist is reported as a missing file. */
+function isDirectory(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+}

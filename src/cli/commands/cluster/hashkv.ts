@@ -1,0 +1,23 @@
+/** `hashkv`: prints the hash of the keys in a snapshot, which `endpoint hashkv` prints for a running member. */
+import { intFlag } from "../../../base/go/flags.js";
+import { snapshotHash } from "../../../storage/etcd/snapshot-hash.js";
+import type { CommandSpec } from "../../command.js";
+import { CliFailure, ExitCode } from "../../failure.js";
+import { printFromFile } from "../../snapshot-file.js";
+
+export const hashKvCommand: CommandSpec = {
+  use: "hashkv <filename>",
+  flags: [intFlag("rev", "hash up to this revision (0: the latest)")],
+  async run(context) {
+    const { positional, flags } = context;
+    const [path] = positional;
+    if (path === undefined || positional.length !== 1) {
+      throw new CliFailure(ExitCode.Error, `accepts 1 arg(s), received ${positional.length}`);
+    }
+    const revision = Number(flags.int("rev"));
+    await printFromFile(context, path, (file) => ({
+      kind: "fileHash",
+      result: snapshotHash(file, revision),
+    }));
+  },
+};

@@ -1,0 +1,157 @@
+/** `top`: shows how the cluster does, as the first screen of the dashboard. */
+
+import { durationFlag, switchFlag } from "../../../base/go/flags.js";
+import { escapeControls } from "../../../base/text/printed-text.js";
+import { pause } from "../../../base/timers.js";
+import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
+import type { Problem } from "../../../diagnosis/cluster-view.js";
+import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
+import { automaticChanges } from "../../../diagnosis/membership.js";
+import { problemsOf } from "../../../diagnosis/problems.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
+import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+import type { Session } from "../../session.js";
+import { plainTable, problemText } from "../../top/plain-table.js";
+import { showTop } from "../../top/show.js";
+import { waitingProblems } from "../../top/waiting-problems.js";
+
+const intervalSeconds = 2;
+const intervalMsMin = 200;
+/** Rates need two looks. */
+const measuredMs = 1_000;
+
+export const topCommand: CommandSpec = {
+  use: "top [options]",
+  description: `Shows the members with their load, what is wrong now, and what to do about it. '?' lists the keys, 'q' quits.
+
+Into a file or a pipe, it prints one table.`,
+  flags: [
+    switchFlag("once", "print one table"),
+    durationFlag("interval", intervalSeconds, "refresh interval; into a pipe, prints a new table each time"),
+  ],
+  reportsLogIn: true,
+  drawsScreen: true,
+  async run(context) {
+    const { host, flags } = context;
+    const intervalMs = flags.durationMs("interval");
+    if (intervalMs < intervalMsMin) throw badArguments(`--interval must be at least ${intervalMsMin}ms`);
+    const session = await context.session();
+    await logIn(session);
+    const interrupted = host.untilInterrupted();
+    const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
+    const { screen } = host;
+    if (screen !== undefined && !flags.bool("once")) {
+      await showTop(host, screen, { intervalMs, look: (signal) => reader.read(signal), interrupted });
+      return;
+    }
+    const repeats = flags.changed("interval") && !flags.bool("once");
+    await printTables(context, reader, { interrupted, repeatMs: repeats ? intervalMs : undefined });
+  },
+};
+
+/** `why`: the answer of `top` in words. */
+export const whyCommand: CommandSpec = {
+  use: "why",
+  description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
+member that lags or is unreachable, a full store. It measures for a second. Works without a majority.
+
+It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.`,
+  reportsLogIn: true,
+  async run({ host, session: open }) {
+    const session = await open();
+    const interrupted = host.untilInterrupted();
+    try {
+      const found = await diagnose(session, interrupted);
+      const [problems, advice] = [found.problems.map(escaped), checklistAdvice(found.members).map(escaped)];
+      const changes = automaticChanges(found.members).map((change) => escapeControls(change));
+      const rows = [
+        ...problems.map((problem) => [problem.text, problem.advice]),
+        ...changes.map((change) => [`Automatic change: ${change}`, ""]),
+        ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
+      ];
+      if (session.printer.format === "simple")
+        host.out(problemText(found.problems) + changesText(changes) + adviceText(advice));
+      else
+        session.printer.print({
+          kind: "rows",
+          header: ["problem", "advice"],
+          rows,
+          data: { problems, advice, ...(changes.length > 0 && { changes }) },
+        });
+    } catch (error) {
+      if (interrupted.aborted) return;
+      throw error instanceof CliFailure ? error : new CliFailure(ExitCode.Error, failureText(error));
+    }
+  },
+};
+
+async function diagnose(
+  session: Session,
+  signal: AbortSignal,
+): Promise<Pick<TopView, "members"> & { readonly problems: readonly Problem[] }> {
+  const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
+  let first: TopView;
+  try {
+    await logIn(session);
+    first = await reader.read(signal);
+  } catch (error) {
+    const problems = await waitingProblems(session, session.endpoints, { timeoutMs: measuredMs, signal });
+    if (problems.length === 0) throw error;
+    return { problems, members: [] };
+  }
+  const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));
+  const all = [...session.endpoints, ...first.members.flatMap(({ urls }) => urls)];
+  const others = all.filter((url) => !answering.includes(url));
+  const [waiting] = await Promise.all([
+    waitingProblems(session, others, { timeoutMs: measuredMs, signal }),
+    pause(measuredMs, signal),
+  ]);
+  signal.throwIfAborted();
+  const view = await reader.read(signal);
+  return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
+}
+
+function escaped({ text, advice }: Problem): Problem {
+  return { text: escapeControls(text), advice: escapeControls(advice) };
+}
+
+function changesText(changes: readonly string[]): string {
+  return changes.length === 0 ? "" : `\nAutomatic changes:\n${changes.map((line) => `- ${line}\n`).join("")}`;
+}
+
+/** Only the lines of problems begin with "!", so that scripts can count them. */
+function adviceText(items: readonly Problem[]): string {
+  const lines = items.map(({ text, advice }) => `- ${text}\n  ${advice}\n`);
+  return lines.length === 0 ? "" : `\nAdvice for production:\n${lines.join("")}`;
+}
+
+/** People run `top` when something is wrong, and this may be what they see first. */
+async function logIn(session: Session): Promise<void> {
+  try {
+    await session.logIn();
+  } catch (error) {
+    if (!(error instanceof CliFailure && error.message.includes("deadline exceeded"))) throw error;
+    const advice =
+      "To log in, a majority of the members must run. A client certificate works without one, and the log of each member says what it waits for";
+    throw new CliFailure(error.exitCode, `${error.message}. ${advice}`);
+  }
+}
+
+async function printTables(
+  { host }: CommandContext,
+  reader: ClusterReader,
+  { interrupted, repeatMs }: { readonly interrupted: AbortSignal; readonly repeatMs: number | undefined },
+): Promise<void> {
+  const wait = (ms: number): Promise<void> => pause(ms, interrupted);
+  try {
+    await reader.read(interrupted);
+    await wait(measuredMs);
+    while (!interrupted.aborted) {
+      host.out(plainTable(await reader.read(interrupted)));
+      if (repeatMs === undefined) return;
+      await wait(repeatMs);
+    }
+  } catch (error) {
+    if (!interrupted.aborted) throw new CliFailure(ExitCode.Error, failureText(error));
+  }
+}

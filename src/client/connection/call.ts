@@ -1,0 +1,187 @@
+/** Sends one call on one channel and converts its errors, abort signal and deadline for this client. */
+
+import { onAbort } from "../../base/async/on-abort.js";
+import { setTimeout } from "../../base/timers.js";
+import type { CallEvents } from "../../http2/client/client.js";
+import { RpcStatus, StatusCode } from "../../http2/rpc.js";
+import {
+  AuthError,
+  authProblemOf,
+  ClosedError,
+  canceledBy,
+  GrpcCode,
+  QuorateClientError,
+  unsent,
+} from "../errors.js";
+import { withJson } from "../json.js";
+import type { CallOptions } from "../options.js";
+import { toClientError } from "./call-error.js";
+import type { CallTarget, SentCall } from "./call-target.js";
+import type { DuplexHandlers, DuplexStream } from "./connection.js";
+import type { ClientMethod } from "./method.js";
+
+/** Returns the time at which a call ends. Errors: `QuorateClientError` InvalidArgument for NaN. */
+export function deadlineAfter(timeoutMs: number): number {
+  if (Number.isNaN(timeoutMs))
+    throw unsent(GrpcCode.InvalidArgument, "the timeout of a call is not a number");
+  return performance.now() + timeoutMs;
+}
+
+/** Settles as `shared`, or ends at the deadline or abort signal of one call. Other calls may continue to wait for it. */
+export function awaitWithin<Result>(
+  shared: Promise<Result>,
+  deadlineMs: number,
+  signal: CallOptions["signal"],
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const waitMs = Math.max(0, deadlineMs - performance.now());
+    const onDeadline = (): void => reject(unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
+    const timer = setTimeout(onDeadline, waitMs);
+    const stopListening = onAbort(signal, () => reject(canceledBy(signal)));
+    shared.then(resolve, reject).finally(() => {
+      clearTimeout(timer);
+      stopListening();
+    });
+  });
+}
+
+/** The time that is left, for the transport. */
+function timeLeft(deadlineMs: number): number | undefined {
+  return deadlineMs === Infinity ? undefined : deadlineMs - performance.now();
+}
+
+export async function sendUnary<Request, Response>(
+  method: ClientMethod<Request, Response>,
+  request: Request,
+  { target, deadlineMs, signal, sendBytesMax }: SentCall & { readonly sendBytesMax: number },
+): Promise<Response> {
+  if (signal?.aborted === true) throw canceledBy(signal);
+  const bytes = encoded(method, request);
+  if (bytes.length > sendBytesMax) {
+    const text = `trying to send message larger than max (${bytes.length} vs. ${sendBytesMax})`;
+    throw unsent(GrpcCode.ResourceExhausted, text);
+  }
+  const { channel, metadata } = target;
+  const timeoutMs = timeLeft(deadlineMs);
+  try {
+    const answer = await channel.grpc!.unary(method.path, bytes, { timeoutMs, metadata, signal });
+    return withJson(method.decode(answer));
+  } catch (error) {
+    if (!(error instanceof RpcStatus)) throw error;
+    throw toClientError(error, method, { target, deadlineMs, signal }, bytes.length);
+  }
+}
+
+function encoded<Request>(
+  { encode }: Pick<ClientMethod<Request, never>, "encode">,
+  request: Request,
+): Uint8Array {
+  try {
+    return encode(request);
+  } catch (error) {
+    if (error instanceof QuorateClientError) throw error;
+    throw unsent(GrpcCode.Internal, `the request cannot be encoded: ${(error as Error).message}`, error);
+  }
+}
+
+/** Errors: RpcStatus, which ends the call. */
+function decoded<Response>(
+  { decode }: Pick<ClientMethod<never, Response>, "decode">,
+  bytes: Uint8Array,
+): Response {
+  try {
+    return decode(bytes);
+  } catch (error) {
+    throw new RpcStatus(StatusCode.Internal, `the answer cannot be decoded: ${(error as Error).message}`);
+  }
+}
+
+/** `openStreams` holds a function that ends the stream when the client closes. */
+export async function* openStream<Request, Response>(
+  method: ClientMethod<Request, Response>,
+  request: Request,
+  call: SentCall,
+  openStreams: Set<() => void>,
+): AsyncGenerator<Response, void, undefined> {
+  const { target, deadlineMs, signal } = call;
+  const received: Uint8Array[] = [];
+  let status: RpcStatus | undefined;
+  let wake = (): void => {};
+  const events: CallEvents = {
+    onMessage(bytes) {
+      received.push(bytes);
+      stream.pause();
+      wake();
+    },
+    onDrain() {},
+    onEnd(end) {
+      status = end;
+      wake();
+    },
+  };
+  const bytes = encoded(method, request);
+  const stream = target.channel.grpc!.openStream(method.path, target.metadata, events, timeLeft(deadlineMs));
+  const cancel = (): void => stream.cancel();
+  openStreams.add(cancel);
+  const stopListening = onAbort(signal, cancel);
+  stream.write(bytes);
+  stream.end();
+  try {
+    for (;;) {
+      const next = received.shift();
+      if (next !== undefined) yield withJson(method.decode(next));
+      else if (status === undefined) {
+        stream.resume();
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      } else if (status.code === StatusCode.Ok) return;
+      // Only reads have streams of answers, and they need no size.
+      else throw toClientError(status, method, call, 0);
+    }
+  } finally {
+    openStreams.delete(cancel);
+    stopListening();
+    cancel();
+  }
+}
+
+/**
+ * Opens a bidirectional stream. While it is open, `openStreams` holds a function that ends it when the client
+ * closes.
+ */
+export function openDuplex<Request, Response>(
+  method: ClientMethod<Request, Response>,
+  target: CallTarget,
+  openStreams: Set<() => void>,
+  handlers: DuplexHandlers<Response>,
+): Pick<DuplexStream<Request>, "send" | "cancel"> {
+  let isOver = false;
+  const finish = (error: QuorateClientError | undefined): void => {
+    if (isOver) return;
+    isOver = true;
+    openStreams.delete(onClose);
+    stream.cancel();
+    if (error !== undefined) handlers.onEnd(error);
+  };
+  const onClose = (): void => finish(new ClosedError());
+  const stream = target.channel.grpc!.openStream(method.path, target.metadata, {
+    onMessage: (bytes) => {
+      if (!isOver) handlers.onMessage(decoded(method, bytes));
+    },
+    onDrain: () => {},
+    onEnd({ code, message }) {
+      const { name } = target.channel.endpoint;
+      const problem = authProblemOf(message);
+      if (code === StatusCode.Ok) {
+        finish(new QuorateClientError(GrpcCode.Unavailable, "the server ended the stream", false, name));
+      } else if (problem === undefined) finish(new QuorateClientError(code, message, false, name));
+      else finish(new AuthError(code, message, name, problem));
+    },
+  });
+  openStreams.add(onClose);
+  return {
+    send: (request) => void (isOver || stream.write(method.encode(request))),
+    cancel: () => finish(undefined),
+  };
+}

@@ -1,0 +1,60 @@
+/** What the services of a client need of its connection. `GrpcConnection` is the real one. */
+import type { AuthProblem, QuorateClientError } from "../errors.js";
+import type { EndpointCallOptions } from "../options.js";
+import type { ClientMethod } from "./method.js";
+
+/** The interface on which the service classes (`Kv`, `Leases`, …) are built. */
+export interface Connection {
+  /** Default deadline of a unary call in ms. */
+  readonly callMs: number;
+  /** Sends one request and resolves with its response. Errors: `QuorateClientError`. */
+  unary<Request, Response>(
+    method: ClientMethod<Request, Response>,
+    request: Request,
+    options: EndpointCallOptions,
+  ): Promise<Response>;
+  /**
+   * Yields the responses as they arrive. Flow control stops the server while the caller does not read.
+   * Leaving the loop cancels the call.
+   */
+  serverStream<Request, Response>(
+    method: ClientMethod<Request, Response>,
+    request: Request,
+    options: EndpointCallOptions,
+  ): AsyncIterable<Response>;
+  /**
+   * Opens a bidirectional stream at the current endpoint. The server ends it when its member has no leader.
+   * It is never reopened automatically. Errors: `QuorateClientError` if no endpoint accepts the stream.
+   */
+  duplex<Request, Response>(
+    method: ClientMethod<Request, Response>,
+    handlers: DuplexHandlers<Response>,
+  ): Promise<DuplexStream<Request>>;
+  /** Fetches a token now instead of at the first call. Errors: `QuorateClientError`. */
+  logIn(): Promise<void>;
+  /** Calls `listener` when long-lived streams should move to the endpoint that is current now. */
+  onMove(listener: () => void): void;
+  close(): Promise<void>;
+}
+
+export interface DuplexHandlers<Response> {
+  onMessage(response: Response): void;
+  /**
+   * Called once when the stream ends, but not after `cancel`. An end without an error is reported as
+   * `Unavailable`.
+   */
+  onEnd(error: QuorateClientError): void;
+}
+
+export interface DuplexStream<Request> {
+  send(request: Request): void;
+  /** Ends the stream immediately. */
+  cancel(): void;
+  /** Makes later calls use another endpoint than this stream. */
+  leaveEndpoint(): void;
+  /**
+   * Makes later calls use another token than this stream, whose requests the server refused for this reason. Returns false if
+   * no other token can be fetched, or if it would not help.
+   */
+  renewToken(problem: AuthProblem): boolean;
+}

@@ -1,0 +1,112 @@
+/** The connection to one endpoint. It is made when a call needs it, and again after it was lost. */
+import { backoffMs } from "../../base/backoff.js";
+import { pause } from "../../base/timers.js";
+import type { GrpcChannel, GrpcChannelOptions, GrpcChannelSettings } from "../../http2/client/client.js";
+import { HandshakeError } from "../../http2/client/client-connect.js";
+import { RpcStatus } from "../../http2/rpc.js";
+import { clientLimits } from "../limits.js";
+import { type ConnectFailure, connectFailure } from "./connect-failure.js";
+import type { ParsedEndpoint } from "./endpoint.js";
+import { connectOptions, type TlsSettings } from "./tls-settings.js";
+
+/** What the client needs of one connection. */
+export type Transport = Pick<GrpcChannel, "closed" | "unary" | "openStream" | "drain">;
+
+/** Makes a connection: `connectGrpc`, or the simulator. */
+export type Dial = (options: GrpcChannelOptions) => Promise<Transport>;
+
+export interface DatedFailure extends ConnectFailure {
+  readonly atMs: number;
+  readonly error: unknown;
+}
+
+export class EndpointChannel {
+  /** The latest connection. It refuses calls once it is closed. */
+  grpc: Transport | undefined;
+  /** Why the latest attempt that is over failed; undefined if it succeeded, or if the server did not answer. */
+  failure: DatedFailure | undefined;
+  private attempt: Promise<void> | undefined;
+  /** Attempts that failed since the last connection. */
+  private failures = 0;
+  private startedMs = 0;
+  /** The server took the connection of the latest attempt. */
+  private wasReached = false;
+  private readonly closing = new AbortController();
+
+  constructor(
+    readonly endpoint: ParsedEndpoint,
+    /** Undefined: plain TCP. */
+    private readonly tls: TlsSettings | undefined,
+    private readonly settings: Omit<GrpcChannelSettings, "tls">,
+    private readonly dial: Dial,
+  ) {}
+
+  get isReady(): boolean {
+    return this.grpc?.closed === false;
+  }
+
+  /** Says why there is no connection. */
+  get problem(): string {
+    const { name } = this.endpoint;
+    if (this.failure !== undefined) return this.failure.text;
+    return this.wasReached ? `${name} takes connections but does not answer` : `no answer from ${name}`;
+  }
+
+  /**
+   * Tries once to connect, after a pause if the last attempts failed. Callers share the attempt. It continues if they give up, so that
+   * calls with a short deadline reach a slow server in the end. Never rejects.
+   */
+  connect(): Promise<void> {
+    this.attempt ??= this.tryOnce().finally(() => {
+      this.attempt = undefined;
+    });
+    return this.attempt;
+  }
+
+  /** Ends an attempt to connect. Calls that are running continue. */
+  close(): void {
+    this.closing.abort();
+    this.grpc?.drain();
+  }
+
+  private async tryOnce(): Promise<void> {
+    const leftMs = this.startedMs + pauseMs(this.failures) - performance.now();
+    if (leftMs > 0) await pause(leftMs, undefined, false);
+    const { signal } = this.closing;
+    if (signal.aborted) return;
+    this.startedMs = performance.now();
+    this.wasReached = false;
+    const { address, name } = this.endpoint;
+    const tls = this.tls?.get();
+    try {
+      this.grpc = await this.dial({
+        ...this.settings,
+        ...address,
+        tls: tls && connectOptions(tls, "path" in address ? "localhost" : address.host),
+        signal,
+        onReached: () => {
+          this.wasReached = true;
+        },
+      });
+      // A server that is stopping may say so at once.
+      this.failures = this.isReady ? 0 : this.failures + 1;
+      this.failure = undefined;
+      if (signal.aborted) this.grpc.drain();
+    } catch (error) {
+      if (signal.aborted) return;
+      this.failures++;
+      const isLate = error instanceof RpcStatus && !(error instanceof HandshakeError);
+      const hasCertificate = tls?.options.certPem !== undefined;
+      const failure = connectFailure(name, error as Error, tls && { hasCertificate });
+      this.failure = isLate ? undefined : { ...failure, atMs: performance.now(), error };
+    }
+  }
+}
+
+/** From the start of an attempt to that of the next one. Random by ±20 %, so that clients do not all come at once. */
+function pauseMs(failures: number): number {
+  if (failures === 0) return 0;
+  const { clientReconnectPauseMs: firstMs, clientReconnectPauseMsMax: msMax } = clientLimits;
+  const meanMs = backoffMs({ firstMs, msMax, factor: 1.6 }, failures - 1);
+  return meanMs * (0.8 + 0.4 * Math.random());
+}

@@ -1,0 +1,196 @@
+import { setTimeout, type Timer } from "../../base/timers.js";
+import {
+  AuthError,
+  type AuthProblem,
+  ClosedError,
+  GrpcCode,
+  isClientError,
+  isOverload,
+  learnerText,
+  QuorateClientError,
+  refusingRole,
+  TlsError,
+} from "../errors.js";
+import { clientLimits } from "../limits.js";
+import type { Connection, DuplexStream } from "./connection.js";
+import type { ClientMethod } from "./method.js";
+
+export interface ReconnectingStreamUser<Request, Response> {
+  /** A new stream is open. Requests sent on earlier streams are no longer valid. */
+  onOpen(send: (request: Request) => void): void;
+  /** `stream`: its number. An earlier one than the current was left by `giveUp`, and no later one has answered. */
+  onMessage(response: Response, stream: number): void;
+  /** The stream broke. It reopens after a pause. */
+  onBroken(error: QuorateClientError): void;
+  /** The stream failed with an error that reopening does not solve. `start` tries again. */
+  onFailed(error: QuorateClientError): void;
+}
+
+/**
+ * Codes after which another endpoint or a later attempt may succeed. A stream that ends without an error counts as
+ * `Unavailable`. A stream has no deadline, but the login before it has one: without a leader, it gets no answer.
+ */
+const transientCodes: readonly number[] = [
+  GrpcCode.Unavailable,
+  GrpcCode.Internal,
+  GrpcCode.Canceled,
+  GrpcCode.DeadlineExceeded,
+];
+
+/** True if this member is not the one to ask: it has no vote, or another cluster accepts the writes. */
+function isWrongMember(error: QuorateClientError): boolean {
+  return (
+    refusingRole(error.message) !== undefined ||
+    isClientError(error, GrpcCode.FailedPrecondition, learnerText)
+  );
+}
+
+/** True if another endpoint or a later attempt may succeed. */
+export function isTransient(error: unknown): error is QuorateClientError {
+  if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
+  return transientCodes.includes(error.code) || isOverload(error) || isWrongMember(error);
+}
+
+export class ReconnectingStream<Request, Response> {
+  private state: "stopped" | "opening" | "open" | "pausing" = "stopped";
+  private stream: DuplexStream<Request> | undefined;
+  /** The streams before `stream` by their generation, until it has answered: their members may only be slow. */
+  private readonly slow = new Map<number, DuplexStream<Request>>();
+  /** False until the first stream is open. */
+  private hasOpened = false;
+  /** Consecutive failures without a response in between. */
+  private failures = 0;
+  /** Distinguishes callbacks of the current stream from those of older ones. */
+  private generation = 0;
+  private pauseTimer: Timer | undefined;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly method: ClientMethod<Request, Response>,
+    private readonly user: ReconnectingStreamUser<Request, Response>,
+  ) {
+    // Move to the endpoint that the connection now prefers.
+    connection.onMove(() => this.reopen());
+  }
+
+  /** The number of the current stream. Later streams have higher ones. */
+  get number(): number {
+    return this.generation;
+  }
+
+  /** Opens the stream, unless it is open or about to open. */
+  start(): void {
+    if (this.state === "stopped") this.open();
+  }
+
+  /** Sends a request. Returns false if no stream is open; send again in `onOpen`. */
+  send(request: Request): boolean {
+    if (this.state !== "open" || this.stream === undefined) return false;
+    this.stream.send(request);
+    return true;
+  }
+
+  /** Moves to another endpoint, because this one does not answer. Returns false if no stream is open. */
+  giveUp(): boolean {
+    if (this.state !== "open" || this.stream === undefined) return false;
+    this.stream.leaveEndpoint();
+    this.slow.set(this.generation, this.stream);
+    const [oldest] = this.slow.keys();
+    if (this.slow.size > clientLimits.clientSlowStreamsMax) this.leave(oldest!);
+    this.open();
+    return true;
+  }
+
+  /** Reopens the stream with a new auth token. Returns false if there is none, or if it would not solve `problem`. */
+  renewToken(problem: AuthProblem): boolean {
+    if (this.stream?.renewToken(problem) !== true) return false;
+    this.abandon();
+    this.pause();
+    return true;
+  }
+
+  stop(): void {
+    this.abandon();
+    this.leaveSlow();
+    this.state = "stopped";
+  }
+
+  private reopen(): void {
+    if (this.state !== "open") return;
+    this.abandon();
+    this.open();
+  }
+
+  private abandon(): void {
+    this.generation++;
+    clearTimeout(this.pauseTimer);
+    this.stream?.cancel();
+    this.stream = undefined;
+  }
+
+  private leaveSlow(): void {
+    for (const generation of [...this.slow.keys()]) this.leave(generation);
+  }
+
+  private leave(generation: number): void {
+    this.slow.get(generation)?.cancel();
+    this.slow.delete(generation);
+  }
+
+  private open(): void {
+    this.state = "opening";
+    this.stream = undefined;
+    const generation = ++this.generation;
+    const isCurrent = (): boolean => generation === this.generation;
+    const handlers = {
+      onMessage: (response: Response): void => {
+        if (isCurrent()) {
+          this.failures = 0;
+          this.leaveSlow();
+        } else if (!this.slow.has(generation)) return;
+        this.user.onMessage(response, generation);
+      },
+      onEnd: (error: QuorateClientError): void => {
+        this.slow.delete(generation);
+        if (isCurrent()) this.broken(error);
+      },
+    };
+    this.connection.duplex(this.method, handlers).then(
+      (stream) => {
+        if (!isCurrent()) return stream.cancel();
+        this.stream = stream;
+        this.state = "open";
+        this.hasOpened = true;
+        this.user.onOpen((request) => stream.send(request));
+      },
+      (error: QuorateClientError) => handlers.onEnd(error),
+    );
+  }
+
+  private broken(error: QuorateClientError): void {
+    const stream = this.stream;
+    this.abandon();
+    // Wrong settings show at the first stream. Later ones wait until a certificate is renewed.
+    const isRefused = !this.hasOpened && error instanceof TlsError && error.isFinal;
+    const mayRecover: boolean = !isRefused && isTransient(error);
+    const hasNewToken = error instanceof AuthError && stream?.renewToken(error.problem) === true;
+    if (mayRecover || (hasNewToken && this.failures < clientLimits.clientTokenRefusalsMax)) {
+      this.pause();
+      this.user.onBroken(error);
+      if (isWrongMember(error)) stream?.leaveEndpoint();
+      return;
+    }
+    this.state = "stopped";
+    this.user.onFailed(error);
+  }
+
+  private pause(): void {
+    this.state = "pausing";
+    const pauseMs = Math.min(
+      clientLimits.clientRetryPauseMs * this.failures,
+      clientLimits.clientReopenPauseMsMax,
+    );
+    this.failures++;
+    this.pauseTimer = setTimeout(() => this.open(), pauseMs);
+  }
+}

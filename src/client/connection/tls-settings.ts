@@ -1,0 +1,68 @@
+/** The TLS settings of a client, ready for use. */
+import { isDeepStrictEqual } from "node:util";
+import { type PemFile, readKeyPair } from "../../base/certificates/pem.js";
+import { certificateWarningCode } from "../../base/certificates/tls-error.js";
+import { trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
+import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
+import { clientContext } from "../../http2/tls/tls-context.js";
+import { GrpcCode, TlsError } from "../errors.js";
+import type { TlsOptions } from "../options.js";
+
+interface PreparedTls extends ServerTrust {
+  readonly options: TlsOptions;
+  /** When a CA expires. The context must then be made again. */
+  readonly endMs: number;
+}
+
+const warn = oncePerText((text) => process.emitWarning(text, { code: certificateWarningCode }));
+
+/** Errors: `TlsError` InvalidArgument if a certificate or a key cannot be used. */
+export function prepareTls(options: TlsOptions): PreparedTls {
+  const { caPem, certPem, keyPem, skipVerify = false } = options;
+  const file = (name: string, pem: Uint8Array = new Uint8Array()): PemFile => ({
+    name,
+    bytes: Buffer.from(pem.buffer, pem.byteOffset, pem.byteLength),
+  });
+  try {
+    const trust = caPem && trustIn(file("caPem", caPem));
+    const isPair = certPem !== undefined || keyPem !== undefined;
+    const pair = isPair ? readKeyPair(file("certPem", certPem), file("keyPem", keyPem)) : undefined;
+    // With `skipVerify` the CAs are not needed, and reading them takes time.
+    const trusted = skipVerify ? undefined : (trust?.authorities ?? trustedCas());
+    const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
+    // gRPC's libraries document this variable.
+    const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, trusted);
+    return { context, trusted, warn, options, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
+  } catch (error) {
+    const text = `cannot use the TLS settings: ${(error as Error).message}`;
+    throw new TlsError(GrpcCode.InvalidArgument, text, "settings", true);
+  }
+}
+
+/** The TLS settings of a client. Those that a function gives may change between two connections. */
+export class TlsSettings {
+  private latest: PreparedTls;
+
+  /** Errors: those of `prepareTls`, and of the function. */
+  constructor(private readonly source: TlsOptions | (() => TlsOptions)) {
+    this.latest = prepareTls(typeof source === "function" ? source() : source);
+  }
+
+  get(): PreparedTls {
+    const { source, latest } = this;
+    try {
+      const options = typeof source === "function" ? source() : source;
+      // With the CAs of the system, a context takes 30 ms to create.
+      const isCurrent = isDeepStrictEqual(options, latest.options) && Date.now() < latest.endMs;
+      if (!isCurrent) this.latest = prepareTls(options);
+    } catch {
+      // The files are being replaced. The next connection asks again.
+    }
+    return this.latest;
+  }
+}
+
+/** `host`: the name that the certificate must be valid for, unless the settings give another one. */
+export function connectOptions(prepared: PreparedTls, host: string): ClientTls {
+  return clientTls(prepared, prepared.options.serverName ?? host);
+}

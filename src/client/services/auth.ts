@@ -1,0 +1,221 @@
+/** The Auth service: users, roles and their permissions. */
+
+import { Permission_Type } from "../../gen/auth.js";
+import type { MethodPath } from "../../gen/descriptors.js";
+import {
+  AuthDisableRequest,
+  AuthDisableResponse,
+  AuthEnableRequest,
+  AuthEnableResponse,
+  AuthRoleAddRequest,
+  AuthRoleAddResponse,
+  AuthRoleDeleteRequest,
+  AuthRoleDeleteResponse,
+  AuthRoleGetRequest,
+  AuthRoleGetResponse,
+  AuthRoleGrantPermissionRequest,
+  AuthRoleGrantPermissionResponse,
+  AuthRoleListRequest,
+  AuthRoleListResponse,
+  AuthRoleRevokePermissionRequest,
+  AuthRoleRevokePermissionResponse,
+  AuthStatusRequest,
+  AuthStatusResponse,
+  AuthUserAddRequest,
+  AuthUserAddResponse,
+  AuthUserChangePasswordRequest,
+  AuthUserChangePasswordResponse,
+  AuthUserDeleteRequest,
+  AuthUserDeleteResponse,
+  AuthUserGetRequest,
+  AuthUserGetResponse,
+  AuthUserGrantRoleRequest,
+  AuthUserGrantRoleResponse,
+  AuthUserListRequest,
+  AuthUserListResponse,
+  AuthUserRevokeRoleRequest,
+  AuthUserRevokeRoleResponse,
+  type MessageFns,
+} from "../../gen/etcdserver.js";
+import { type BytesLike, type RangeOptions, toKeyRange } from "../bytes.js";
+import type { Connection } from "../connection/connection.js";
+import { clientMethod } from "../connection/method.js";
+import type { CallOptions } from "../options.js";
+
+type AuthCall<Path = MethodPath> = Path extends `/etcdserverpb.Auth/${infer Name}` ? Name : never;
+
+function authMethod<Request, Response>(
+  name: AuthCall,
+  kind: "read" | "write",
+  request: MessageFns<Request>,
+  response: MessageFns<Response>,
+) {
+  return clientMethod(`/etcdserverpb.Auth/${name}`, kind, request, response);
+}
+
+const methods = {
+  enable: authMethod("AuthEnable", "write", AuthEnableRequest, AuthEnableResponse),
+  disable: authMethod("AuthDisable", "write", AuthDisableRequest, AuthDisableResponse),
+  status: authMethod("AuthStatus", "read", AuthStatusRequest, AuthStatusResponse),
+  userAdd: authMethod("UserAdd", "write", AuthUserAddRequest, AuthUserAddResponse),
+  userGet: authMethod("UserGet", "read", AuthUserGetRequest, AuthUserGetResponse),
+  userList: authMethod("UserList", "read", AuthUserListRequest, AuthUserListResponse),
+  userDelete: authMethod("UserDelete", "write", AuthUserDeleteRequest, AuthUserDeleteResponse),
+  userChangePassword: authMethod(
+    "UserChangePassword",
+    "write",
+    AuthUserChangePasswordRequest,
+    AuthUserChangePasswordResponse,
+  ),
+  userGrantRole: authMethod("UserGrantRole", "write", AuthUserGrantRoleRequest, AuthUserGrantRoleResponse),
+  userRevokeRole: authMethod(
+    "UserRevokeRole",
+    "write",
+    AuthUserRevokeRoleRequest,
+    AuthUserRevokeRoleResponse,
+  ),
+  roleAdd: authMethod("RoleAdd", "write", AuthRoleAddRequest, AuthRoleAddResponse),
+  roleGet: authMethod("RoleGet", "read", AuthRoleGetRequest, AuthRoleGetResponse),
+  roleList: authMethod("RoleList", "read", AuthRoleListRequest, AuthRoleListResponse),
+  roleDelete: authMethod("RoleDelete", "write", AuthRoleDeleteRequest, AuthRoleDeleteResponse),
+  roleGrantPermission: authMethod(
+    "RoleGrantPermission",
+    "write",
+    AuthRoleGrantPermissionRequest,
+    AuthRoleGrantPermissionResponse,
+  ),
+  roleRevokePermission: authMethod(
+    "RoleRevokePermission",
+    "write",
+    AuthRoleRevokePermissionRequest,
+    AuthRoleRevokePermissionResponse,
+  ),
+};
+
+/** How a new user identifies itself. */
+export type NewUserOptions =
+  | { readonly password: string }
+  /** The user has no password, only a client certificate with its name (CN). */
+  | { readonly noPassword: true };
+
+export type PermissionKind = "read" | "write" | "readwrite";
+
+const permissionTypes: Readonly<Record<PermissionKind, Permission_Type>> = {
+  read: Permission_Type.READ,
+  write: Permission_Type.WRITE,
+  readwrite: Permission_Type.READWRITE,
+};
+
+/**
+ * Manages users, roles and permissions. Available as `client.auth`. While authentication is enabled, only users
+ * with the role `root` may make changes.
+ */
+export class Auth {
+  constructor(private readonly connection: Connection) {}
+
+  /**
+   * Logs in now instead of at the first call, so that a wrong password shows at once. No effect without a user and
+   * a password in `connect`. Errors: `AuthError`.
+   */
+  logIn(): Promise<void> {
+    return this.connection.logIn();
+  }
+
+  /**
+   * Enables authentication in the whole cluster. Errors: FailedPrecondition without a user `root` that has the role
+   * `root`.
+   */
+  enable(options: CallOptions = {}): Promise<AuthEnableResponse> {
+    return this.connection.unary(methods.enable, {}, options);
+  }
+
+  /** Disables authentication: everybody may then do everything. */
+  disable(options: CallOptions = {}): Promise<AuthDisableResponse> {
+    return this.connection.unary(methods.disable, {}, options);
+  }
+
+  status(options: CallOptions = {}): Promise<AuthStatusResponse> {
+    return this.connection.unary(methods.status, {}, options);
+  }
+
+  userAdd(name: string, options: NewUserOptions & CallOptions): Promise<AuthUserAddResponse> {
+    const noPassword = "noPassword" in options;
+    const password = noPassword ? "" : options.password;
+    const request = { name, password, options: { noPassword }, hashedPassword: "" };
+    return this.connection.unary(methods.userAdd, request, options);
+  }
+
+  /** Returns the roles of a user. */
+  userGet(name: string, options: CallOptions = {}): Promise<AuthUserGetResponse> {
+    return this.connection.unary(methods.userGet, { name }, options);
+  }
+
+  userList(options: CallOptions = {}): Promise<AuthUserListResponse> {
+    return this.connection.unary(methods.userList, {}, options);
+  }
+
+  userDelete(name: string, options: CallOptions = {}): Promise<AuthUserDeleteResponse> {
+    return this.connection.unary(methods.userDelete, { name }, options);
+  }
+
+  /** Sets a new password. The user's tokens become invalid. */
+  userChangePassword(
+    name: string,
+    password: string,
+    options: CallOptions = {},
+  ): Promise<AuthUserChangePasswordResponse> {
+    const request = { name, password, hashedPassword: "" };
+    return this.connection.unary(methods.userChangePassword, request, options);
+  }
+
+  userGrantRole(name: string, role: string, options: CallOptions = {}): Promise<AuthUserGrantRoleResponse> {
+    return this.connection.unary(methods.userGrantRole, { user: name, role }, options);
+  }
+
+  userRevokeRole(name: string, role: string, options: CallOptions = {}): Promise<AuthUserRevokeRoleResponse> {
+    return this.connection.unary(methods.userRevokeRole, { name, role }, options);
+  }
+
+  /** Creates a role without permissions. */
+  roleAdd(role: string, options: CallOptions = {}): Promise<AuthRoleAddResponse> {
+    return this.connection.unary(methods.roleAdd, { name: role }, options);
+  }
+
+  /** Returns the permissions of a role. */
+  roleGet(role: string, options: CallOptions = {}): Promise<AuthRoleGetResponse> {
+    return this.connection.unary(methods.roleGet, { role }, options);
+  }
+
+  roleList(options: CallOptions = {}): Promise<AuthRoleListResponse> {
+    return this.connection.unary(methods.roleList, {}, options);
+  }
+
+  /** Deletes a role and takes it from all users. */
+  roleDelete(role: string, options: CallOptions = {}): Promise<AuthRoleDeleteResponse> {
+    return this.connection.unary(methods.roleDelete, { role }, options);
+  }
+
+  /** Permits a role to read or write a key or a range of keys. Granting the same range again replaces the kind. */
+  roleGrantPermission(
+    role: string,
+    kind: PermissionKind,
+    key: BytesLike,
+    options: RangeOptions & CallOptions = {},
+  ): Promise<AuthRoleGrantPermissionResponse> {
+    const perm = { permType: permissionTypes[kind], ...toKeyRange(key, options) };
+    return this.connection.unary(methods.roleGrantPermission, { name: role, perm }, options);
+  }
+
+  /** Takes back a permission. The key and the range must be exactly those that were granted. */
+  roleRevokePermission(
+    role: string,
+    key: BytesLike,
+    options: RangeOptions & CallOptions = {},
+  ): Promise<AuthRoleRevokePermissionResponse> {
+    return this.connection.unary(
+      methods.roleRevokePermission,
+      { role, ...toKeyRange(key, options) },
+      options,
+    );
+  }
+}

@@ -1,0 +1,143 @@
+/** The Cluster service: lists and changes the members of the cluster. */
+import {
+  MemberAddRequest,
+  MemberAddResponse,
+  MemberListRequest,
+  MemberListResponse,
+  MemberPromoteRequest,
+  MemberPromoteResponse,
+  MemberRemoveRequest,
+  MemberRemoveResponse,
+  MemberUpdateRequest,
+  MemberUpdateResponse,
+} from "../../gen/etcdserver.js";
+import { MemberForceRequest, MemberScaleRequest } from "../../gen/quorate.js";
+import type { Connection } from "../connection/connection.js";
+import { clientMethod } from "../connection/method.js";
+import { type NamedAddition, type NamedMembers, named, namedAddition, namedMembers } from "../names.js";
+import type { CallOptions } from "../options.js";
+
+const service = "/etcdserverpb.Cluster";
+const addition = named(MemberAddResponse, namedAddition);
+const list = named(MemberListResponse, namedMembers);
+const listMethod = clientMethod(`${service}/MemberList`, "read", MemberListRequest, list);
+const addMethod = clientMethod(`${service}/MemberAdd`, "write", MemberAddRequest, addition);
+const removeMethod = clientMethod(
+  `${service}/MemberRemove`,
+  "write",
+  MemberRemoveRequest,
+  named(MemberRemoveResponse, namedMembers),
+);
+const updateMethod = clientMethod(
+  `${service}/MemberUpdate`,
+  "write",
+  MemberUpdateRequest,
+  named(MemberUpdateResponse, namedMembers),
+);
+const promoteMethod = clientMethod(
+  `${service}/MemberPromote`,
+  "write",
+  MemberPromoteRequest,
+  named(MemberPromoteResponse, namedMembers),
+);
+
+/** These are not in etcd. */
+const ownService = "/quorate.v1.Cluster";
+const addPlannedMethod = clientMethod(`${ownService}/MemberAddPlanned`, "write", MemberAddRequest, addition);
+const replaceMethod = clientMethod(`${ownService}/MemberReplace`, "write", MemberUpdateRequest, addition);
+const repairMethod = clientMethod(`${ownService}/MemberRepair`, "write", MemberRemoveRequest, addition);
+const scaleMethod = clientMethod(`${ownService}/MemberScale`, "write", MemberScaleRequest, list);
+const forceMethod = clientMethod(`${ownService}/MemberForce`, "write", MemberForceRequest, list);
+
+/** Lists and changes the members. Available as `client.cluster`. */
+export class Cluster {
+  constructor(private readonly connection: Connection) {}
+
+  /**
+   * Lists all members, including those that have not started yet. With `serializable`, the called member
+   * answers from its own data, also without a leader.
+   */
+  memberList(
+    options: CallOptions & { readonly serializable?: boolean | undefined } = {},
+  ): Promise<NamedMembers<MemberListResponse>> {
+    const request = { linearizable: options.serializable !== true };
+    return this.connection.unary(listMethod, request, options);
+  }
+
+  /**
+   * Adds a member whose peers reach it at `peerUrls`. With `learner`, it has no vote until `memberPromote`. With `autoPromote`
+   * it is a learner that gets its vote by itself when it has caught up; an etcd answers Unimplemented.
+   */
+  memberAdd(
+    peerUrls: readonly string[],
+    options: CallOptions & {
+      readonly learner?: boolean | undefined;
+      readonly autoPromote?: boolean | undefined;
+    } = {},
+  ): Promise<NamedAddition> {
+    const { learner = false, autoPromote = false } = options;
+    const request = { peerURLs: [...peerUrls], isLearner: learner || autoPromote };
+    return this.connection.unary(autoPromote ? addPlannedMethod : addMethod, request, options);
+  }
+
+  /**
+   * Adds a learner that takes the vote of the member `id` when it has caught up. That member is removed in the same step. An
+   * etcd answers Unimplemented.
+   */
+  memberReplace(id: bigint, peerUrls: readonly string[], options: CallOptions = {}): Promise<NamedAddition> {
+    return this.connection.unary(replaceMethod, { ID: id, peerURLs: [...peerUrls] }, options);
+  }
+
+  /**
+   * Rebuilds the member `id` from the others: removes it, and adds a learner with its URLs. The process of the member comes back
+   * as this learner, and gets its vote when it has caught up. An etcd answers Unimplemented.
+   */
+  memberRepair(id: bigint, options: CallOptions = {}): Promise<NamedAddition> {
+    return this.connection.unary(repairMethod, { ID: id }, options);
+  }
+
+  /**
+   * Removes a member permanently; its id is never used again. Errors: NotFound if there is no such member.
+   * Also fails if too few of the remaining members have started to form a majority.
+   */
+  memberRemove(id: bigint, options: CallOptions = {}): Promise<NamedMembers<MemberRemoveResponse>> {
+    return this.connection.unary(removeMethod, { ID: id }, options);
+  }
+
+  /**
+   * Sets the number of voters of a cluster with `--initial-cluster-state=auto`. Members join or leave after the response. Errors:
+   * FailedPrecondition for an even size, or one that would lose the quorum.
+   */
+  async memberScale(size: number, options: CallOptions = {}): Promise<NamedMembers<MemberListResponse>> {
+    return this.connection.unary(scaleMethod, { size }, options);
+  }
+
+  /**
+   * Makes the called member the only one of its self-managed cluster. Writes that only the others had are lost. A login needs a quorum, so
+   * pass `user` and `password` here, with a client that has no `auth`. Errors: FailedPrecondition if the member has a quorum or other data.
+   */
+  memberForce(
+    dataId: string,
+    options: CallOptions & { readonly user?: string; readonly password?: string } = {},
+  ): Promise<NamedMembers<MemberListResponse>> {
+    const { user = "", password = "" } = options;
+    return this.connection.unary(forceMethod, { dataId, user, password }, options);
+  }
+
+  /** Changes the URLs at which the other members reach a member. */
+  memberUpdate(
+    id: bigint,
+    peerUrls: readonly string[],
+    options: CallOptions = {},
+  ): Promise<NamedMembers<MemberUpdateResponse>> {
+    return this.connection.unary(updateMethod, { ID: id, peerURLs: [...peerUrls] }, options);
+  }
+
+  /**
+   * Makes a learner a voting member. Errors: FailedPrecondition if it is no learner, or does not have enough
+   * of the log yet.
+   */
+  memberPromote(id: bigint, options: CallOptions = {}): Promise<NamedMembers<MemberPromoteResponse>> {
+    return this.connection.unary(promoteMethod, { ID: id }, options);
+  }
+}

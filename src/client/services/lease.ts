@@ -1,0 +1,195 @@
+import { setTimeout, type Timer } from "../../base/timers.js";
+import {
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeaseLeasesRequest,
+  LeaseLeasesResponse,
+  LeaseRevokeRequest,
+  LeaseRevokeResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+} from "../../gen/etcdserver.js";
+import type { IntegerLike } from "../bytes.js";
+import type { Connection } from "../connection/connection.js";
+import { clientMethod } from "../connection/method.js";
+import { ReconnectingStream } from "../connection/reconnecting-stream.js";
+import { ClosedError, GrpcCode, QuorateClientError, unsent } from "../errors.js";
+import { clientLimits } from "../limits.js";
+import { type LeaseNames, type NamedLeases, named, namedLease, namedLeases } from "../names.js";
+import type { CallOptions } from "../options.js";
+import {
+  type KeepAliveOptions,
+  KeptLease,
+  type KnownTtl,
+  LeaseLostError,
+  type LeaseOwner,
+} from "./kept-lease.js";
+
+const service = "/etcdserverpb.Lease";
+const grantMethod = clientMethod(
+  `${service}/LeaseGrant`,
+  "write",
+  LeaseGrantRequest,
+  named(LeaseGrantResponse, namedLease),
+);
+const revokeMethod = clientMethod(`${service}/LeaseRevoke`, "write", LeaseRevokeRequest, LeaseRevokeResponse);
+const keepAliveMethod = clientMethod(
+  `${service}/LeaseKeepAlive`,
+  "read",
+  LeaseKeepAliveRequest,
+  named(LeaseKeepAliveResponse, namedLease),
+);
+const timeToLiveMethod = clientMethod(
+  `${service}/LeaseTimeToLive`,
+  "read",
+  LeaseTimeToLiveRequest,
+  named(LeaseTimeToLiveResponse, namedLease),
+);
+const listMethod = clientMethod(
+  `${service}/LeaseLeases`,
+  "read",
+  LeaseLeasesRequest,
+  named(LeaseLeasesResponse, namedLeases),
+);
+
+export interface GrantOptions extends CallOptions {
+  /** The id of the new lease. Default: the server chooses one. */
+  readonly id?: IntegerLike | undefined;
+  /** Same as `id`. */
+  readonly ID?: IntegerLike | undefined;
+}
+
+/** Creates, renews and revokes leases. Available as `client.leases`. */
+export class Leases {
+  private readonly keeper: LeaseKeeper;
+
+  constructor(private readonly connection: Connection) {
+    this.keeper = new LeaseKeeper(connection, (id, options) => this.revoke(id, options));
+  }
+
+  /**
+   * Creates a lease with a TTL in whole seconds. The server may choose a longer one; see `ttlSeconds` in the
+   * response, whose `id` is the lease to pass to `put`. The client never sends the request twice. Errors: AlreadyExists or FailedPrecondition if the id
+   * is in use; OutOfRange for more than 9,000,000,000 s.
+   */
+  grant(ttlSeconds: IntegerLike, options: GrantOptions = {}): Promise<LeaseGrantResponse & LeaseNames> {
+    const request = { TTL: BigInt(ttlSeconds), ID: BigInt(options.id ?? options.ID ?? 0) };
+    return this.connection.unary(grantMethod, request, options);
+  }
+
+  /** Ends a lease and deletes all keys attached to it in one revision. Errors: NotFound. */
+  revoke(id: bigint, options: CallOptions = {}): Promise<LeaseRevokeResponse> {
+    return this.connection.unary(revokeMethod, { ID: id }, options);
+  }
+
+  /**
+   * Returns the remaining time of a lease in seconds as `TTL`, or −1 if there is no such lease. With `keys`,
+   * also returns the keys attached to it.
+   */
+  timeToLive(
+    id: bigint,
+    options: CallOptions & { readonly keys?: boolean | undefined } = {},
+  ): Promise<LeaseTimeToLiveResponse & LeaseNames> {
+    return this.connection.unary(timeToLiveMethod, { ID: id, keys: options.keys === true }, options);
+  }
+
+  /** Lists all leases. */
+  list(options: CallOptions = {}): Promise<NamedLeases> {
+    return this.connection.unary(listMethod, {}, options);
+  }
+
+  /** Renews a lease once. Errors: NotFound. */
+  async keepAliveOnce(id: bigint, options: CallOptions = {}): Promise<LeaseKeepAliveResponse & LeaseNames> {
+    const bounded = { ...options, timeoutMs: options.timeoutMs ?? this.connection.callMs };
+    for await (const response of this.connection.serverStream(keepAliveMethod, { ID: id }, bounded)) {
+      if (response.TTL > 0n) return response;
+      break;
+    }
+    const text = "etcdserver: requested lease not found";
+    throw new QuorateClientError(GrpcCode.NotFound, text, false, undefined);
+  }
+
+  /**
+   * Creates a lease and renews it automatically until it is revoked, stopped or lost. A time limit is only for the call that
+   * creates it. Errors: those of `grant`.
+   */
+  async keep(ttlSeconds: IntegerLike, options: GrantOptions & KeepAliveOptions = {}): Promise<KeptLease> {
+    const grantedAtMs = performance.now();
+    const { ID, TTL } = await this.grant(ttlSeconds, options);
+    return this.keeper.add(ID, { ttlSeconds: Number(TTL), grantedAtMs }, options);
+  }
+
+  /**
+   * Renews an existing lease automatically, beginning now. Errors: `QuorateClientError` AlreadyExists if this
+   * client already does so.
+   */
+  keepAlive(id: bigint, options: KeepAliveOptions = {}): KeptLease {
+    return this.keeper.add(id, undefined, options);
+  }
+}
+
+class LeaseKeeper implements LeaseOwner {
+  private readonly leases = new Map<bigint, KeptLease>();
+  private readonly stream: ReconnectingStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse & LeaseNames>;
+  private restartTimer: Timer | undefined;
+
+  constructor(
+    connection: Connection,
+    readonly revoke: LeaseOwner["revoke"],
+  ) {
+    this.stream = new ReconnectingStream(connection, keepAliveMethod, {
+      onOpen: () => this.eachLease((lease) => lease.ask()),
+      onMessage: (response, stream) => this.leases.get(response.ID)?.answered(response, stream),
+      onBroken: (error) => this.eachLease((lease) => lease.interrupted(error)),
+      onFailed: (error) => this.failed(error),
+    });
+  }
+
+  add(id: bigint, known: KnownTtl | undefined, options: KeepAliveOptions): KeptLease {
+    // Without types, the id can be missing. Then no request of the stream could be sent.
+    if (typeof id !== "bigint") throw unsent(GrpcCode.InvalidArgument, "the id of a lease is a bigint");
+    if (this.leases.has(id)) {
+      const text = `lease ${id.toString(16)} is kept alive by this client already`;
+      throw new QuorateClientError(GrpcCode.AlreadyExists, text, false, undefined);
+    }
+    const lease = new KeptLease(id, known, options, this);
+    if (lease.lost.aborted) return lease;
+    this.leases.set(id, lease);
+    this.stream.start();
+    return lease;
+  }
+
+  send(id: bigint): number | undefined {
+    return this.stream.send({ ID: id }) ? this.stream.number : undefined;
+  }
+
+  giveUpStream(): void {
+    if (this.stream.giveUp()) this.eachLease((lease) => lease.streamGivenUp());
+  }
+
+  ended(lease: KeptLease): void {
+    this.leases.delete(lease.id);
+    if (this.leases.size > 0) return;
+    clearTimeout(this.restartTimer);
+    this.stream.stop();
+  }
+
+  /**
+   * Keep trying after any error except a closed client: the lease may live at the server until its TTL has
+   * passed.
+   */
+  private failed(error: QuorateClientError): void {
+    if (error instanceof ClosedError) {
+      this.eachLease((lease) => lease.lose(new LeaseLostError(error.code, error.message, lease.id, error)));
+      return;
+    }
+    this.eachLease((lease) => lease.interrupted(error));
+    this.restartTimer = setTimeout(() => this.stream.start(), clientLimits.clientReopenPauseMsMax);
+  }
+
+  private eachLease(act: (lease: KeptLease) => void): void {
+    for (const lease of [...this.leases.values()]) act(lease);
+  }
+}

@@ -1,0 +1,74 @@
+/** What the commands `member …` and the dashboard do alike. It runs in Node.js and in a browser. */
+import { parseAddressUrl } from "../../base/go/url.js";
+import { pause } from "../../base/timers.js";
+import type { SharedFlags } from "../../gen/trouble.js";
+
+interface ListedMember<Id> {
+  readonly ID: Id;
+  readonly name: string;
+  readonly peerURLs: readonly string[];
+}
+
+interface Addition<Id> {
+  readonly member: Id;
+  readonly members: readonly ListedMember<Id>[];
+  readonly sharedFlags?: SharedFlags | undefined;
+}
+
+/** Returns the reason why members refuse this URL of a member, or undefined. */
+export function peerUrlProblem(url: string): string | undefined {
+  try {
+    parseAddressUrl(url);
+    return undefined;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+/** The environment variables with which the process of a new member starts. `members` has the new one without a name. */
+export function startSettings<Id>(
+  { member, members, sharedFlags }: Addition<Id>,
+  name: string,
+  peerUrls: string,
+): readonly (readonly [variable: string, value: string])[] {
+  const cluster = members.flatMap((one) =>
+    one.peerURLs.map((url) => `${one.ID === member ? name : one.name}=${url}`),
+  );
+  return [
+    ["ETCD_NAME", name],
+    ["ETCD_INITIAL_CLUSTER", sharedFlags?.initialCluster ?? cluster.join(",")],
+    ["ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrls],
+    ["ETCD_INITIAL_CLUSTER_STATE", sharedFlags ? "auto" : "existing"],
+    ...(sharedFlags?.token ? [["ETCD_INITIAL_CLUSTER_TOKEN", sharedFlags.token] as const] : []),
+  ];
+}
+
+/**
+ * A name for the member that replaces `old`: "m1" gives "m1-2". Two members of one name could not stand in --initial-cluster.
+ */
+export function successorName<Id>(old: Id, members: readonly ListedMember<Id>[]): string {
+  const names = members.map(({ name }) => name);
+  const stem = (members.find(({ ID }) => ID === old)?.name ?? "").replace(/-\d+$/, "") || "member";
+  for (let number = 2; ; number++) {
+    const name = `${stem}-${number}`;
+    if (!names.includes(name)) return name;
+  }
+}
+
+/** A leader calls the others unhealthy until they have been connected for 5 s. After an election that is usually all. */
+const unhealthyMsMax = 8_000;
+const askAgainMs = 500;
+
+/** Asks again while the cluster seems to be unhealthy only because its leader is new. Errors: those of `ask`. */
+export async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+  const lastTryMs = performance.now() + unhealthyMsMax;
+  for (;;) {
+    try {
+      return await ask();
+    } catch (error) {
+      const isUnhealthy = error instanceof Error && error.message.includes("unhealthy cluster");
+      if (!isUnhealthy || performance.now() > lastTryMs) throw error;
+    }
+    await pause(askAgainMs);
+  }
+}

@@ -1,0 +1,123 @@
+/** The services of quorate itself. An etcd answers Unimplemented. */
+import { newMessage } from "../../base/protobuf/new-message.js";
+import {
+  AuditSearchRequest,
+  AuditSearchResponse,
+  KeyListRequest,
+  KeyListResponse,
+  LimitListRequest,
+  LimitListResponse,
+  LimitSetResponse,
+  MemberLoadResponse as MemberLoad,
+  MemberLoadRequest,
+  SlowRequestsRequest,
+  SlowRequestsResponse,
+  UsageLimit,
+} from "../../gen/quorate.js";
+import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
+import type { Connection } from "../connection/connection.js";
+import { clientMethod } from "../connection/method.js";
+import type { CallOptions, EndpointCallOptions } from "../options.js";
+
+const methods = {
+  keyList: clientMethod("/quorate.v1.Keys/KeyList", "read", KeyListRequest, KeyListResponse),
+  limitSet: clientMethod("/quorate.v1.Limits/LimitSet", "write", UsageLimit, LimitSetResponse),
+  limitList: clientMethod("/quorate.v1.Limits/LimitList", "read", LimitListRequest, LimitListResponse),
+  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoad),
+  audit: clientMethod("/quorate.v1.Records/AuditSearch", "read", AuditSearchRequest, AuditSearchResponse),
+  slow: clientMethod("/quorate.v1.Records/SlowRequests", "read", SlowRequestsRequest, SlowRequestsResponse),
+};
+
+/** The other fields of KeyListRequest in `proto/quorate.proto`. */
+export type KeyListOptions = CallOptions & Partial<Omit<KeyListRequest, "prefix">>;
+
+/** Lists keys with their sizes, without their values. Available as `client.keys`. */
+export class KeyLists {
+  constructor(private readonly connection: Connection) {}
+
+  /** Returns at most 1,000 entries, and their number and sum with all others. The answer is from one member, and can be a little old. */
+  list(prefix: BytesLike, options: KeyListOptions = {}): Promise<KeyListResponse> {
+    const request = newMessage(KeyListRequest, { ...options, prefix: toBytes(prefix) });
+    return this.connection.unary(methods.keyList, request, options);
+  }
+}
+
+export type LimitSubject = { readonly user: string } | { readonly prefix: BytesLike };
+
+/** Undefined: no limit. */
+export interface UsageMaxima {
+  /** Number of keys. A user uses all keys that it may write. */
+  readonly keys?: IntegerLike | undefined;
+  /** Bytes of these keys and their newest values. */
+  readonly bytes?: IntegerLike | undefined;
+  /** At each member. */
+  readonly requestsPerSecond?: IntegerLike | undefined;
+}
+
+/** Limits what a user, or everybody below a prefix, may use. Available as `client.limits`. */
+export class Limits {
+  constructor(private readonly connection: Connection) {}
+
+  /** Replaces the limits of a user or a prefix. Requests above them fail with ResourceExhausted. */
+  set(subject: LimitSubject, maxima: UsageMaxima, options: CallOptions = {}): Promise<LimitSetResponse> {
+    const { keys, bytes, requestsPerSecond } = maxima;
+    const request: UsageLimit = {
+      subject:
+        "user" in subject
+          ? { $case: "user", value: subject.user }
+          : { $case: "prefix", value: toBytes(subject.prefix) },
+      keys: bigintOf(keys),
+      bytes: bigintOf(bytes),
+      requestsPerSecond: bigintOf(requestsPerSecond),
+    };
+    return this.connection.unary(methods.limitSet, request, options);
+  }
+
+  remove(subject: LimitSubject, options: CallOptions = {}): Promise<LimitSetResponse> {
+    return this.set(subject, {}, options);
+  }
+
+  /** Returns all limits, with what is used now. */
+  list(options: CallOptions = {}): Promise<LimitListResponse> {
+    return this.connection.unary(methods.limitList, {}, options);
+  }
+}
+
+function bigintOf(value: IntegerLike | undefined): bigint | undefined {
+  return value === undefined ? undefined : BigInt(value);
+}
+
+/** The load of a member. */
+export interface MemberLoadResponse extends Omit<MemberLoad, "fallbacks"> {
+  /** A list of `{ text, advice }`. The result of `client.load.member()` always has it, with its exact type. */
+  // biome-ignore lint/suspicious/noExplicitAny: programs of 0.3 leave it out, and those of 0.4.0 read it without a check.
+  fallbacks?: any;
+}
+
+/** The load of single members. Available as `client.load`. */
+export class Load {
+  constructor(private readonly connection: Connection) {}
+
+  /** Its counts only grow: subtract those of an earlier answer. Works without a leader. */
+  member(options: EndpointCallOptions = {}): Promise<MemberLoad> {
+    return this.connection.unary(methods.load, {}, options);
+  }
+}
+
+/** Each member has its own records, so name it with the option `endpoint`. Available as `client.records`. */
+export class Records {
+  constructor(private readonly connection: Connection) {}
+
+  /** Finds calls in the audit log, the newest first. With `next` of the answer as `from`, the search continues. */
+  searchAudit(
+    query: Partial<AuditSearchRequest>,
+    options: EndpointCallOptions = {},
+  ): Promise<AuditSearchResponse> {
+    return this.connection.unary(methods.audit, newMessage(AuditSearchRequest, query), options);
+  }
+
+  /** The slowest requests of the last ten minutes. */
+  slowRequests(options: EndpointCallOptions = {}): Promise<SlowRequestsResponse> {
+    return this.connection.unary(methods.slow, {}, options);
+  }
+}

@@ -1,0 +1,53 @@
+/** What a cluster lacks of the production checklist, and the fallbacks of its members. A trial needs none of it, so these are no problems. */
+import type { Fallback, Safeguards } from "../gen/quorate.js";
+import { type Problem, shownName } from "./cluster-view.js";
+
+interface Reporting {
+  readonly name: string;
+  /** Its safeguards are unknown if it does not answer, or runs etcd or an earlier release. */
+  readonly load:
+    | { readonly safeguards?: Safeguards | undefined; readonly fallbacks?: readonly Fallback[] }
+    | undefined;
+}
+
+export function checklistAdvice(members: readonly Reporting[]): readonly Problem[] {
+  const lacking = (safeguard: keyof Safeguards) =>
+    members.filter(({ load }) => load?.safeguards?.[safeguard] === false);
+  const atMembers = (safeguard: keyof Safeguards, text: string, advice: string): readonly Problem[] => {
+    const names = lacking(safeguard).map(shownName);
+    return names.length === 0 ? [] : [{ text: `${text} at ${names.join(", ")}`, advice }];
+  };
+  const noBackups = {
+    text: "No member saves continuous backups",
+    advice: "Replication repeats a wrong delete. Set --backup-dir, unless you save snapshots in another way",
+  };
+  return [
+    ...atMembers(
+      "autoCompaction",
+      "Auto-compaction is off",
+      "History grows until writes fail. Set --auto-compaction-retention 1h, unless a client compacts, as Kubernetes does",
+    ),
+    // One member archives for all.
+    ...(members.length > 0 && lacking("backups").length === members.length ? [noBackups] : []),
+    ...atMembers(
+      "clientTls",
+      "A client port serves without TLS",
+      "Use https in --listen-client-urls and --advertise-client-urls, with --cert-file and --key-file",
+    ),
+    ...atMembers(
+      "peerTls",
+      "A peer port serves without TLS",
+      "Restart each member with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file. Store a second URL for each: quorate member update NAME --peer-urls=HTTP-URL,HTTPS-URL. Only then use https in --listen-peer-urls, --initial-advertise-peer-urls and --initial-cluster",
+    ),
+    ...fallbackAdvice(members),
+  ];
+}
+
+/** Members with the same fallback share one item. */
+function fallbackAdvice(members: readonly Reporting[]): readonly Problem[] {
+  const fallbacks = members.flatMap(({ load }) => load?.fallbacks ?? []);
+  return [...new Map(fallbacks.map(({ text, advice }) => [text, advice]))].map(([text, advice]) => {
+    const affected = members.filter(({ load }) => load?.fallbacks?.some((each) => each.text === text));
+    return { text: `${text} at ${affected.map(shownName).join(", ")}`, advice };
+  });
+}

@@ -1,0 +1,117 @@
+/** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
+import type { MembershipReport, Trouble } from "../gen/trouble.js";
+
+export interface MemberView {
+  readonly id: string;
+  /** Empty until the member has started. */
+  readonly name: string;
+  readonly urls: readonly string[];
+  readonly isLearner: boolean;
+  /** Undefined: it does not answer. */
+  readonly status: MemberStatus | undefined;
+  /** It was asked once, and may only be slow. */
+  readonly isAwaited?: boolean;
+  /** At its address, a member of another cluster answers. */
+  readonly isStranger?: boolean;
+  /** Absent where it was not measured. */
+  readonly pace?: MemberPace | undefined;
+  /** How far the clocks of other members are ahead of its own, ms, by their ids. */
+  readonly clocks?: ReadonlyMap<string, number> | undefined;
+  /** The members that it does not reach, by their ids. */
+  readonly brokenLinks?: ReadonlyMap<string, BrokenLink> | undefined;
+  /** Why its peer port admits its clients. */
+  readonly peerExposure?: string | undefined;
+}
+
+export interface BrokenLink {
+  /** "" if it does not know. */
+  readonly reason: string;
+  /** The other member is there, and the two do not belong together. */
+  readonly isRefusal: boolean;
+  /** The member that relays their messages meanwhile. Absent or 0 for none. */
+  readonly relay?: bigint | undefined;
+}
+
+/** What a member did in the last seconds. */
+export interface MemberPace {
+  /** Of one core: a member works in one thread. */
+  readonly cpuShare: number;
+  /** One sync in a hundred of the log took longer, ms. Undefined without any. */
+  readonly syncP99Ms: number | undefined;
+  /** Part of the time in which it was ready to work, but other programs had the CPUs. */
+  readonly cpuWaitShare: number;
+  readonly requestsPerSecond: number;
+  /** Half of the writes took longer. Undefined without any. */
+  readonly writeP50Ms: number | undefined;
+}
+
+/** A prefix, a user or the address of clients, and what it asks of all members. */
+export interface BusyCaller {
+  readonly kind: "prefix" | "user" | "address";
+  /** For display, with escapes. */
+  readonly name: string;
+  /** The exact name, for commands. */
+  readonly bytes: Uint8Array;
+  readonly requestsPerSecond: number;
+}
+
+export interface MemberStatus {
+  readonly version: string;
+  readonly isLeader: boolean;
+  /** It knows one. */
+  readonly hasLeader: boolean;
+  /** Only the dashboard reads it. */
+  readonly term?: number;
+  readonly raftIndex: number;
+  readonly appliedIndex: number;
+  readonly storeBytes: number;
+  readonly usedBytes: number;
+  readonly quotaBytes: number;
+  readonly errors: readonly string[];
+  /** What the last of `errors` mean. */
+  readonly troubles: readonly Trouble[];
+  /** Only in a self-managed cluster. The JSON API leaves out empty lists. */
+  readonly membership?: Partial<MembershipReport> | undefined;
+}
+
+export interface Alarm {
+  readonly memberID: string;
+  readonly alarm: string;
+}
+
+export interface ClusterView {
+  readonly members: readonly MemberView[];
+  readonly alarms: readonly Alarm[];
+  readonly revision: string;
+  /** Index of the newest entry that any member knows of. */
+  readonly newestIndex: number;
+  /** The busiest of each kind first, and users before addresses. Absent where it was not measured. */
+  readonly callers?: readonly BusyCaller[];
+}
+
+/** Each member names the alarms among its `errors`. The list of alarms itself needs a majority. */
+export function alarmsIn(members: readonly Pick<MemberView, "status">[]): readonly Alarm[] {
+  const errors = members.flatMap(({ status }) => status?.errors ?? []);
+  return [...new Set(errors.map((error) => error.trim()))].flatMap((error) => {
+    const [, memberID, alarm] = /^memberID:(\d+) alarm:(\w+)$/.exec(error) ?? [];
+    return memberID === undefined || alarm === undefined ? [] : [{ memberID, alarm }];
+  });
+}
+
+/** The order in which members are listed. */
+export function byName(a: MemberView, b: MemberView): number {
+  return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
+}
+
+/** The name of a member for people. Its id would tell them nothing. */
+export function shownName({ name }: Pick<MemberView, "name">): string {
+  return name || "unstarted";
+}
+
+/** What is wrong now, and what to do. */
+export interface Problem {
+  readonly text: string;
+  readonly advice: string;
+  /** The page of the dashboard that helps. */
+  readonly page?: "members" | "space";
+}

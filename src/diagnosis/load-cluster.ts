@@ -1,0 +1,225 @@
+/** Asks each member by itself how it does, so that the answer does not depend on a majority. */
+
+import { safe } from "../base/go/format.js";
+import type { BusyName, Member, MemberLoadResponse, QuorateClient, StatusResponse } from "../client/index.js";
+import {
+  alarmsIn,
+  type BusyCaller,
+  byName,
+  type ClusterView,
+  type MemberStatus,
+  type MemberView,
+} from "./cluster-view.js";
+import { busiestOf, paceOf, type Work, workBetween } from "./rates.js";
+import { isConflict, isTwin } from "./trouble-problems.js";
+
+/** A member that hangs must not hold up the others. */
+const answerMsMax = 2_000;
+
+export interface TopMember extends MemberView {
+  readonly peerUrls: readonly string[];
+  /** Undefined for a member that does not answer, and for one of etcd. */
+  readonly load: MemberLoadResponse | undefined;
+  /** Since the look before. */
+  readonly work: Work | undefined;
+}
+
+export interface TopView extends ClusterView {
+  readonly members: readonly TopMember[];
+  readonly prefixes: readonly BusyName[];
+  readonly users: readonly BusyName[];
+}
+
+type MemberList = readonly Member[];
+
+/** Each part counts by itself: a learner of etcd refuses the list of members, and still has a status. */
+interface Answer {
+  readonly urls: readonly string[];
+  readonly status: StatusResponse;
+  /** Undefined: refused, as by a member of etcd. */
+  readonly load: MemberLoadResponse | undefined;
+  readonly members: MemberList | RefusedList;
+}
+
+class RefusedList {
+  constructor(readonly reason: unknown) {}
+}
+
+export class ClusterReader {
+  /** As in the last list that a member gave. */
+  private members: MemberList = [];
+  private clusterId: bigint | undefined;
+  private loads: ReadonlyMap<bigint, MemberLoadResponse> = new Map();
+
+  /** `clientOf` returns a client of the given endpoints only. */
+  constructor(
+    private readonly endpoints: readonly string[],
+    private readonly clientOf: (endpoints: readonly string[]) => QuorateClient,
+  ) {}
+
+  /** Errors: those of the first endpoint, if no member gives a list of the members and none is known from before. */
+  async read(signal: AbortSignal): Promise<TopView> {
+    const answers: Answer[] = [];
+    const asked = new Set<string>();
+    const ask = async (urls: readonly string[]): Promise<void> => {
+      for (const url of urls) asked.add(addressOf(url));
+      answers.push({ urls, ...(await askMember(this.clientOf(urls), signal)) });
+    };
+    const isNew = (urls: readonly string[]): boolean =>
+      urls.length > 0 && !urls.some((url) => asked.has(addressOf(url)));
+    const askMembers = (): Promise<unknown> => {
+      const silent = this.members.filter(({ ID }) => !answers.some((answer) => idOf(answer) === ID));
+      return Promise.allSettled(
+        silent
+          .map(({ clientURLs }) => clientURLs)
+          .filter(isNew)
+          .map(ask),
+      );
+    };
+
+    const known = askMembers();
+    // They can be other addresses of members, or a proxy.
+    const endpoints = this.endpoints.map((endpoint) => [endpoint]).filter(isNew);
+    const outcomes = await Promise.allSettled(endpoints.map(ask));
+    await known;
+    this.takeList(answers);
+    if (this.members.length === 0) {
+      const failed = outcomes.find((outcome) => outcome.status === "rejected");
+      const lists = answers.map(({ members }) => members);
+      const refused = lists.find((list) => list instanceof RefusedList);
+      throw failed?.reason ?? refused?.reason ?? new Error("the cluster has no members");
+    }
+    // Those that this look has found.
+    await askMembers();
+    this.takeList(answers);
+    return this.view(answers);
+  }
+
+  /** A member can have got the data of another cluster. Then it still answers at its address, and even under its id. */
+  private isOwn({ status }: Answer): boolean {
+    return status.header!.clusterId === this.clusterId;
+  }
+
+  private takeList(answers: readonly Answer[]): void {
+    if (!answers.some((answer) => this.isOwn(answer))) this.clusterId = largestCluster(answers);
+    const own = answers.filter((answer) => this.isOwn(answer));
+    // Another cluster with the same id may not list the member that reports it.
+    const reporting = own.filter(({ status }) => status.troubles.some(({ kind }) => isConflict(kind?.$case)));
+    // The one that has applied most knows the newest members.
+    let newestIndex = -1n;
+    for (const { status, members } of reporting.length > 0 ? reporting : own) {
+      if (members instanceof RefusedList || status.raftAppliedIndex <= newestIndex) continue;
+      newestIndex = status.raftAppliedIndex;
+      this.members = members;
+    }
+  }
+
+  private view(all: readonly Answer[]): TopView {
+    const own = all.filter((answer) => this.isOwn(answer));
+    // A copy of a member has its id, and may have put its client URLs into the member list. It counts only if it was asked on purpose.
+    const twins = own.filter((answer) => isTwin(answer.status, idOf(answer)));
+    const named = this.endpoints.map(addressOf);
+    const counted = [
+      ...own.filter((answer) => !twins.includes(answer)),
+      ...twins.filter(({ urls }) => urls.some((url) => named.includes(addressOf(url)))),
+    ];
+    const answers = new Map(counted.map((answer) => [idOf(answer), answer]));
+    const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
+    const members = this.members.map((member): TopMember => {
+      const { status, load } = answers.get(member.ID) ?? {};
+      const before = this.loads.get(member.ID);
+      const work = load && before && workBetween(load, before);
+      return {
+        id: String(member.ID),
+        name: member.name,
+        urls: member.clientURLs,
+        peerUrls: member.peerURLs,
+        isLearner: member.isLearner,
+        status: status && statusOf(status, member.ID),
+        isStranger: member.clientURLs.some((url) => strangers.includes(addressOf(url))),
+        load,
+        work,
+        pace: work && paceOf(work),
+        brokenLinks: load && new Map(load.brokenLinks.map((link) => [String(link.member), link])),
+        peerExposure: load?.peerExposure || undefined,
+        clocks: load && new Map(load.clocks.map(({ member: id, aheadMs }) => [String(id), Number(aheadMs)])),
+      };
+    });
+    const loads = [...answers].flatMap(([id, { load }]) => (load === undefined ? [] : [[id, load] as const]));
+    this.loads = new Map(loads);
+    const statuses = [...answers.values()].map(({ status }) => status);
+    const prefixes = busiestOf(loads.map(([, { busyPrefixes }]) => busyPrefixes));
+    const users = busiestOf(loads.map(([, { busyUsers }]) => busyUsers));
+    const callerOf =
+      (kind: BusyCaller["kind"]) =>
+      ({ name, requestsPerSecond }: BusyName): BusyCaller => ({
+        kind,
+        name: safe(name),
+        bytes: name,
+        requestsPerSecond,
+      });
+    return {
+      members: members.toSorted(byName),
+      alarms: alarmsIn(members),
+      revision: String(statuses.reduce((newest, { header }) => maxOf(newest, header!.revision), 0n)),
+      newestIndex: Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex))),
+      callers: [
+        ...prefixes.map(callerOf("prefix")),
+        ...users.map(callerOf("user")),
+        ...busiestOf(loads.map(([, { busyAddresses }]) => busyAddresses)).map(callerOf("address")),
+      ],
+      prefixes,
+      users,
+    };
+  }
+}
+
+function maxOf(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
+}
+
+function idOf({ status }: Answer): bigint {
+  return status.header!.memberId;
+}
+
+/** The id of the cluster to which most belong. */
+function largestCluster(answers: readonly Answer[]): bigint | undefined {
+  const ids = answers.map(({ status }) => status.header!.clusterId);
+  const countOf = (id: bigint): number => ids.filter((other) => other === id).length;
+  return ids.toSorted((a, b) => countOf(b) - countOf(a))[0];
+}
+
+async function askMember(client: QuorateClient, signal: AbortSignal): Promise<Omit<Answer, "urls">> {
+  const options = { timeoutMs: answerMsMax, signal };
+  const [status, members, load] = await Promise.all([
+    client.maintenance.status(options),
+    client.cluster.memberList({ ...options, serializable: true }).then(
+      (list) => list.members,
+      (reason) => new RefusedList(reason),
+    ),
+    client.load.member(options).catch(() => undefined),
+  ]);
+  const isRefused = members instanceof RefusedList && load !== undefined && load.members.length > 0;
+  return { status, load, members: isRefused ? load.members : members };
+}
+
+/** "10.0.0.1:2379" for "http://10.0.0.1:2379". */
+function addressOf(url: string): string {
+  return url.replace(/^\w+:\/\//, "");
+}
+
+function statusOf(status: StatusResponse, id: bigint): MemberStatus {
+  return {
+    version: status.version,
+    isLeader: status.leader === id,
+    hasLeader: status.leader !== 0n,
+    raftIndex: Number(status.raftIndex),
+    appliedIndex: Number(status.raftAppliedIndex),
+    storeBytes: Number(status.dbSize),
+    usedBytes: Number(status.dbSizeInUse),
+    quotaBytes: Number(status.dbSizeQuota),
+    errors: status.errors,
+    troubles: status.troubles,
+    membership: status.membership,
+  };
+}

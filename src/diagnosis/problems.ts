@@ -1,0 +1,232 @@
+/** What is wrong with a cluster, and what to do. Pure: the dashboard runs it in a browser. */
+import { shell } from "../base/text/printed-text.js";
+import { blockerAdvice } from "../core/self-managed/blockers.js";
+import { clockProblems } from "./clock-problems.js";
+import {
+  type Alarm,
+  type BusyCaller,
+  type ClusterView,
+  type MemberView,
+  type Problem,
+  shownName,
+} from "./cluster-view.js";
+import {
+  isLed,
+  isSilent,
+  linkProblems,
+  noLeaderProblem,
+  silentProblem,
+  toleranceOf,
+} from "./link-problems.js";
+import { membershipProblems } from "./membership.js";
+import { isApart, isConflict, isTwin, troubleProblems } from "./trouble-problems.js";
+
+/** A member this far behind does not catch up by itself under load. */
+const lagEntries = 5_000;
+
+/** From here on, there may be too little time to make room. */
+const fullShare = 0.8;
+
+/** Half of the time at which etcd's own alert begins: writes already feel it. */
+const slowSyncMs = 100;
+/** From here on, requests wait for the thread of the member. */
+const busyShare = 0.85;
+/** From here on, other programs make requests noticeably slower. */
+const waitShare = 0.3;
+/** Writes that take longer are slow wherever the members are. */
+const slowWriteMs = 200;
+/** The part of all requests that makes one caller the cause. */
+const mainShare = 0.5;
+
+/** The most urgent comes first. */
+export function problemsOf(
+  view: ClusterView,
+  waiting: readonly { readonly name: string }[] = [],
+): readonly Problem[] {
+  const { members, alarms, newestIndex } = view;
+  const problems: Problem[] = [];
+  const silent = members.filter(isSilent);
+  const said = troubleProblems(members);
+  // The symptoms of a copy are not those of its member.
+  const twins = said.filter(({ kind }) => kind === "twin");
+  if (twins.length > 0 && members.some(({ status, id }) => isTwin(status, BigInt(id)))) return twins;
+  // The view then mixes two clusters, so the usual advice could cost the only copy.
+  const survivors = said.filter(({ kind }) => kind === "survivor");
+  if (survivors.length > 0) return survivors;
+  const conflicts = said.filter(({ kind }) => isConflict(kind));
+  if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
+  const apart = said.filter(({ kind }) => kind === "apart");
+  // All that answer know of no cluster, and so where nobody else is.
+  if (apart.length > 0 && apart.length + silent.length === members.length)
+    return [...apart, ...membershipProblems(members)];
+  // Causes come before their symptoms, such as a lag or slow syncs.
+  const causes = [
+    ...apart,
+    ...said.filter(
+      ({ kind }) => kind === "twin" || kind === "disk" || kind === "peerUrl" || kind === "overload",
+    ),
+  ];
+  problems.push(...causes);
+  for (const { alarm, memberID } of alarms) {
+    if (alarm === "CORRUPT") problems.push({ ...corruptionProblem(memberID, members), page: "members" });
+    else if (alarm === "NOSPACE")
+      problems.push({
+        text: "The store is full: requests that add data are refused",
+        advice: "Delete keys and compact, or raise --quota-backend-bytes. What takes the space: quorate size",
+        page: "space",
+      });
+  }
+  // A waiting process has said itself why it does not answer as a member.
+  const explained = silent.filter((member) => waiting.some(({ name }) => name === member.name));
+  const unexplained = silent.filter((member) => !explained.includes(member));
+  if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited))
+    problems.push(noLeaderProblem(members, explained));
+  problems.push(...membershipProblems(members));
+  problems.push(...unexplained.map((member) => silentProblem(member, members)), ...linkProblems(members));
+  problems.push(...toleranceProblems(members));
+  for (const { name, status } of members) {
+    const lag = status === undefined || isApart(status) ? 0 : newestIndex - status.appliedIndex;
+    if (lag > lagEntries)
+      problems.push({
+        text: `${name} is ${lag} entries behind`,
+        advice: "Its disk or its network is slow, or it has just started",
+      });
+  }
+  problems.push(
+    ...paceProblems(view),
+    ...spaceProblems(members, alarms),
+    ...clockProblems(members),
+    ...said.filter((problem) => !causes.includes(problem)),
+    ...exposureProblems(members),
+  );
+  return problems;
+}
+
+/** The alarm has the ID 0 if no majority agrees, and outlasts a `member remove`. */
+function corruptionProblem(id: string, members: readonly MemberView[]): Problem {
+  if (id === "0")
+    return {
+      text: "The data of the members differ, and no majority agrees: writes are refused",
+      advice:
+        "Compare them: quorate endpoint hashkv --cluster. Keep a member whose data are right, and rebuild each other one: quorate member repair NAME. Then end the alarm: quorate alarm disarm",
+    };
+  const member = members.find((one) => one.id === id);
+  if (member === undefined)
+    return {
+      text: "A removed member had other data than the others",
+      advice: "Writes are refused until you end its alarm: quorate alarm disarm",
+    };
+  return {
+    text: `${shownName(member)} has other data than the others`,
+    advice: `Writes are refused. Rebuild it from the others: quorate member repair ${BigInt(id).toString(16)}`,
+  };
+}
+
+/** One problem for each reason: members mostly have the same flags. */
+function exposureProblems(members: readonly MemberView[]): readonly Problem[] {
+  return [...new Set(members.flatMap(({ peerExposure }) => peerExposure ?? []))].map((reason) => {
+    const names = members.filter(({ peerExposure }) => peerExposure === reason).map(shownName);
+    return {
+      text: `The peer port of ${names.join(", ")} admits clients: ${reason}`,
+      advice: `They can read and write all data there. ${blockerAdvice.peer_port}`,
+    };
+  });
+}
+
+/** Why a cluster is slow although nothing is broken. */
+function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[] {
+  const problems: Problem[] = [];
+  for (const member of members) {
+    const { syncP99Ms = 0 } = member.pace ?? {};
+    if (syncP99Ms >= slowSyncMs)
+      problems.push({
+        text: `${shownName(member)} waits for its disk: one write in a hundred takes more than ${Math.round(syncP99Ms)} ms`,
+        advice:
+          "Find what else writes to this disk (iostat -x 1), or give the log its own disk: stop the member, move member/wal there, and name it in --wal-dir",
+      });
+  }
+  problems.push(...cpuProblems(members, callers));
+  const slowest = Math.max(0, ...members.map(({ pace }) => pace?.writeP50Ms ?? 0));
+  if (problems.length === 0 && slowest >= slowWriteMs)
+    problems.push({
+      text: `Half of the writes take more than ${Math.round(slowest)} ms, although disks and CPUs are idle`,
+      advice:
+        "Look at the network between the members: etcd_network_peer_round_trip_time_seconds. Large transactions are slow too",
+    });
+  return problems;
+}
+
+function cpuProblems(members: readonly MemberView[], callers: readonly BusyCaller[]): readonly Problem[] {
+  const problems: Problem[] = [];
+  let hasMuchWork = false;
+  for (const member of members) {
+    const { cpuShare = 0, cpuWaitShare = 0, requestsPerSecond = 0 } = member.pace ?? {};
+    hasMuchWork ||= cpuShare + cpuWaitShare >= busyShare;
+    if (cpuShare >= busyShare)
+      problems.push({
+        text: `${shownName(member)} saturates its CPU core (${Math.round(100 * cpuShare)} %)`,
+        advice: `Requests wait for it. Spread the clients over all members. What it does: ${shell`go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile`} (with --enable-pprof)`,
+      });
+    // Without requests, nobody notices.
+    else if (cpuWaitShare >= waitShare && requestsPerSecond >= 1)
+      problems.push({
+        text: `${shownName(member)} waits for a CPU ${Math.round(100 * cpuWaitShare)} % of the time`,
+        advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
+      });
+  }
+  if (!hasMuchWork) return problems;
+  const all = allRequestsPerSecond(members, callers);
+  const main = callers.filter(({ requestsPerSecond }) => requestsPerSecond >= mainShare * all);
+  const about = main.find(({ kind }) => kind === "prefix");
+  const from = main.find(({ kind }) => kind !== "prefix");
+  for (const { kind, name, bytes, requestsPerSecond } of [about, from].filter(
+    (caller) => caller !== undefined,
+  ))
+    problems.push({
+      text: `The ${kind} ${name} makes ${Math.round((100 * requestsPerSecond) / all)} % of all requests: ${Math.round(requestsPerSecond)} a second`,
+      advice:
+        kind === "address"
+          ? "Look at the programs there first"
+          : `Look at this program first, or limit it: ${limitCommand(kind, bytes)}`,
+    });
+  return problems;
+}
+
+/**
+ * A member's pace counts the requests that it has answered, and its busy callers those that have arrived, which are more during an overload.
+ * Each request is counted under at most one name of each kind, so every sum is a lower bound.
+ */
+function allRequestsPerSecond(members: readonly MemberView[], callers: readonly BusyCaller[]): number {
+  const sums = new Map<string, number>();
+  const answered = members.map(({ pace }) => ({ kind: "answered", requestsPerSecond: 0, ...pace }));
+  for (const { kind, requestsPerSecond } of [...answered, ...callers])
+    sums.set(kind, (sums.get(kind) ?? 0) + requestsPerSecond);
+  return Math.max(...sums.values());
+}
+
+function limitCommand(kind: string, name: Uint8Array): string {
+  const looksLikeFlag = name[0] === "-".charCodeAt(0);
+  return looksLikeFlag
+    ? shell`quorate limit set --requests N -- ${kind} ${name}`
+    : shell`quorate limit set ${kind} ${name} --requests N`;
+}
+
+function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[]): readonly Problem[] {
+  const shares = members.map(({ status }) => (status?.quotaBytes ? status.usedBytes / status.quotaBytes : 0));
+  const fullest = Math.max(0, ...shares);
+  if (fullest < fullShare || alarms.some(({ alarm }) => alarm === "NOSPACE")) return [];
+  return [
+    {
+      text: `The store is ${Math.floor(100 * fullest)} % full`,
+      advice:
+        "Delete keys and compact, or raise --quota-backend-bytes. When it is full, it refuses new data. What takes the space: quorate size",
+      page: "space",
+    },
+  ];
+}
+
+function toleranceProblems(members: ClusterView["members"]): readonly Problem[] {
+  const { spare, lost } = toleranceOf(members);
+  if (lost === 0 || spare !== 0) return [];
+  return [{ text: "No further member may fail", advice: "If one more stops, writes stop too" }];
+}

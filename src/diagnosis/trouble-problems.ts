@@ -1,0 +1,218 @@
+/** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
+import { shell } from "../base/text/printed-text.js";
+import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
+import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
+
+type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
+
+export interface TroubleProblem extends Problem {
+  readonly kind: Kind["$case"];
+}
+
+/** The procedure with which docs/operate/space.md opens. `endpoint status` would show an old revision at a member that has paused. */
+const fullDiskAdvice =
+  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl get any -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
+
+const peerUrlAdvice =
+  "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
+
+/** What several members say of another cluster is one problem. */
+export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
+  const own = members.flatMap(({ urls }) => urls).join(",");
+  const found = new Map<string, TroubleProblem>();
+  // Only the leader of a standby knows why it does not get on.
+  const leaderFirst = members.toSorted((a, b) => Number(b.status?.isLeader) - Number(a.status?.isLeader));
+  for (const member of leaderFirst)
+    for (const kind of kindsIn(member.status)) {
+      const { about, ...problem } = problemOf(kind, shownName(member), own);
+      const key = `${kind.$case} ${about}`;
+      if (!found.has(key)) found.set(key, { ...problem, kind: kind.$case });
+    }
+  return [...found.values()];
+}
+
+/** True for the troubles of members that have the data of different clusters. */
+export function isConflict(kind: Kind["$case"] | undefined): boolean {
+  return kind === "survivor" || kind === "foreign";
+}
+
+/** True if the process that has answered as member `id` says that it is a copy of that member. */
+export function isTwin(status: Pick<MemberStatus, "troubles"> | undefined, id: bigint): boolean {
+  const troubles = status?.troubles ?? [];
+  return troubles.some(({ kind }) => kind?.$case === "twin" && kind.value.member === id.toString(16));
+}
+
+export function isApart(status: MemberStatus): boolean {
+  return kindsIn(status).some(({ $case }) => $case === "apart");
+}
+
+/** True if a member lags on a full disk. It answers, but helps no quorum. */
+export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefined): boolean {
+  const kinds = status?.troubles.map(({ kind }) => kind?.$case) ?? [];
+  return kinds.includes("disk") && kinds.includes("degraded");
+}
+
+function kindsIn(status: MemberStatus | undefined): readonly Kind[] {
+  if (status === undefined) return [];
+  const { errors, troubles } = status;
+  // A later release can have another kind.
+  return troubles.map(
+    ({ kind }, at) => kind ?? { $case: "unknown", value: errors.at(at - troubles.length) ?? "" },
+  );
+}
+
+/** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */
+function problemOf(kind: Kind, name: string, own: string): Problem & { readonly about: string } {
+  switch (kind.$case) {
+    case "apart":
+      return {
+        about: name,
+        text: `${name} is not in the cluster, and serves no data`,
+        // Other quotes would be escaped in a terminal.
+        advice: `It says: ${kind.value.replaceAll('"', "'")}`,
+        page: "members",
+      };
+    case "survivor":
+    case "twin":
+    case "foreign": {
+      const { member, text, advice } = kind.value;
+      return { about: member, text, advice, page: "members" };
+    }
+    case "degraded":
+      return { about: name, ...degradedProblem(kind.value, name) };
+    case "overload":
+      return { about: name, ...overloadProblem(kind.value, name) };
+    case "peerUrl":
+      return { about: name, text: `${name} ${kind.value}`, advice: peerUrlAdvice, page: "members" };
+    case "disk":
+    case "memory":
+      return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
+    case "backup":
+      return {
+        about: name,
+        text: `${name} cannot save backups`,
+        advice: `Look at --backup-dir and its disk or bucket. A new environment needs a restart. It says: ${kind.value}`,
+      };
+    case "rival": {
+      const other = kind.value.endpoints.join(",");
+      return {
+        about: other,
+        text: `This cluster and the one at ${other} come from the same data, and both accept writes (split brain)`,
+        advice: shell`Choose one; the writes that only the other has are lost, except for a copy in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
+      };
+    }
+    case "standby": {
+      const other = kind.value.endpoints.join(",");
+      return {
+        about: other,
+        text: `The standby at ${other} is ${kind.value.state}`,
+        advice: shell`Look at it and at the network between both sites: quorate standby status --endpoints=${other}`,
+      };
+    }
+    case "following": {
+      const other = kind.value.endpoints.join(",");
+      return {
+        about: other,
+        text: `This cluster is a standby of ${other} and refuses writes (${kind.value.state})`,
+        advice:
+          "Write there. If that cluster is gone, fail over, which loses the writes that this one lacks: quorate standby promote",
+      };
+    }
+    case "successor": {
+      const other = kind.value.endpoints.join(",");
+      return {
+        about: other,
+        text: `This cluster has handed over to ${other} and refuses writes`,
+        advice: shell`Write there. To make this one its standby, which moves the writes that only it has into a file: quorate standby follow ${other}. If that cluster was not promoted: quorate standby resume`,
+      };
+    }
+    case "saved":
+      return {
+        about: kind.value.file,
+        text: `${kind.value.count} writes that only this cluster had were saved, because it follows another one now`,
+        advice: `Look whether anybody misses them: ${kind.value.file}. Remove the file when you are done`,
+      };
+    case "flag":
+      return {
+        about: kind.value,
+        text: kind.value,
+        advice:
+          "Remove the flag if this cluster is the primary. Empty data directories make it a standby, and lose its data",
+      };
+    case "fenced":
+      return {
+        about: "",
+        text: "This cluster refuses writes, because it cannot ask whether its standby was promoted",
+        advice: `If it was not: quorate standby resume. ${name} says: ${kind.value}`,
+      };
+    case "unreachable":
+    case "login":
+    case "clock":
+    case "quota":
+      return { about: "", ...failoverRisk(kind.$case, kind.value, name) };
+    case "unknown":
+      return {
+        about: kind.value,
+        text: `${name} says: ${kind.value}`,
+        advice: "It has a later release than this program, and the program of that release knows more",
+      };
+  }
+}
+
+/** A member that knows better advice gives it after "; ". */
+function degradedProblem({ reason: said, isMitigated }: Degraded, name: string): Problem {
+  const usual = isMitigated
+    ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
+    : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
+  const [reason, advice = usual] = said.split("; ");
+  return { text: `${name} is degraded: ${reason}`, advice };
+}
+
+function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Problem {
+  const client = user === "" ? address : `the user ${user} at ${address}`;
+  const cause = address === "" ? " (only root sees by whom)" : `, most of all by ${client}`;
+  const refusals = isRefusing ? ", and some are refused" : "";
+  return {
+    text: `${name} is overloaded${cause}: calls wait ${(waitMs / 1_000).toFixed(1)} s${refusals}`,
+    advice:
+      "Lighter clients and keep-alives go first. Slow that client down, or give the members more CPU time or faster disks",
+  };
+}
+
+function shortageProblem(kind: "disk" | "memory", said: string, name: string): Problem {
+  const [reason, ...advice] = said.split("; ");
+  if (kind === "disk")
+    return { text: `${name} lacks disk space: ${reason}`, advice: advice[0] ?? fullDiskAdvice };
+  return { text: `${name} refuses new data: ${reason}`, advice: `It says: ${advice.join("; ")}` };
+}
+
+/** What would make a failover or a failback fail. `name`: the member that reports it. */
+function failoverRisk(
+  kind: "unreachable" | "login" | "clock" | "quota",
+  { endpoints, state }: OtherPlace,
+  name: string,
+): Problem {
+  const other = endpoints.join(",");
+  switch (kind) {
+    case "unreachable":
+      return {
+        text: `${name} cannot reach the other site at ${other}: ${state}`,
+        advice: shell`Replication, a failback and the detection of split brain need this connection. If that site is gone for good: quorate standby forget ${other}`,
+      };
+    case "login":
+      return {
+        text: `${name} cannot log in to the other site at ${other}: ${state}`,
+        advice: "Give both sites the same --standby flags: after a failover, each one replicates the other",
+      };
+    case "clock":
+      return {
+        text: `The clock of the other site at ${other} is ${state}, seen from ${name}`,
+        advice: "Synchronize the clocks (NTP): the times that a failover reports depend on them",
+      };
+    case "quota":
+      return {
+        text: `The quota is too small for a failover between this cluster and ${other}: ${state}`,
+        advice: "Give both sites the same --quota-backend-bytes",
+      };
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * Serves the requests of an HTTP/1.1 connection one at a time, as Go's server does: the next begins when the system has taken the
+ * answer to the last. Node.js would begin all that a client has sent, and keep their answers. During congestion, long heads take turns.
+ */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { sharedInterval, sharedIntervalMs } from "../../base/async/shared-interval.js";
+import { parseInSteps } from "../../base/runtime/http1-steps.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../../memory/budget.js";
+import { fairTimeout } from "../fair-timer.js";
+import { http2Limits } from "../limits.js";
+import { accountOf } from "../server/open-connections.js";
+
+const pipelines = new WeakMap<Socket, Pipeline>();
+
+/** Call it whenever Node.js's server has got the socket: it gets it again after an upgrade that is ignored. */
+export function paceRequests(socket: Socket): void {
+  const pipeline = pipelines.get(socket) ?? new Pipeline(socket);
+  pipelines.set(socket, pipeline);
+  parseInSteps(socket, (bytes) => pipeline.mayParse(bytes));
+}
+
+export function serveInOrder(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
+  pipelines.get(request.socket)!.add(request, response, begin);
+}
+
+class Pipeline {
+  /** The first one runs. */
+  private readonly requests: { readonly response: ServerResponse; readonly begin: () => void }[] = [];
+  private readonly account: MemoryAccount;
+  /** The request whose body is being read. */
+  private reading: IncomingMessage | undefined;
+  /** Of the head that is not complete. */
+  private headBytes = 0;
+  private readonly head: Tally;
+  private headTurn: "none" | "awaited" | "given" = "none";
+  private stopProbes: (() => void) | undefined;
+
+  constructor(private readonly socket: Socket) {
+    this.account = accountOf(socket);
+    this.head = new Tally(this.account, MemoryUse.Requests);
+    socket.once("close", () => {
+      this.endHead();
+      // Node.js does not close a response that waits behind another one.
+      for (const { response } of this.requests.splice(0))
+        if (response.socket === null) response.destroy().emit("close");
+    });
+  }
+
+  mayParse(bytes: number): boolean {
+    if (this.socket.destroyed) return false;
+    if (this.isLong) {
+      this.stopProbes ??= sharedInterval(sharedIntervalMs, () => this.probe());
+      return false;
+    }
+    if (this.reading?.complete === false) {
+      // Nobody counts a body that is dropped.
+      this.account.note(bytes);
+      return true;
+    }
+    this.reading = undefined;
+    if (this.headWaits()) return false;
+    // Empty lines between requests have no limit, and take no memory.
+    this.headBytes = Math.min(this.headBytes + bytes, http2Limits.http1HeadBytesMax);
+    this.head.set(this.headBytes);
+    return true;
+  }
+
+  add(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
+    const { requests, account, socket } = this;
+    const { rawHeaders, url = "" } = request;
+    const bytes = rawHeaders.reduce((sum, text) => sum + text.length, http2Limits.streamBytes + url.length);
+    this.reading = request;
+    this.endHead();
+    account.count(MemoryUse.Streams, bytes);
+    response.once("close", () => {
+      account.count(MemoryUse.Streams, -bytes);
+      if (request.complete && this.reading === request) this.reading = undefined;
+      const wasLong = this.isLong;
+      requests.shift();
+      if (socket.destroyed) return;
+      if (wasLong && !this.isLong) socket.resume();
+      // A response closes in the turn in which it ends, so other connections would wait for the whole pipeline.
+      if (requests.length > 0) setImmediate(() => requests[0]?.begin());
+    });
+    if (requests.push({ response, begin }) === 1) begin();
+    else if (!socket.allowHalfOpen) this.outlastClient();
+  }
+
+  /** A client may close its side after its last request. Those that wait still get their answers, unless a stream holds them up. */
+  private outlastClient(): void {
+    const { socket, requests } = this;
+    socket.allowHalfOpen = true;
+    const endIfStuck = (): void => {
+      const { length } = requests;
+      const look = () => (requests.length < length ? endIfStuck() : socket.end());
+      fairTimeout(http2Limits.closeLingerMs, look, false);
+    };
+    socket.once("end", endIfStuck);
+  }
+
+  private get isLong(): boolean {
+    return this.requests.length > http2Limits.pipelinedRequestsMax;
+  }
+
+  /** Only a write shows that a connection that is not read was reset, and a watch may have nothing to send. */
+  private probe(): void {
+    const { socket } = this;
+    if (!this.isLong || !socket.writable) {
+      this.stopProbes!();
+      this.stopProbes = undefined;
+    } else if (socket.writableLength === 0) socket.write("");
+  }
+
+  private headWaits(): boolean {
+    const { account } = this;
+    if (this.headTurn === "none" && this.headBytes > http2Limits.narrowWindowBytes && account.isCongested) {
+      // The parser copies what it has with each read.
+      const turn = account.turn(this, 2 * http2Limits.http1HeadBytesMax);
+      this.headTurn = turn === undefined ? "given" : "awaited";
+      void turn?.then(() => {
+        this.headTurn = "given";
+        this.socket.resume();
+      });
+    }
+    return this.headTurn === "awaited";
+  }
+
+  private endHead(): void {
+    this.headBytes = 0;
+    this.head.set(0);
+    if (this.headTurn !== "none") this.account.endTurn(this);
+    this.headTurn = "none";
+  }
+}

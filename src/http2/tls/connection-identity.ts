@@ -1,0 +1,28 @@
+/**
+ * Who is at the other end of an accepted connection. It is decided once, where the certificate chain is verified (server-tls.ts). What a
+ * socket says about its certificate later is unverified, so nothing else asks it.
+ */
+import type { X509Certificate } from "node:crypto";
+import { assert } from "../../base/assert.js";
+import { commonNameOf } from "./certificate-name.js";
+
+export interface ConnectionIdentity {
+  /** The client's certificate, verified and admitted. Undefined without TLS, and on a listener that requires none. */
+  readonly certificate: X509Certificate | undefined;
+  /** Undefined without a certificate, or if it has no common name. */
+  readonly commonName: string | undefined;
+}
+
+const unidentified: ConnectionIdentity = Object.freeze({ certificate: undefined, commonName: undefined });
+const identities = new WeakMap<object, ConnectionIdentity>();
+
+/** The same value for as long as the connection lasts. For an HTTP request, pass its `socket`. */
+export function connectionIdentity(socket: object): ConnectionIdentity {
+  return identities.get(socket) ?? unidentified;
+}
+
+/** Only for server-tls.ts, before anything is read from `socket`. */
+export function recordVerifiedCertificate(socket: object, certificate: X509Certificate): void {
+  assert(!identities.has(socket), "a connection is identified once");
+  identities.set(socket, Object.freeze({ certificate, commonName: commonNameOf(certificate) }));
+}

@@ -1,0 +1,382 @@
+/**
+ * The KV service. A write is proposed as the bytes that the client sent; it is decoded here only to be checked.
+ * Reads are answered from the local state. Before that, a quorum confirms the leader, unless the client asked for a
+ * serializable read.
+ */
+
+import type { Later } from "../../../base/async/later.js";
+import { waitOver } from "../../../base/async/next-turn.js";
+import { copyBytes } from "../../../base/bytes.js";
+import { oneKey } from "../../../base/collections/key-interval.js";
+import { StoreError } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
+import { RequestField } from "../../../core/apply/raft-request.js";
+import type { RequestTimes } from "../../../core/apply/request-times.js";
+import type { ResultOf } from "../../../core/apply/result.js";
+import { keysOfTxn } from "../../../core/apply/txn-keys.js";
+import type { Caller } from "../../../core/auth/caller.js";
+import {
+  checkDeleteRange,
+  checkPut,
+  checkRange,
+  checkTxnShape,
+  checkTxnWrites,
+  isTxnAdding,
+  isTxnReadOnly,
+  isTxnSerializable,
+} from "../../../core/mvcc/checks.js";
+import {
+  decodeCompactionRequest,
+  decodeDeleteRangeRequest,
+  decodePutRequest,
+  decodeRangeRequest,
+  decodeTxnRequest,
+  encodeDeleteRangeResponse,
+  encodeHeaderOnly,
+  encodePutResponse,
+  encodeRangeResponse,
+  encodeTxnResponse,
+} from "../../../core/mvcc/codec.js";
+import type { RangeResult } from "../../../core/mvcc/range/range-result.js";
+import type {
+  CompactionRequest,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
+} from "../../../core/mvcc/requests.js";
+import type { TxnResult } from "../../../core/mvcc/results.js";
+import { isLongResult, TxnReading } from "../../../core/mvcc/txn-reading.js";
+import type { Answered, CallContext } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
+import type { Member } from "../../../member/contract.js";
+import { changing, reading } from "../call-row.js";
+import { keepBytes, type Received } from "../received.js";
+import type { ServiceMethod, UnaryService } from "../service.js";
+import { deleteIfFits, deletesIn } from "./kv-delete.js";
+import { keysIn } from "./kv-txn-keys.js";
+import { lackOfSpace, refuseForSpace } from "./quota.js";
+import {
+  lateAnswer,
+  lateDeleteAnswer,
+  longTxn,
+  type RangeBy,
+  rangeInSlices,
+  rangeRow,
+  rangeStreamMethod,
+} from "./range.js";
+import { ReadTimes, type ReadTimesDeps } from "./read-times.js";
+import { checkTxnBytes, opsCounter, putBytes, txnBytes } from "./write-size.js";
+
+export interface KvOptions {
+  /** --max-txn-ops */
+  readonly txnOpsMax: number;
+}
+
+type Encoded = readonly Uint8Array[];
+
+/** Returns a function that decodes a request again from a copy of its bytes. */
+function copier<Message>(
+  decode: (bytes: Uint8Array) => Message,
+): (received: Received<Message>) => Received<Message> {
+  const decodeKept = keepBytes(decode);
+  return ({ body }) => decodeKept(copyBytes(body));
+}
+
+export interface KvDeps extends ReadTimesDeps {
+  /** Receives how long the reading of ranges took, without the wait for the leader's confirmation. */
+  readonly rangeTimes: RequestTimes;
+}
+
+export function kvMethods(member: Member, options: KvOptions, deps: KvDeps): readonly ServiceMethod[] {
+  const times = new ReadTimes(deps);
+  const rangeTimes = new ReadTimes({ clock: deps.clock, times: deps.rangeTimes });
+  return [
+    rangeMethod(member, times, rangeTimes),
+    rangeStreamMethod(member, rangeTimes),
+    putMethod(member),
+    deleteRangeMethod(member),
+    txnMethod(member, options, times),
+    compactMethod(member),
+  ];
+}
+
+/** The handlers return encoded responses, because most of each response is stored as bytes already. */
+const passThrough = (parts: Encoded): Encoded => parts;
+
+function rangeMethod(
+  member: Member,
+  times: ReadTimes,
+  rangeTimes: ReadTimes,
+): UnaryService<Received<RangeRequest>, Encoded> {
+  return {
+    kind: "unary",
+    path: "/etcdserverpb.KV/Range",
+    json: ["kv/range"],
+    ...rangeRow,
+    decode: keepBytes(decodeRangeRequest),
+    checkShape: ({ message }) => checkRange(message),
+    encode: passThrough,
+    handle: (received, caller, call, renew) => {
+      const { message } = received;
+      const renewed = (): Caller => renew(received, caller, call);
+      const read = (): Encoded | Promise<Answered<Encoded>> =>
+        answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
+      const answer = isShort(message)
+        ? read
+        : () => member.keys.admitList(caller, read, () => countKeys(member, message, renewed()));
+      const subject = { caller, key: message.key };
+      if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
+      if (message.serializable) return times.local("Range", answer, subject);
+      const confirmed = member.requests.linearize(caller);
+      return confirmed.map(() => times.since(confirmed.startedMs, "Range", answer, subject));
+    },
+  };
+}
+
+/** True for a read of one key, and for a count. */
+function isShort({ rangeEnd, countOnly }: RangeRequest): boolean {
+  return rangeEnd.length === 0 || countOnly;
+}
+
+function countKeys({ keys }: Member, request: RangeRequest, caller: Caller): number {
+  const { count } = keys.range({ ...request, countOnly: true }, caller);
+  return request.limit > 0 ? Math.min(request.limit, count) : count;
+}
+
+function answerRange(
+  member: Member,
+  request: RangeRequest,
+  by: RangeBy & { readonly renewed: () => Caller },
+  times: ReadTimes,
+): Encoded | Promise<Answered<Encoded>> {
+  if (request.countOnly || (isShort(request) && !by.call.account.isCongested)) {
+    return times.atOnce("Range", () => {
+      const result = member.keys.rangeOrWait(request, by.caller);
+      if (!("isOver" in result)) return encodeRange(member, result);
+      return waitOver(result).then(() =>
+        by.call.account.isCongested
+          ? rangeInSlices(member, request, { caller: by.renewed(), call: by.call })
+          : encodeRange(member, member.keys.range(request, by.renewed())),
+      );
+    });
+  }
+  return times.local("Range", () => rangeInSlices(member, request, by));
+}
+
+function encodeRange(member: Member, result: RangeResult): Encoded {
+  return encodeRangeResponse(member.header(result.revision), result);
+}
+
+function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> {
+  const encode = ({ put }: ResultOf<typeof RequestField.Put>): Encoded =>
+    encodePutResponse(member.header(put.revision), put);
+  const keep = copier(decodePutRequest);
+  return {
+    kind: "unary",
+    path: "/etcdserverpb.KV/Put",
+    json: ["kv/put"],
+    needs: {
+      voter: true,
+      caller: ({ message }, identity, { keys }) => keys.checkPut(identity, message),
+    },
+    keys: ({ message }) => changing(oneKey(message.key)),
+    effect: "write",
+    logged: "changes of keys",
+    // The log keeps a copy of the bytes.
+    keep,
+    decode: keepBytes(decodePutRequest),
+    checkShape: ({ message }) => checkPut(message),
+    encode: passThrough,
+    handle: (received, caller, call) => {
+      const lack = lackOfSpace(member, received.body);
+      if (lack !== undefined) return refuseForSpace(member, lack, caller, call);
+      const bytes = putBytes(member, received.message);
+      const turn = bytes > limits.answerShortBytesMax ? call.turn(bytes) : undefined;
+      if (turn === undefined)
+        return member.requests.propose(RequestField.Put, received.body, caller).map(encode);
+      const { body } = keep(received);
+      return afterTurn(turn, call, () => member.requests.propose(RequestField.Put, body, caller).map(encode));
+    },
+  };
+}
+
+async function afterTurn<Result>(
+  turn: Promise<void>,
+  call: CallContext,
+  work: () => Result,
+): Promise<Awaited<Result>> {
+  await turn;
+  if (call.cancelled) throw cancelledStatus();
+  return await work();
+}
+
+function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeRequest>, Encoded> {
+  return {
+    kind: "unary",
+    path: "/etcdserverpb.KV/DeleteRange",
+    json: ["kv/deleterange"],
+    essential: true,
+    needs: {
+      voter: true,
+      caller: ({ message }, identity, { keys }) => keys.checkDeleteRange(identity, message),
+    },
+    keys: ({ message }) => changing(message),
+    effect: "write",
+    logged: "changes of keys",
+    // The log keeps a copy of the bytes.
+    keep: copier(decodeDeleteRangeRequest),
+    decode: keepBytes(decodeDeleteRangeRequest),
+    checkShape: ({ message }) => checkDeleteRange(message),
+    encode: passThrough,
+    handle: ({ message, body }, caller, call) =>
+      deleteIfFits(member, [message], () =>
+        member.requests.propose(RequestField.DeleteRange, body, caller).map(({ deleteRange }) => {
+          const header = member.header(deleteRange.revision);
+          return deleteRange.late === undefined
+            ? encodeDeleteRangeResponse(header, deleteRange)
+            : lateDeleteAnswer(deleteRange, header, call, member.memory.pool);
+        }),
+      ),
+  };
+}
+
+/**
+ * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for memory. If it were thrown here, the client
+ * would get the status for malformed bytes and not etcd's.
+ */
+function decodeTxn(bytes: Uint8Array, { txnOpsMax }: KvOptions, { memory }: Member): TxnRequest | StoreError {
+  try {
+    return decodeTxnRequest(
+      bytes,
+      txnOpsMax,
+      bytes.length > limits.answerShortBytesMax ? opsCounter(memory.limits) : undefined,
+    );
+  } catch (error) {
+    if (error instanceof StoreError) return error;
+    throw error;
+  }
+}
+
+function decodedTxn(message: TxnRequest | StoreError): TxnRequest {
+  if (message instanceof StoreError) throw message;
+  return message;
+}
+
+function txnMethod(
+  member: Member,
+  options: KvOptions,
+  times: ReadTimes,
+): UnaryService<Received<TxnRequest | StoreError>, Encoded> {
+  const decode = (bytes: Uint8Array): TxnRequest | StoreError => decodeTxn(bytes, options, member);
+  const keep = copier(decode);
+  const run: UnaryService<Received<TxnRequest | StoreError>, Encoded>["handle"] = (
+    received,
+    caller,
+    call,
+    renew,
+  ) => {
+    const { body } = received;
+    const message = decodedTxn(received.message);
+    if (isTxnReadOnly(message)) {
+      // It may be read after this call.
+      const kept = keep(received);
+      const renewed = (): Caller => renew(kept, caller, call);
+      return readOnlyTxn(member, decodedTxn(kept.message), { caller, call, renewed }, times);
+    }
+    const lack = lackOfSpace(member, body);
+    if (lack !== undefined && isTxnAdding(message)) return refuseForSpace(member, lack, caller, call);
+    return deleteIfFits(member, deletesIn(message), () =>
+      member.requests
+        .propose(RequestField.Txn, body, caller)
+        .map(({ txn }) =>
+          isLongResult(txn)
+            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call, member.memory.pool)
+            : encodeTxn(member, txn),
+        ),
+    );
+  };
+  return {
+    kind: "unary",
+    path: "/etcdserverpb.KV/Txn",
+    json: ["kv/txn"],
+    needs: {
+      voter: true,
+      caller: ({ message }, identity, { keys }) => {
+        if ("compares" in message) keys.checkTxn(identity, message);
+      },
+      permissions: ({ message }) =>
+        "compares" in message && isTxnSerializable(message) ? "stored" : "current",
+    },
+    keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
+    effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),
+    logged: "changes of keys",
+    // The log keeps a copy of the bytes.
+    keep,
+    decode: keepBytes(decode),
+    checkShape: ({ message }) => checkTxnShape(decodedTxn(message), options.txnOpsMax),
+    check: ({ message }) => checkTxnWrites(decodedTxn(message)),
+    encode: passThrough,
+    handle: (received, caller, call, renew) => {
+      const bytes = txnBytes(member, decodedTxn(received.message));
+      checkTxnBytes(bytes, member.memory.limits);
+      call.account.note(bytes);
+      const isLarge =
+        bytes > (call.account.isCongested ? limits.answerShortBytesMax : limits.listingBytes / 4);
+      const turn = isLarge ? call.turn(bytes) : undefined;
+      if (turn === undefined) return run(received, caller, call, renew);
+      // Only the bytes wait, which take far less than the decoded operations.
+      const body = copyBytes(received.body);
+      return afterTurn(turn, call, () => run({ body, message: decode(body) }, caller, call, renew));
+    },
+  };
+}
+
+function encodeTxn(member: Member, txn: TxnResult): Encoded {
+  return encodeTxnResponse(member.header(txn.revision), txn);
+}
+
+function readOnlyTxn(
+  member: Member,
+  request: TxnRequest,
+  { caller, call, renewed }: RangeBy & { readonly renewed: () => Caller },
+  times: ReadTimes,
+): Encoded | Promise<Answered<Encoded>> | Later<Encoded | Promise<Answered<Encoded>>> {
+  const answer = (): Encoded | Promise<Answered<Encoded>> => {
+    const steps = member.keys.readTxn(request, renewed());
+    const first = steps.next();
+    return first.done === true && !(first.value instanceof TxnReading)
+      ? encodeTxn(member, first.value)
+      : longTxn(member, { first, steps }, call);
+  };
+  const subject = {
+    caller,
+    // Only slow requests are asked for it, and there can be thousands of operations.
+    get key() {
+      return keysOfTxn(request)[0];
+    },
+  };
+  if (isTxnSerializable(request)) return times.local("ReadonlyTxn", answer, subject);
+  const confirmed = member.requests.linearize(caller);
+  return confirmed.map(() => times.since(confirmed.startedMs, "ReadonlyTxn", answer, subject));
+}
+
+function compactMethod(member: Member): UnaryService<Received<CompactionRequest>, Encoded> {
+  return {
+    kind: "unary",
+    path: "/etcdserverpb.KV/Compact",
+    json: ["kv/compaction"],
+    essential: true,
+    needs: { voter: true, caller: "admin" },
+    effect: "write",
+    logged: "each",
+    about: ({ message }) => ({ revision: String(message.revision) }),
+    decode: keepBytes(decodeCompactionRequest),
+    encode: passThrough,
+    handle: async ({ message, body }, caller) => {
+      const result = await member.requests.propose(RequestField.Compaction, body, caller);
+      if (message.physical) await member.upkeep.compactionFinished();
+      return encodeHeaderOnly(member.header(result.revision));
+    },
+  };
+}

@@ -1,0 +1,58 @@
+/** What a member says of itself in its status: as kinds for `quorate why`, and in words for etcd's clients. */
+import type { StatusResponse } from "../../../gen/etcdserver.js";
+import type { Trouble } from "../../../gen/trouble.js";
+
+export type TroubleKind = NonNullable<Trouble["kind"]>;
+
+/** The last troubles correspond to the last errors. A trouble that is no error must come before them. */
+export function withTroubles(status: StatusResponse, kinds: readonly TroubleKind[]): StatusResponse {
+  return {
+    ...status,
+    errors: [...status.errors, ...kinds.map(sentenceOf)],
+    troubles: [...status.troubles, ...kinds.map((kind) => ({ kind }))],
+  };
+}
+
+/** Operators may have filters for these. */
+function sentenceOf(kind: TroubleKind): string {
+  switch (kind.$case) {
+    case "apart":
+      return `apart from the cluster: ${kind.value}`;
+    case "survivor":
+    case "foreign":
+    case "twin":
+      return kind.value.text;
+    case "degraded":
+      return `degraded: ${kind.value.reason}`;
+    case "peerUrl":
+      return `this member ${kind.value}`;
+    case "overload":
+      return "overloaded";
+    case "backup":
+      return `backup failed: ${kind.value}`;
+    case "rival":
+      return `split brain: ${kind.value.endpoints.join(",")} accepts writes too`;
+    case "standby":
+      return `standby at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "following":
+      return `standby of ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "successor":
+      return `handed over to ${kind.value.endpoints.join(",")}`;
+    case "saved":
+      return `gave up ${kind.value.count} writes: ${kind.value.file}`;
+    case "disk":
+    case "memory":
+    case "flag":
+      return kind.value;
+    case "fenced":
+      return `fenced: ${kind.value}`;
+    case "unreachable":
+      return `cannot reach the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "login":
+      return `cannot log in to the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "clock":
+      return `clock of the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "quota":
+      return `quota too small for a failover with ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+  }
+}

@@ -1,0 +1,118 @@
+/** Lets a service of this member watch a few ranges of keys, and read their events batch by batch. */
+
+import { nextShare, waitOver } from "../../../base/async/next-turn.js";
+import { finish } from "../../../base/async/steps.js";
+import type { Revision } from "../../../base/brand.js";
+import { concatBytes } from "../../../base/bytes.js";
+import type { KeySpan } from "../../../base/collections/key-interval.js";
+import { storeError } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
+import type { EncodedEvents } from "../../../core/mvcc/watch/event-batch.js";
+import { LongEvents } from "../../../core/mvcc/watch/long-events.js";
+import { type Watch, watchMemoryBytes } from "../../../core/mvcc/watch/watch.js";
+import type { WatchOutlet, WatchStream } from "../../../core/mvcc/watch/watch-stream.js";
+import { WatchResponse } from "../../../gen/etcdserver.js";
+import type { Event } from "../../../gen/kv.js";
+import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import type { Member } from "../../../member/contract.js";
+import { MemoryUse, Tally } from "../../../memory/budget.js";
+
+/** Events of one range. With them, all up to `revision` have come. A very large revision comes in several batches. */
+export interface KeyEvents {
+  readonly events: readonly Event[];
+  readonly revision: Revision;
+}
+
+/** Memory of a decoded event, beside its bytes. */
+const eventBytes = 500;
+
+export class KeyEventReader implements WatchOutlet, Disposable {
+  private readonly stream: WatchStream;
+  private readonly waiting: (KeyEvents | { readonly long: LongEvents; readonly revision: Revision })[] = [];
+  private readonly watches: Tally;
+  private backlogBytes = 0;
+  private failure: Error | undefined;
+  private wake: () => void = () => {};
+
+  /** Reads all events from revision `from` on. */
+  constructor(
+    member: Pick<Member, "keys">,
+    spans: readonly KeySpan[],
+    from: Revision,
+    call: Pick<CallContext, "onCancel" | "account">,
+  ) {
+    this.watches = new Tally(call.account, MemoryUse.Watches);
+    // The caller keeps copies of the keys too.
+    const bytes = spans.reduce((sum, span) => sum + 2 * watchMemoryBytes(span), 0);
+    this.stream = member.keys.watch(this);
+    this.watches.set(bytes);
+    for (const span of spans) {
+      const made = this.stream.create({ ...span, startRevision: from, watchId: 0, options: 0 });
+      if (typeof made === "string") this.fail(storeError("RequestTooManyRequests"));
+    }
+    call.onCancel(() => this.fail(new RpcStatus(StatusCode.Canceled, "context canceled")));
+  }
+
+  /** Waits for the next batch. Errors: Compacted, RpcStatus Canceled when the client is gone. */
+  async next(): Promise<KeyEvents> {
+    while (true) {
+      if (this.failure !== undefined) throw this.failure;
+      const [first] = this.waiting;
+      if (first !== undefined && "long" in first) {
+        if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
+        await nextShare();
+        const events = decoded(first.long.next());
+        const { isDone } = first.long;
+        if (isDone) first.long.close();
+        if (isDone) this.waiting.shift();
+        if (events.length > 0) return { events, revision: isDone ? first.revision : first.revision - 1 };
+        continue;
+      }
+      this.waiting.shift();
+      if (first !== undefined) return first;
+      // The caller is done with all batches.
+      this.backlogBytes = 0;
+      if (this.stream.behind) this.stream.resume();
+      await new Promise<void>((resolve) => {
+        this.wake = resolve;
+      });
+    }
+  }
+
+  events(_watch: Watch, encoded: EncodedEvents | LongEvents, revision: Revision): boolean {
+    if (encoded instanceof LongEvents) {
+      this.waiting.push({ long: encoded, revision });
+      this.wake();
+      return false;
+    }
+    const events = decoded(encoded);
+    this.waiting.push({ events, revision });
+    this.backlogBytes += encoded.bytes + events.length * eventBytes;
+    this.wake();
+    return this.backlogBytes < limits.keyEventsWaitingBytesMax;
+  }
+
+  compacted(): boolean {
+    this.fail(storeError("Compacted"));
+    return true;
+  }
+
+  progress(): boolean {
+    return true;
+  }
+
+  [Symbol.dispose](): void {
+    finish(this.stream.close());
+    this.watches.set(0);
+    for (const each of this.waiting) if ("long" in each) each.long.close();
+  }
+
+  private fail(reason: Error): void {
+    this.failure ??= reason;
+    this.wake();
+  }
+}
+
+function decoded({ parts }: EncodedEvents): readonly Event[] {
+  return WatchResponse.decode(concatBytes(parts)).events;
+}

@@ -1,0 +1,36 @@
+/** The port of self-managed membership (core/ports/self-managed.ts) in a server. */
+import { readFile } from "node:fs/promises";
+import type { LifecyclePort } from "../core/ports/self-managed.js";
+import { stretched } from "../member/settings.js";
+import { survey } from "../member/start/survey.js";
+import { askAt } from "../net/peer/ask.js";
+import type { ServerConfig } from "./flags/server-config.js";
+import type { PeerDialers } from "./network/peer-connector.js";
+import { peerCalls, surveyOptions } from "./start/peer-calls.js";
+import { peerPortRisk } from "./tls/peer-exposure.js";
+
+/** For a name lookup, a TLS handshake and one RPC, ms, before it is `stretched`. */
+const callbackMs = 3_000;
+
+/** Undefined without --initial-cluster-state=auto. */
+export function lifecyclePort(
+  config: ServerConfig,
+  { dialers, restartForced }: { readonly dialers: PeerDialers; readonly restartForced: () => void },
+): LifecyclePort | undefined {
+  const { state, token, sizeFile } = config.bootstrap;
+  if (state !== "auto") return undefined;
+  const asking = { connect: dialers.connect, metadata: {}, timeoutMs: stretched(callbackMs, config.member) };
+  const options = surveyOptions(config);
+  return {
+    initialMembers: options.initialMembers,
+    survey: async () =>
+      (await survey(options, peerCalls(config, dialers))).flatMap((heard) =>
+        heard.kind === "member" ? heard.directory : [],
+      ),
+    token,
+    confirmJoinAt: (url, nonce) => askAt([url], "confirmJoin", nonce, asking),
+    readSizeFile: async () => (sizeFile === "" ? undefined : readFile(sizeFile, "utf8")),
+    peerPortRisk: peerPortRisk(config),
+    force: restartForced,
+  };
+}

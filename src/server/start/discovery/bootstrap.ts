@@ -1,0 +1,176 @@
+/** Finds the members that the flags, DNS or a discovery service name, and asks them in either peer protocol. */
+
+import { isTestedEtcd } from "../../../base/etcd/version.js";
+import type { Logger } from "../../../base/logger.js";
+import type { ClusterDirectory } from "../../../core/ports/peer-rpcs.js";
+import type { Disk } from "../../../core/start/disk.js";
+import type { HeardMember, Round } from "../../../core/start/next-step.js";
+import { formatId } from "../../../member/ids.js";
+import { type MemberIdentity, stretched } from "../../../member/settings.js";
+import type { InitialMember } from "../../../member/start/bootstrap.js";
+import { describeByHttp } from "../../../net/etcd-peer/etcd-rpcs.js";
+import { askAt } from "../../../net/peer/ask.js";
+import { speaksOtherProtocol } from "../../../net/peer/refusal-status.js";
+import { ConfigError, DiscoveryError } from "../../flags/config-error.js";
+import type { ServerConfig } from "../../flags/server-config.js";
+import { urlTexts } from "../../flags/urls.js";
+import type { PeerDialers } from "../../network/peer-connector.js";
+import { patientResolver } from "./host-resolver.js";
+import { foundingOf, type InitialCluster, parseInitialCluster } from "./initial-cluster.js";
+import { matchMembers } from "./join.js";
+import { findInitialCluster } from "./resolve.js";
+
+export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
+  /** Ends the wait for host names that are not known yet. */
+  readonly stopSignal: AbortSignal;
+  readonly logger: Logger;
+}
+
+interface Founding extends MemberIdentity {
+  readonly initialMembers: readonly InitialMember[];
+  /** Peer URLs of the others. */
+  readonly otherUrls: readonly string[];
+}
+
+/** Time for the others to say that this member has been there before, ms; etcd's. They may not have started yet. */
+const knownTimeoutMs = 1_000;
+/** Time for one member of a running cluster to answer a new one, ms; etcd's. */
+export const joinTimeoutMs = 10_000;
+
+export class Bootstrap {
+  private founding: Promise<Founding> | undefined;
+
+  constructor(
+    private readonly config: ServerConfig,
+    private readonly deps: BootstrapDeps,
+  ) {}
+
+  /** `StartPorts.hear` for the states new and existing. `urls`: the peers of a removed member. Errors: DiscoveryError. */
+  async hear(
+    disk: Disk,
+    urls: readonly string[] | undefined,
+    isEnough: (answers: readonly HeardMember[]) => boolean,
+  ): Promise<Pick<Round, "answers" | "initial">> {
+    try {
+      if (urls || disk.kind !== "empty")
+        return { answers: await this.askAll(urls ?? (await this.configuredUrls())) };
+      if (this.config.bootstrap.state === "existing") return { answers: await this.askInTurn(isEnough) };
+      const { memberId, clusterId, otherUrls } = await this.found();
+      return { answers: await this.askAll(otherUrls), initial: { memberId, clusterId } };
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      // Damage is the more important error.
+      if (disk.kind !== "empty") return { answers: [] };
+      throw new DiscoveryError(error.message);
+    }
+  }
+
+  /** As `Surroundings.describeAt`. */
+  describeAt(url: string): Promise<ClusterDirectory> {
+    return this.ask(url, joinTimeoutMs);
+  }
+
+  /** The peer URLs of the others in the flags. */
+  private async configuredUrls(): Promise<readonly string[]> {
+    // To ask a discovery service again could count this member twice.
+    if (this.config.bootstrap.discovery !== undefined) return [];
+    const { cluster } = await this.initialCluster();
+    return otherUrls(this.config.name, cluster);
+  }
+
+  /**
+   * The founding members, if `own` is one of them. Undefined if it joined later: its log comes from the others. The flags may then
+   * be wrong, because this is not the first start.
+   */
+  async initialMembers(own: MemberIdentity): Promise<readonly InitialMember[] | undefined> {
+    const { state, initialCluster, token } = this.config.bootstrap;
+    if (state === "existing") return undefined;
+    if (state === "auto") {
+      // The cluster id is random, but only initial members have ids that derive from the flags.
+      const { initialMembers } = foundingOf(parseInitialCluster(initialCluster), token);
+      return initialMembers.some(({ id }) => id === own.memberId) ? initialMembers : undefined;
+    }
+    try {
+      const { clusterId, memberId, initialMembers } = await this.found();
+      return clusterId === own.clusterId && memberId === own.memberId ? initialMembers : undefined;
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      const fields = { "cluster-id": formatId(own.clusterId), error: error.message };
+      this.deps.logger.warn(
+        "server/bootstrap",
+        "the log is still empty; waiting for the other members",
+        fields,
+      );
+      return undefined;
+    }
+  }
+
+  private async askAll(urls: readonly string[]): Promise<readonly HeardMember[]> {
+    const hear = async (url: string) => heardAt(url, await this.ask(url, knownTimeoutMs));
+    return (await Promise.all(urls.map((url) => hear(url).catch(() => [])))).flat();
+  }
+
+  /** A silent member, or a host that DNS has forgotten, costs many seconds. So this asks and resolves no more than it must. */
+  private async askInTurn(isEnough: (answers: readonly HeardMember[]) => boolean) {
+    const { name } = this.config;
+    const { cluster, resolveHost } = await this.initialCluster();
+    const answers: HeardMember[] = [];
+    for (const url of otherUrls(name, cluster)) {
+      const directory = await this.describeAt(url).catch((error: unknown) => {
+        if (error instanceof ConfigError) throw error;
+      });
+      if (directory === undefined) continue;
+      const heard = heardAt(url, directory);
+      if (isEnough([heard])) return [heard];
+      answers.push({ ...heard, match: await matchMembers(name, cluster, directory, resolveHost) });
+      if (isEnough(answers)) break;
+    }
+    return answers;
+  }
+
+  /** Asks once only: a second answer of DNS could differ. */
+  private found(): Promise<Founding> {
+    this.founding ??= this.findInitialMembers();
+    return this.founding;
+  }
+
+  private async findInitialMembers(): Promise<Founding> {
+    const { name, bootstrap } = this.config;
+    const { cluster } = await this.initialCluster();
+    const { initialMembers, clusterId } = foundingOf(cluster, bootstrap.token);
+    const memberId = initialMembers.find((member) => member.name === name)!.id;
+    return { memberId, clusterId, initialMembers, otherUrls: otherUrls(name, cluster) };
+  }
+
+  private async initialCluster() {
+    const { logger, stopSignal } = this.deps;
+    const resolveHost = patientResolver(stopSignal, logger);
+    return { cluster: await findInitialCluster(this.config, resolveHost, logger), resolveHost };
+  }
+
+  private async ask(url: string, defaultMs: number): Promise<ClusterDirectory> {
+    const timeoutMs = stretched(defaultMs, this.config.member);
+    const { connect, openRequest } = this.deps;
+    try {
+      return await askAt([url], "describe", undefined, { connect, metadata: {}, timeoutMs });
+    } catch (error) {
+      if (!speaksOtherProtocol(error)) throw error;
+    }
+    const { etcdRelease, ...directory } = await describeByHttp({ open: openRequest, url, timeoutMs });
+    if (!this.config.untestedEtcd && !isTestedEtcd(etcdRelease)) {
+      throw new ConfigError(
+        `the member at ${url} runs etcd ${etcdRelease}, which was not tested with this release; --allow-untested-etcd joins it`,
+      );
+    }
+    return directory;
+  }
+}
+
+function heardAt(url: string, directory: ClusterDirectory): HeardMember {
+  return { kind: "member", at: { url }, name: undefined, directory };
+}
+
+/** The peer URLs of all members but `name`, in sorted order. */
+function otherUrls(name: string, cluster: InitialCluster): readonly string[] {
+  return [...cluster].flatMap(([other, urls]) => (other === name ? [] : urlTexts(urls))).sort();
+}

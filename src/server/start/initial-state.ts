@@ -1,0 +1,77 @@
+/** With what a self-managed cluster begins: nothing, or the newest state of --restore-from. */
+
+import type { Logger } from "../../base/logger.js";
+import { discardAdvice } from "../../core/identity/conflicts.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { firstUnusedRevision } from "../../core/replication/first-revision.js";
+import { ReasonError, reason } from "../../core/start/reasons.js";
+import { emptyState } from "../../core/start/waiting.js";
+import type { StartPorts } from "../../member/start/start-loop.js";
+import { idsAside } from "../data-dir/set-aside.js";
+import { usualWalDir } from "../flags/data-dir-flag.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { urlTexts } from "../flags/urls.js";
+import { type RestoreRequest, readRestoreRequest } from "./restore-request.js";
+
+export function initialState(
+  config: ServerConfig,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): Pick<StartPorts, "readState" | "restore"> {
+  const { name, dataDir, walDir, bootstrap } = config;
+  const newest = async ({ location, identityFile }: RestoreRequest) => {
+    if (config.backups === undefined) throw new Error("this program was built without backups");
+    return config.backups.newest(location, logger, identityFile);
+  };
+  /** By backup. They show only at the end of its log, which is not replayed again while the process waits. */
+  const sitesOf = new Map<string, readonly string[]>();
+  return {
+    readState: async () => {
+      const request = await readRestoreRequest(bootstrap);
+      if (request === undefined) return { ...emptyState, waitReason: await earlierData(config) };
+      const { id, revision, timeMs } = await newest(request);
+      const nowMs = clock.nowMs();
+      // As after a failover: clients may have seen revisions that were not archived.
+      const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
+      return { waitReason: "", backup: id, revisionBump: first - revision };
+    },
+    restore: async ({ backup, revisionBump }, { clusterId, dataId }, onBegin) => {
+      const request = await readRestoreRequest(bootstrap);
+      if (request === undefined) throw new Error("the request to restore was withdrawn");
+      const found = await newest(request);
+      if (found.id !== backup)
+        throw new Error(
+          `the newest state is now ${found.id}, not ${backup}. Stop the cluster that writes there. ` +
+            'If a member keeps saying that it "has not met a majority", restart that one with an empty --data-dir',
+        );
+      // A flag that stays is no operator. The revision ties the confirmation to this one loss.
+      const revision = String(found.revision);
+      const checkSites = (sites: readonly string[]): void => {
+        sitesOf.set(backup, sites);
+        if (sites.length > 0 && ![bootstrap.restoreAsPrimary, request.asPrimary].includes(revision))
+          throw new ReasonError(reason("other_site", { sites: sites.join(", "), revision }));
+      };
+      checkSites(sitesOf.get(backup) ?? []);
+      onBegin();
+      await found.restore({
+        checkSites,
+        name,
+        dataDir,
+        walDir: walDir === usualWalDir(dataDir) ? undefined : walDir,
+        initialCluster: bootstrap.initialCluster,
+        initialClusterToken: bootstrap.token,
+        advertisePeerUrls: urlTexts(config.advertisePeerUrls),
+        revisionBump,
+        skipHashCheck: false,
+        clusterId,
+        dataId,
+      });
+    },
+  };
+}
+
+/** An empty cluster must not come up ready in place of one that had data. "" without a sign of such a one. */
+async function earlierData(config: ServerConfig): Promise<string> {
+  if (await config.backups?.exist()) return "--backup-dir has backups";
+  const ids = idsAside(config).join();
+  return ids && `old data were set aside (to delete them, ${discardAdvice(config.name, ids)})`;
+}

@@ -1,0 +1,71 @@
+/** How a self-managed member calls the processes that its flags name. */
+import { isStoreError } from "../../base/etcd/errors.js";
+import { addedLearner } from "../../core/start/disk.js";
+import type { PeerAddress } from "../../core/start/waiting.js";
+import type { GrpcChannel } from "../../http2/client/client.js";
+import { stretched } from "../../member/settings.js";
+import type { StartPorts } from "../../member/start/start-loop.js";
+import type { SurveyOptions, SurveyPorts } from "../../member/start/survey.js";
+import { type Asking, askThrough } from "../../net/peer/ask.js";
+import { askProcess } from "../../net/peer/waiting.js";
+import { ConfigError } from "../flags/config-error.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { parseServerUrl, urlTexts } from "../flags/urls.js";
+import type { PeerDialers } from "../network/peer-connector.js";
+import { joinTimeoutMs } from "./discovery/bootstrap.js";
+import { lookupAll } from "./discovery/host-resolver.js";
+import { foundingOf, parseInitialCluster, verifyUnique } from "./discovery/initial-cluster.js";
+import { ownUrlTest } from "./discovery/own-urls.js";
+
+/** A silent process delays each round by this. */
+const answerMsMax = 2_000;
+
+/** Errors: ConfigError. */
+export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOptions {
+  const cluster = parseInitialCluster(bootstrap.initialCluster);
+  if (cluster.size === 0)
+    throw new ConfigError(
+      "--initial-cluster-state=auto needs --initial-cluster, and works without discovery",
+    );
+  verifyUnique(cluster, "initial");
+  const { initialMembers } = foundingOf(cluster, bootstrap.token);
+  const { heartbeatMs, electionTicks } = member;
+  return { initialMembers, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
+}
+
+/** `waitingId`: the data id of this process while it is no member. */
+export function peerCalls(
+  config: ServerConfig,
+  dialers: PeerDialers,
+  waitingId = (): string => "",
+): SurveyPorts & Pick<StartPorts, "join"> {
+  const call = async <Answer>(
+    { url, address }: PeerAddress,
+    defaultMs: number,
+    use: (channel: GrpcChannel, asking: Asking) => Promise<Answer>,
+  ): Promise<Answer> => {
+    const timeoutMs = stretched(defaultMs, config.member);
+    const channel = await (address
+      ? dialers.connectAt(url, address, timeoutMs)
+      : dialers.connect(url, timeoutMs));
+    return use(channel, { timeoutMs, metadata: {} }).finally(() => channel.close());
+  };
+  return {
+    ask: (at) => call(at, answerMsMax, (channel, asking) => askProcess(channel, asking, waitingId())),
+    addressesOf: (url) => lookupAll(parseServerUrl(url).host),
+    join: (at, request) =>
+      call(at, joinTimeoutMs, async (channel, asking) => {
+        try {
+          return await askThrough(channel, "join", request, asking);
+        } catch (error) {
+          if (!isStoreError(error, "NotCapable")) throw error;
+        }
+        const directory = await askThrough(channel, "describe", undefined, asking);
+        const learner = addedLearner(directory, ownUrlTest(config));
+        if (learner && directory.clusterId === request.clusterId)
+          return { kind: "admitted", memberId: learner.id };
+        const reason = `${at.address ?? at.url} runs an older release; finish the upgrade before you add members, and use "quorate member repair" for a lost one`;
+        return { kind: "wait", reason };
+      }),
+  };
+}

@@ -1,0 +1,342 @@
+/**
+ * Reads values in the thread pool (`Fetch` in core/mvcc/contract.ts). A long pair costs one read of its own size, and is verified by the
+ * checksum in its head. Short pairs are read with their block.
+ *
+ * What is read goes into the cache, except for a scan of a store that is larger than the cache. A scan reads its pairs in disk order into
+ * one pooled buffer, and caches blocks only in free space. All scans share a bounded amount of memory. Without it, a scan reads a few
+ * values at a time through the cache. One that rests for long loses its memory, and fetches again.
+ *
+ * Any number of requests may fetch at once, so theirs share limits.fetchedValuesMax. Beyond it, each takes one value at a time.
+ */
+import type { Revision } from "../../../base/brand.js";
+import { allocateBytes } from "../../../base/bytes.js";
+import { limits } from "../../../base/limits.js";
+import type { Fetch, FetchPurpose, RevisionId } from "../../../core/mvcc/contract.js";
+import type { MemoryPort } from "../../../memory/port.js";
+import { cachedPair } from "../blocks/block-cache.js";
+import { blockHeaderBytes, directoryEntryBytes } from "../blocks/block-codec.js";
+import type { BlockFiles } from "../blocks/block-files.js";
+import type { IndexedBlock } from "../blocks/block-index.js";
+import {
+  type BlockTable,
+  cachedValue,
+  isIntact,
+  locationOf,
+  pairToRead,
+  valueIn,
+} from "../blocks/block-table.js";
+import type { PairExtent } from "../blocks/pair-directory.js";
+import type { BlockLocation } from "../keys.js";
+import type { FilePart } from "./file-runs.js";
+
+interface Wanted extends RevisionId {
+  /** Only the whole block will do. */
+  readonly needsBlock: boolean;
+  /** Of a scan, once it is read. */
+  value: Uint8Array | undefined;
+}
+
+interface WantedPair extends FilePart {
+  readonly wanted: Wanted;
+  readonly indexed: IndexedBlock;
+  readonly extent: PairExtent;
+}
+
+/** Of a pair, or without `extent` of its block. */
+interface CacheRead {
+  readonly indexed: IndexedBlock;
+  readonly extent: PairExtent | undefined;
+  readonly served: readonly Wanted[];
+}
+
+interface Plan {
+  readonly pairs: readonly WantedPair[];
+  readonly whole: ReadonlyMap<IndexedBlock, Wanted[]>;
+}
+
+/** What the fetches of one store share. */
+export class Fetches {
+  /** Fetches that keep their values, and whether each was used since the last `dropUnused`. */
+  readonly scans = new Map<ValueFetch, boolean>();
+  /** Values of the fetches that are reading. */
+  valuesUnderWay = 0;
+  /** Reads into the cache that are under way: of a whole block, or of the pair at a place in the files. */
+  private readonly reading = new Map<IndexedBlock | number, Promise<void>>();
+
+  constructor(
+    readonly blocks: BlockTable,
+    readonly files: BlockFiles,
+    readonly memory: MemoryPort,
+    readonly isPending: (main: Revision, sub: number) => boolean,
+  ) {}
+
+  /** A range needs two fetches, however small the cache is. */
+  get hasRoomForScan(): boolean {
+    const bytesMax = this.blocks.cache.bytesMax * limits.readAheadCachePart;
+    return this.scans.size < Math.max(2, bytesMax / this.memory.shares.fetchBytesMax);
+  }
+
+  /** See `RevisionHistory.fetchHistory`. */
+  ofHistory(fromMain: Revision, fromSub: number, bytes: number): Fetch | undefined {
+    const { index } = this.blocks;
+    const first = Math.max(index.floor(fromMain, fromSub), 0);
+    let isMissing = false;
+    // The walk may begin at the end of the first block. It ends at the first record of a later revision.
+    for (
+      let at = first, seen = 0, lastMain = Number.POSITIVE_INFINITY;
+      at < index.length && !isMissing;
+      at++
+    ) {
+      const { main, sizeBytes, cached } = index.at(at);
+      isMissing = cached === undefined;
+      if (main > lastMain || seen > Math.max(this.memory.shares.fetchBytesMax, 2 * bytes)) break;
+      // The walk counts only the values.
+      if (at > first) seen += sizeBytes - blockHeaderBytes - (cached?.count ?? 0) * directoryEntryBytes;
+      if (seen >= bytes) lastMain = Math.min(lastMain, index.at(Math.min(at + 1, index.length - 1)).main);
+    }
+    if (!isMissing) return undefined;
+    const fetch = new ValueFetch(this, "member");
+    for (
+      let at = first, seen = 0;
+      at < index.length && seen < 2 * this.memory.shares.fetchBytesMax && !fetch.isFull;
+      at++
+    ) {
+      fetch.addBlock(index.at(at));
+      seen += index.at(at).sizeBytes;
+    }
+    return fetch.isOver ? undefined : fetch;
+  }
+
+  /** Reads a pair into the cache, or without `extent` the block. Joins a read of the same that is under way. */
+  cache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
+    const name = extent === undefined ? indexed : placeOf(locationOf(indexed, extent));
+    let reading = this.reading.get(name);
+    if (reading === undefined) {
+      reading = this.readToCache(indexed, extent).finally(() => this.reading.delete(name));
+      this.reading.set(name, reading);
+    }
+    return reading;
+  }
+
+  /** Takes the memory from scans that were not used since the last call. */
+  dropUnused(): void {
+    for (const [scan, wasUsed] of this.scans) {
+      if (wasUsed || !scan.isOver) this.scans.set(scan, false);
+      else scan.release();
+    }
+  }
+
+  private async readToCache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
+    const { blocks, files } = this;
+    if (extent === undefined) return blocks.keep(indexed, await blocks.loadFromDisk(indexed));
+    const pair = await files.read(locationOf(indexed, extent), allocateBytes(extent.sizeBytes));
+    if (isIntact(pair, extent)) blocks.keepPair(indexed, extent, pair);
+  }
+}
+
+/** The same only for files whose numbers are millions apart. A fetch that joins the wrong read costs time, and changes no result. */
+function placeOf({ file, offset }: BlockLocation): number {
+  return offset * 2 ** 21 + (file % 2 ** 21);
+}
+
+/** A flush or a compaction may replace a block while it is read. Then the new one is read. */
+const attemptsMax = 3;
+
+export class ValueFetch implements Fetch {
+  bytes = 0;
+  private wanted: Wanted[] = [];
+  /** The blocks that `bytes` counts as a whole. */
+  private counted: Set<IndexedBlock> | undefined;
+  private state: "open" | "reading" | "over" = "open";
+  private isScan = false;
+  private isReleased = false;
+  private readonly listeners: (() => void)[] = [];
+  private buffer: Uint8Array | undefined;
+  /** `borrow` has passed so many of `wanted`. */
+  private borrowed = 0;
+
+  constructor(
+    private readonly shared: Fetches,
+    private readonly purpose: FetchPurpose,
+  ) {}
+
+  get isOver(): boolean {
+    return this.state === "over" || this.bytes === 0;
+  }
+
+  get isFull(): boolean {
+    const { length } = this.wanted;
+    const isBounded = this.purpose === "client" && length > 0;
+    if (isBounded && length + this.shared.valuesUnderWay >= limits.fetchedValuesMax) return true;
+    const isShort = this.isScan && !this.shared.hasRoomForScan;
+    return this.bytes >= (isShort ? limits.fetchShortBytesMax : this.shared.memory.shares.fetchBytesMax);
+  }
+
+  add(main: Revision, sub: number): void {
+    const { blocks, isPending } = this.shared;
+    const indexed = isPending(main, sub) ? undefined : blocks.index.holderOf(main, sub);
+    if (indexed === undefined || cachedValue(indexed, main, sub) !== undefined) return;
+    this.wanted.push({ main, sub, needsBlock: false, value: undefined });
+    const extent = this.readsBlocks ? undefined : pairToRead(indexed, main, sub);
+    if (extent === undefined) this.count(indexed);
+    else this.bytes += extent.sizeBytes;
+  }
+
+  addBlock(indexed: IndexedBlock): void {
+    indexed.wasRead = true;
+    if (indexed.cached !== undefined) return;
+    this.wanted.push({ main: indexed.main, sub: indexed.sub, needsBlock: true, value: undefined });
+    this.count(indexed);
+  }
+
+  bypassCache(): void {
+    this.isScan = true;
+  }
+
+  whenOver(listener: () => void): void {
+    if (this.isOver) {
+      listener();
+      return;
+    }
+    this.listeners.push(listener);
+    if (this.state !== "open") return;
+    this.state = "reading";
+    const keepsValues = this.isScan && !this.fitsInCache && this.shared.hasRoomForScan;
+    const { length } = this.wanted;
+    this.shared.valuesUnderWay += length;
+    void (keepsValues ? this.readForScan() : this.readToCache()).then(() => {
+      this.state = "over";
+      this.shared.valuesUnderWay -= length;
+      // The owner may wait long for its next step.
+      if (this.isReleased || !keepsValues) this.release();
+      for (const waiting of this.listeners.splice(0)) waiting();
+    });
+  }
+
+  borrow(main: Revision, sub: number): Uint8Array | undefined {
+    const { wanted, shared } = this;
+    if (!shared.scans.has(this)) return undefined;
+    shared.scans.set(this, true);
+    for (let at = this.borrowed; at < wanted.length; at++) {
+      const next = wanted[at]!;
+      if (next.main !== main || next.sub !== sub) continue;
+      this.borrowed = at;
+      return next.value;
+    }
+    return undefined;
+  }
+
+  release(): void {
+    this.isReleased = true;
+    // Other threads still write to the buffer.
+    if (this.state === "reading") return;
+    this.shared.scans.delete(this);
+    if (this.buffer !== undefined) this.shared.memory.pool.giveBack(this.buffer);
+    this.buffer = undefined;
+    this.wanted = [];
+    this.counted = undefined;
+  }
+
+  /** Then a scan evicts nothing, and the next one finds the blocks in the cache. */
+  private get fitsInCache(): boolean {
+    const { index, cache } = this.shared.blocks;
+    return index.sizeBytes <= cache.bytesMax;
+  }
+
+  /** A range of a store that fits into the cache: the others of each block will be wanted too, and cost next to nothing. */
+  private get readsBlocks(): boolean {
+    return this.purpose !== "entries" && (this.isScan || this.wanted.length > 1) && this.fitsInCache;
+  }
+
+  private count(indexed: IndexedBlock): void {
+    this.counted ??= new Set();
+    if (!this.counted.has(indexed)) this.bytes += indexed.sizeBytes;
+    this.counted.add(indexed);
+  }
+
+  /** Sorts what is still missing by how it is read. A block is read as a whole if `blockPartMin` of it is wanted. */
+  private plan(wantedNow: readonly Wanted[], blockPartMin: number): Plan {
+    const whole = new Map<IndexedBlock, Wanted[]>();
+    for (const wanted of wantedNow) {
+      const indexed = this.shared.blocks.index.holderOf(wanted.main, wanted.sub);
+      if (indexed === undefined || indexed.cached !== undefined) continue;
+      if (whole.has(indexed)) whole.get(indexed)!.push(wanted);
+      else whole.set(indexed, [wanted]);
+    }
+    const pairs: WantedPair[] = [];
+    for (const [indexed, served] of whole) {
+      const own = pairsOf(indexed, served);
+      const bytes = own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+      if (own.length < served.length || bytes >= indexed.sizeBytes * blockPartMin) continue;
+      pairs.push(...own);
+      whole.delete(indexed);
+    }
+    return { pairs, whole };
+  }
+
+  private async readToCache(): Promise<void> {
+    const { shared } = this;
+    let { wanted } = this;
+    for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
+      const reads = this.readsOf(wanted);
+      const isUrgent = this.purpose !== "client" || (reads.length === 1 && !this.isScan);
+      await shared.files.reads.run(reads, { isUrgent }, ({ indexed, extent }) => {
+        const cached = indexed.cached ?? (extent && cachedPair(indexed, extent.main, extent.sub));
+        return cached !== undefined || this.isReleased ? undefined : shared.cache(indexed, extent);
+      });
+      wanted = [];
+      for (const { indexed, served } of reads) if (!shared.blocks.index.has(indexed)) wanted.push(...served);
+    }
+  }
+
+  private readsOf(wanted: readonly Wanted[]): readonly CacheRead[] {
+    // Most fetches are for one value, and a plan would cost as much as its read.
+    if (wanted.length === 1 && !this.isScan) {
+      const { main, sub, needsBlock } = wanted[0]!;
+      const indexed = this.shared.blocks.index.holderOf(main, sub);
+      const extent = indexed === undefined || needsBlock ? undefined : pairToRead(indexed, main, sub);
+      if (extent !== undefined && 2 * extent.sizeBytes < indexed!.sizeBytes)
+        return [{ indexed: indexed!, extent, served: wanted }];
+    }
+    const { pairs, whole } = this.plan(wanted, this.readsBlocks ? 0 : 1 / 2);
+    return [
+      ...pairs.map(({ indexed, extent, wanted: one }) => ({ indexed, extent, served: [one] })),
+      ...[...whole].map(([indexed, served]) => ({ indexed, extent: undefined, served })),
+    ];
+  }
+
+  private async readForScan(): Promise<void> {
+    const { blocks, files, scans } = this.shared;
+    scans.set(this, true);
+    const { pairs, whole } = this.plan(this.wanted, Number.POSITIVE_INFINITY);
+    const readingBlocks = files.reads.run([...whole], { isUrgent: false }, async ([indexed, served]) => {
+      const block = await blocks.loadFromDisk(indexed);
+      for (const wanted of served) wanted.value = valueIn(block, wanted.main, wanted.sub);
+      if (blocks.cache.sizeBytes + block.sizeBytes <= blocks.cache.bytesMax) blocks.keep(indexed, block);
+    });
+    const read = await files
+      .readParts(pairs, (bytes) => this.shared.memory.pool.take(bytes))
+      .catch(() => undefined);
+    this.buffer = read?.buffer;
+    for (const [{ wanted, extent }, pair] of read?.values ?? [])
+      if (isIntact(pair, extent)) wanted.value = pair;
+    await readingBlocks;
+  }
+}
+
+/** Those of the wanted revisions of a block that can be read without it. */
+function pairsOf(indexed: IndexedBlock, served: readonly Wanted[]): WantedPair[] {
+  const pairs: WantedPair[] = [];
+  for (const wanted of served) {
+    const extent = wanted.needsBlock ? undefined : pairToRead(indexed, wanted.main, wanted.sub);
+    if (extent === undefined) continue;
+    pairs.push({
+      wanted,
+      indexed,
+      extent,
+      location: locationOf(indexed, extent),
+      sizeBytes: extent.sizeBytes,
+    });
+  }
+  return pairs;
+}
