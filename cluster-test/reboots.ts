@@ -59,7 +59,7 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     return failures;
   };
   try {
-    const killing = killInTurn(victims, options.killEveryMs, done.signal);
+    const killing = killOneByOne(victims, options.killEveryMs, done.signal);
     const names = Array.from({ length: options.machines }, (_, at) => `machine-${at + 1}`);
     const fleet = Promise.all(names.map(machine));
     // Killing ends only after the fleet, unless a member does not come back.
@@ -81,7 +81,7 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
 }
 
 /** Kills one member after the other, and returns how many when `done` is aborted. */
-async function killInTurn(victims: Victims, everyMs: number, done: AbortSignal): Promise<number> {
+async function killOneByOne(victims: Victims, everyMs: number, done: AbortSignal): Promise<number> {
   for (let kills = 0; ; kills++) {
     await delay(everyMs, undefined, { signal: done }).catch(() => {});
     if (done.aborted) return kills;

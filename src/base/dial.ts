@@ -32,7 +32,7 @@ export async function dial<Link>(
   { open, lookup, signal }: DialOptions<Link>,
 ): Promise<Link> {
   const addresses =
-    host === undefined || isIP(host) > 0 ? [host ?? ""] : inTurns(await (lookup ?? askSystem)(host));
+    host === undefined || isIP(host) > 0 ? [host ?? ""] : interleaved(await (lookup ?? askSystem)(host));
   signal?.throwIfAborted();
   const over = new AbortController();
   const failures: Error[] = [];
@@ -93,8 +93,8 @@ export function whenConnected<S extends Socket>(
 const askSystem: LookUp = async (host) =>
   (await lookupInSystem(host, { all: true, verbatim: true })).map(({ address }) => address);
 
-/** Addresses of both versions take turns, in the order of the resolver. */
-function inTurns(found: readonly string[]): readonly string[] {
+/** Addresses of both versions alternate, in the order of the resolver. */
+function interleaved(found: readonly string[]): readonly string[] {
   const firstVersion = isIPv6(found[0]!);
   const [first, second] = [true, false].map((isFirst) =>
     found.filter((address) => (isIPv6(address) === firstVersion) === isFirst),

@@ -26,7 +26,7 @@ export const limits = {
    * --max-txn-ops 128 accepts 128 levels below the outermost.
    */
   txnDepthMax: 129,
-  /** Large work takes turns while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
+  /** Large work needs a reservation while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
   passingBytesMax: 128 * mib,
   passingPart: 1 / 16,
   /** An allocation from this size counts toward the next measurement, but less than a request does: it takes only its own bytes. */
@@ -34,17 +34,17 @@ export const limits = {
   allocatedBytesPerNoted: 32,
   /** Node.js keeps a longer string that it makes from bytes outside the heap. */
   heapTextBytesMax: 1_031_912,
-  /** A shorter request never waits for a turn: waiting would take as much memory as serving it. */
-  turnBytesMin: 4 * kib,
+  /** A shorter request needs no reservation: waiting would take as much memory as serving it. */
+  reservationBytesMin: 4 * kib,
   /** A turn expires after this time, plus that for its bytes at 10 MB a second. */
-  turnMsMin: 100,
-  turnBytesPerMs: 10_000,
-  turnMsMax: 5_000,
-  /** What a call that lists or searches counts for while it has its turn, whatever it finds. */
+  reservationMsMin: 100,
+  reservationBytesPerMs: 10_000,
+  reservationMsMax: 5_000,
+  /** What a call that lists or searches reserves, whatever it finds. */
   listingBytes: 4 * mib,
   /** A client for which this much waits does not read. During congestion, all such clients together get one turn in this time, ms. */
   backedUpBytes: 1 * mib,
-  backedUpTurnMs: 1_000,
+  backedUpReservationMs: 1_000,
   /** A connection that holds more is refused when memory is full, and closed when it is critical: 128 calls, or 400 watches. */
   largeAccountBytes: 256 * kib,
   /** A connection that holds no more than this is never refused. */

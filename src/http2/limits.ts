@@ -90,7 +90,7 @@ export const http2Limits = {
   // receiving
   /** Initial window of a stream. 1 Gbit/s with a round trip of 1 ms needs 125 KB; most requests need no update. */
   streamWindowBytes: 1 * mib,
-  /** The same during congestion. A longer request gets more when it has its turn. */
+  /** The same during congestion. A longer request gets more with its reservation. */
   narrowWindowBytes: 16 * kib,
   /** A window stays narrow for at least this time, ms: clients take frequent SETTINGS for a flood. */
   narrowMsMin: 1_000,

@@ -68,10 +68,10 @@ export interface CallContext {
   /** The memory account of the call's connection. */
   readonly account: MemoryAccount;
   /**
-   * For work that takes about `bytes` (memory/reservations.ts). Returns a promise if it must wait for its turn; that also resolves when the
+   * For work that takes about `bytes` (memory/reservations.ts). Returns a promise if it must wait for the reservation; that also resolves when the
    * call is cancelled. The turn ends with the call. `account`: by default that of the call.
    */
-  turn(bytes: number, account?: MemoryAccount): Promise<void> | undefined;
+  reserve(bytes: number, account?: MemoryAccount): Promise<void> | undefined;
 }
 
 export interface ResponseSink<Response> {
@@ -96,7 +96,7 @@ interface MethodBase<Request, Response> extends MethodCodec<Request, Response> {
   readonly path: string;
   /** True: it is never refused for lack of memory, because it frees some, keeps a lease alive, or tells how the member is. */
   readonly essential?: true;
-  /** Another member passes on the calls of its clients. Its connection takes turns as theirs do (read-turns.ts). */
+  /** Another member passes on the calls of its clients. Its connection gets limited time, as theirs do (read-turns.ts). */
   readonly isForwarded?: boolean;
 }
 
@@ -138,7 +138,7 @@ export interface RequestTaker<Request> {
  */
 export interface RequestStream<Request> {
   /** To be called once. Resolves after the last request; rejects when the call is over or `take` fails. */
-  takeEach(taker: RequestTaker<Request>): Promise<void>;
+  takeEach(reserver: RequestTaker<Request>): Promise<void>;
   /** How many requests the taker was given, and how many have arrived at least. Absent if the transport does not count them. */
   readonly counts?: { readonly taken: number; readonly arrived: number } | undefined;
 }

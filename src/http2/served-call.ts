@@ -14,8 +14,8 @@ export abstract class ServedCall {
   private cancelListeners: (() => void)[] | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly startedMs: number;
-  /** Where it has asked for a turn. */
-  protected turnAccount: MemoryAccount | undefined;
+  /** Where it has asked for a reservation. */
+  protected reservedAccount: MemoryAccount | undefined;
 
   constructor(private readonly meter: CallMeter) {
     this.startedMs = startTimeMs(meter);
@@ -34,10 +34,10 @@ export abstract class ServedCall {
     }
   }
 
-  turn(bytes: number, account = this.account): Promise<void> | undefined {
+  reserve(bytes: number, account = this.account): Promise<void> | undefined {
     if (this.over) return undefined;
-    this.turnAccount = account;
-    return account.turn(this, bytes);
+    this.reservedAccount = account;
+    return account.reserve(this, bytes);
   }
 
   /** Ends the call from the server's side. The handler is cancelled, as if the client had cancelled the call. */
@@ -60,11 +60,11 @@ export abstract class ServedCall {
     this.over = true;
     countEnd(this.meter, code, this.startedMs);
     clearTimeout(this.timer);
-    this.endTurn();
+    this.endReservation();
   }
 
-  protected endTurn(): void {
-    this.turnAccount?.endTurn(this);
+  protected endReservation(): void {
+    this.reservedAccount?.endReservation(this);
   }
 
   /** Also for a call whose client has gone. */

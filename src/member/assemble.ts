@@ -47,7 +47,7 @@ import type { MemberPorts, OpenedLog, SavedMember } from "./ports.js";
 import { RaftOutput } from "./raft-output.js";
 import { repeat } from "./repeat.js";
 import { MemberRequests } from "./requests/requests.js";
-import { openLifecycle } from "./self-managed/open-self-management.js";
+import { openSelfManagement } from "./self-managed/open-self-management.js";
 import type { AssembleOptions, MemberIdentity } from "./settings.js";
 import { DiskIntake } from "./space/disk-intake.js";
 import { QuorumSpace } from "./space/quorum-space.js";
@@ -125,8 +125,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   const reachability = new MemberReachability(own, { ...context, cluster, identity });
   const publisher = new Publisher(own, { ...context, requests });
   const managing = { ...context, cluster, identity, decisions, requests };
-  const lifecycle = openLifecycle(own, { ...managing, reachability, publisher });
-  const changes = new MemberChanges(own, { ...context, decisions, leaders, lifecycle });
+  const selfManaged = openSelfManagement(own, { ...managing, reachability, publisher });
+  const changes = new MemberChanges(own, { ...context, decisions, leaders, selfManaged });
   const versions = new ClusterVersions(own, { ...context, requests });
   const programs = new MemberPrograms(own, { ...context, requests });
 
@@ -147,13 +147,24 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake, stall });
-  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle, space };
+  const asked = {
+    cluster,
+    leases,
+    decisions,
+    hashes,
+    backups,
+    stores,
+    monitor,
+    identity,
+    selfManaged,
+    space,
+  };
 
   const links = new MemberLinks(own, { ...context, identity });
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, identity, lifecycle, gate, reachability, links },
+    ...{ election, warnings, hashes, checks, backups, identity, selfManaged, gate, reachability, links },
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming }),
   };
   observer.assembled(parts);
@@ -239,7 +250,7 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     repeat(versionIntervalMs, () => versions.look(), deps).stop,
     repeat(options.downgradeCheckMs, () => versions.endDowngrade(), deps).stop,
     checks.start(),
-    deps.lifecycle.start(),
+    deps.selfManaged.start(),
     autoCompact(options.autoCompaction, deps),
     keepQuotaAlarm(options, deps),
     () => stores.close(),

@@ -298,7 +298,7 @@ export interface Asker {
 }
 
 /** "ample": the tombstones of all keys would fit. `release`: space is kept for the delete; call it when its proposal has ended. */
-export type DeleteAdmission = "ample" | "refused" | { readonly release: () => void };
+export type DeleteSpace = "ample" | "refused" | { readonly release: () => void };
 
 /** What operators ask for. */
 export interface Upkeep {
@@ -313,7 +313,7 @@ export interface Upkeep {
   /** Calls `listener` again and again while the disk of this member is nearly full, until the result is called. */
   onDiskShortage(listener: () => void): () => void;
   /** Whether the disks have space for the tombstones of these keys. */
-  admitDelete(spans: readonly KeySpan[]): DeleteAdmission;
+  spaceForDelete(spans: readonly KeySpan[]): DeleteSpace;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */
@@ -356,7 +356,7 @@ export interface Member {
   readonly health: Health;
   readonly reachability: Reachability;
   readonly changes: Changes;
-  readonly lifecycle: Lifecycle;
+  readonly selfManaged: SelfManaged;
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
@@ -383,7 +383,7 @@ export interface IdentityChecks {
 }
 
 /** Self-managed membership. Errors: FailedPrecondition with the reason, also without --initial-cluster-state=auto. */
-export interface Lifecycle {
+export interface SelfManaged {
   /** Resolves when the log has the size. Members come and go later. */
   scale(size: number, caller: Caller): Promise<void>;
   /** Restarts this member as the only one of its cluster, if it has these data and no quorum. */

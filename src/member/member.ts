@@ -31,10 +31,10 @@ import type {
   IdentityChecks,
   Keys,
   Leases,
-  Lifecycle,
   Member,
   Reachability,
   Requests,
+  SelfManaged,
   Stores,
   Timelines,
   Upkeep,
@@ -49,7 +49,7 @@ import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
-import type { MemberLifecycle } from "./self-managed/self-management.js";
+import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { DiskIntake } from "./space/disk-intake.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Publisher } from "./start/publisher.js";
@@ -89,7 +89,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   /** Decides changes of the members while this one leads. */
   readonly decisions: ChangeDecisions;
   readonly changes: MemberChanges;
-  readonly lifecycle: MemberLifecycle;
+  readonly selfManaged: SelfManagedPart;
   readonly versions: ClusterVersions;
   /** For the RPCs of other members. */
   readonly answers: PeerAnswers;
@@ -123,7 +123,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly health: Health;
   readonly reachability: Reachability;
   readonly changes: Changes;
-  readonly lifecycle: Lifecycle;
+  readonly selfManaged: SelfManaged;
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
@@ -152,7 +152,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.health = parts.health;
     this.reachability = parts.reachability;
     this.changes = parts.changes;
-    this.lifecycle = parts.lifecycle;
+    this.selfManaged = parts.selfManaged;
     this.versions = parts.versions;
     this.upkeep = upkeep;
     this.access = access;

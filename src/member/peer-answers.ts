@@ -11,7 +11,7 @@ import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LeaseTiming } from "./leases/lease-timing.js";
-import type { MemberLifecycle } from "./self-managed/self-management.js";
+import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { Settings } from "./settings.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { StoreSwitch } from "./switch-store.js";
@@ -30,7 +30,7 @@ export function peerAnswers(
     monitor,
     space,
     identity,
-    lifecycle,
+    selfManaged,
     clock,
   }: PartContext<"core" | "clock"> & {
     readonly cluster: ClusterControl;
@@ -43,7 +43,7 @@ export function peerAnswers(
     readonly monitor: HealthMonitor;
     readonly space: QuorumSpace;
     readonly identity: ClusterIdentity;
-    readonly lifecycle: MemberLifecycle;
+    readonly selfManaged: SelfManagedPart;
   },
 ): PeerAnswers {
   return {
@@ -73,7 +73,7 @@ export function peerAnswers(
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void space.hear(report),
     clock: () => clock.nowMs(),
-    ...lifecycle.answers,
+    ...selfManaged.answers,
     confirmJoin: () => false,
   };
 }

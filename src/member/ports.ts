@@ -10,7 +10,7 @@ import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog, RecoveredLog } from "../core/ports/durable-log.js";
 import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
-import type { LifecyclePort } from "../core/ports/self-managed.js";
+import type { SelfManagedPort } from "../core/ports/self-managed.js";
 import type { MemberPeers, Meters, Surroundings } from "./context.js";
 import type { MemberParts } from "./member.js";
 import type { MemberIdentity } from "./settings.js";
@@ -73,7 +73,7 @@ export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Su
   readonly initialMembers: (identity: MemberIdentity) => Promise<readonly InitialMember[] | undefined>;
   readonly peers: (identity: MemberIdentity, deps: PeerDeps) => Peers;
   /** Only with --initial-cluster-state=auto. */
-  readonly lifecycle?: LifecyclePort | undefined;
+  readonly selfManaged?: SelfManagedPort | undefined;
   /** See AppliedFlags. */
   readonly hashPassword: (password: string) => string;
   readonly observer: MemberObserver;

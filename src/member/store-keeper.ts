@@ -16,7 +16,7 @@ import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revi
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
-import type { DeleteAdmission } from "./contract.js";
+import type { DeleteSpace } from "./contract.js";
 import type { LogBacklog } from "./log-backlog.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Joining } from "./start/joining.js";
@@ -127,7 +127,7 @@ export class StoreKeeper {
   }
 
   /** Admits a delete that is small, or whose flush will fit on the disks. Without that flush, no compaction could free anything. */
-  admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
+  spaceForDelete(spans: readonly KeySpan[]): DeleteSpace {
     const { core, space } = this.deps;
     const { mvcc } = core.state;
     const entryBytes = spans.reduce((sum, { key, rangeEnd }) => sum + key.length + rangeEnd.length, 0);

@@ -2,7 +2,7 @@
  * Admits the work of clients by measured memory (gauge.ts). Each connection has a rough account. It never decides whether memory
  * is short, only whom to slow down first. The steps, from the mildest:
  *
- * 1. Congested: memory is tight, or many bytes are on their way. Large work takes turns (reservations.ts), and long answers are
+ * 1. Congested: memory is tight, or many bytes are on their way. Large work needs a reservation (reservations.ts), and long answers are
  *    read from the store as their clients take them.
  * 2. Full: connections that hold much get no further calls and watches. The others are served.
  * 3. Critical: the connections that hold most are closed, and only the newest few of those that come now stay open.
@@ -16,7 +16,7 @@ import { limits } from "../base/limits.js";
 import { setTimeout } from "../base/timers.js";
 import { MemoryGauge, type MemorySource, Pressure } from "./gauge.js";
 import type { MemoryLimits } from "./port.js";
-import { MemoryTurns } from "./reservations.js";
+import { Reservations } from "./reservations.js";
 
 /** `Requests` and `Answers`: their bytes in the transport. `Reads`: sorted lists, and long answers before they are sent. */
 export const MemoryUse = {
@@ -41,7 +41,7 @@ function limitBytesOf({ heapLimitBytes, containerBytes }: MemoryLimits): number 
   return Math.min(heapLimitBytes, containerBytes);
 }
 
-/** With more `passingBytes`, large work takes turns. */
+/** With more `passingBytes`, large work needs a reservation. */
 export function passingBytesMaxOf(memory: MemoryLimits): number {
   return Math.min(limits.passingBytesMax, limitBytesOf(memory) * limits.passingPart);
 }
@@ -50,7 +50,7 @@ export class MemoryBudget {
   refusals = 0;
   evictions = 0;
   readonly gauge: MemoryGauge;
-  readonly turns: MemoryTurns;
+  readonly reservations: Reservations;
   /** By `MemoryUse`. An event that waits for many watchers counts for each. */
   readonly bytesByUse = new Float64Array(Object.keys(MemoryUse).length);
   /** The part of the answers that waits in streams which their clients have paused. */
@@ -65,7 +65,11 @@ export class MemoryBudget {
   constructor(source: MemorySource) {
     this.gauge = new MemoryGauge(source, this);
     const roomBytes = (): number => this.roomBytes;
-    this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs, began: (bytes) => this.note(bytes) });
+    this.reservations = new Reservations({
+      roomBytes,
+      nowMs: source.nowMs,
+      began: (bytes) => this.note(bytes),
+    });
   }
 
   get passingBytesMax(): number {
@@ -132,7 +136,7 @@ export class MemoryBudget {
   look(): void {
     this.gauge.measure();
     this.evictLargest();
-    this.turns.pass();
+    this.reservations.pass();
     this.lookSoon();
   }
 
@@ -148,7 +152,7 @@ export class MemoryBudget {
   lookSoon(): void {
     const isShort = this.gauge.bytesBelow(Pressure.Full) === 0 && this.areClientsTheCause;
     const isBusy = this.gauge.pressure !== Pressure.None && this.passingBytes > limits.largeAccountBytes;
-    if (this.isLooking || !(isShort || isBusy || this.turns.hasWaiting)) return;
+    if (this.isLooking || !(isShort || isBusy || this.reservations.hasWaiting)) return;
     this.isLooking = true;
     setTimeout(() => {
       this.isLooking = false;
@@ -205,7 +209,7 @@ export class MemoryAccount {
     private readonly closeConnection: (reason: string) => void,
   ) {}
 
-  /** True if large work should take turns. */
+  /** True if large work needs a reservation. */
   get isCongested(): boolean {
     return this.budget?.isCongested === true;
   }
@@ -274,16 +278,16 @@ export class MemoryAccount {
     this.budget?.note(bytes);
   }
 
-  /** As `MemoryTurns.take`. */
-  turn(job: object, bytes: number): Promise<void> | undefined {
-    const turn = this.budget?.turns.take(this, job, bytes);
-    if (turn !== undefined) this.budget!.lookSoon();
-    return turn;
+  /** As `Reservations.take`. */
+  reserve(job: object, bytes: number): Promise<void> | undefined {
+    const reserved = this.budget?.reservations.take(this, job, bytes);
+    if (reserved !== undefined) this.budget!.lookSoon();
+    return reserved;
   }
 
-  /** As `MemoryTurns.end`. */
-  endTurn(job: object): void {
-    this.budget?.turns.end(job);
+  /** As `Reservations.end`. */
+  endReservation(job: object): void {
+    this.budget?.reservations.end(job);
   }
 
   /** Counts a refusal. etcd's clients try again after its status. */

@@ -34,7 +34,7 @@ interface MeasuredMemory {
   dataSizes(): DataSizes;
 }
 
-export class DataAdmission {
+export class DataGuard {
   private readonly refused = new Set<DataKind>();
   /** The lowest since the last collection. */
   private confirmed = noRest;

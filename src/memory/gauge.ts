@@ -8,7 +8,7 @@
  */
 import { pressureParts, usableContainerPart } from "../base/limits.js";
 
-/** `Tight`: large work takes turns. `Full`: large connections are refused. `Critical`: they are closed. */
+/** `Tight`: large work needs a reservation. `Full`: large connections are refused. `Critical`: they are closed. */
 export const Pressure = { None: 0, Tight: 1, Full: 2, Critical: 3 } as const;
 export type Pressure = (typeof Pressure)[keyof typeof Pressure];
 

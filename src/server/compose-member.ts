@@ -18,7 +18,7 @@ import type { ServerConfig } from "./flags/server-config.js";
 import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import type { KnownAddresses } from "./network/known-addresses.js";
 import type { OpenedPart } from "./opened-parts.js";
-import { lifecyclePort } from "./self-managed-port.js";
+import { selfManagedPort } from "./self-managed-port.js";
 import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
 import type { Bootstrap } from "./start/discovery/bootstrap.js";
 
@@ -62,9 +62,9 @@ export async function openMember(config: ServerConfig, start: Start, deps: Commo
     },
     { ...deps, applyObserver: observer },
   );
-  const lifecycle = lifecyclePort(config, deps);
+  const selfManaged = selfManagedPort(config, deps);
   const options = { ...config.member, forceNewCluster };
-  const member = await assembleMember(options, { ...ports, lifecycle }).catch((error: unknown) => {
+  const member = await assembleMember(options, { ...ports, selfManaged }).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
   await headroom.prepare();

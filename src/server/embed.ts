@@ -8,7 +8,7 @@ import { ownServer } from "../core/auth/caller.js";
 import * as pb from "../gen/etcdserver.js";
 import type { Member } from "../member/contract.js";
 import { endAlarm } from "../member/upkeep/alarm-request.js";
-import { DataAdmission } from "../memory/data-guard.js";
+import { DataGuard } from "../memory/data-guard.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
 import { extensions } from "./extensions.js";
@@ -50,8 +50,8 @@ export async function embedMember(
   prepareDataDir(config.dataDir, logger);
   const listenPeerUrls = deps.alone ? [] : config.listenPeerUrls;
   const memory = memoryOfProcess();
-  const admission = deps.guardsMemory ? new DataAdmission("program", memory, logger) : undefined;
-  const host = { ...deps, memory, admission, stopSignal: deps.stopSignal ?? new AbortController().signal };
+  const dataGuard = deps.guardsMemory ? new DataGuard("program", memory, logger) : undefined;
+  const host = { ...deps, memory, dataGuard, stopSignal: deps.stopSignal ?? new AbortController().signal };
   const started = withAutoTls({ ...config, listenPeerUrls }, logger);
   const start = async (after: Restart | undefined): Promise<EmbeddedServer> => {
     const server = await startMember(started, host, logger, after);

@@ -3,7 +3,7 @@
  * program that embeds members handles its own signals, and may end while members run.
  */
 import type { Clock } from "../core/ports/clock.js";
-import type { DataAdmission } from "../memory/data-guard.js";
+import type { DataGuard } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
 
@@ -12,7 +12,7 @@ export interface Host {
   /** The members of one process share it. */
   readonly memory: Memory;
   /** Refuses data before it fills the memory. Undefined in a test. */
-  readonly admission: DataAdmission | undefined;
+  readonly dataGuard: DataGuard | undefined;
   /** False: the open ports and connections of the member do not keep the process alive. */
   readonly holdsProcess: boolean;
   /** Ends waits of a member that is still starting. */

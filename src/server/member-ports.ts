@@ -43,12 +43,12 @@ export function memberPorts(
   deps: MemberPortsDeps,
 ): MemberPorts<PeerLinks<EtcdLink>> {
   const { host, random, logger, registry, instances, bootstrap, dialers, removed, fail } = deps;
-  const { clock, admission, memory } = host;
+  const { clock, dataGuard, memory } = host;
   return {
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memory,
-    memoryShortage: (kind) => admission?.shortage(kind),
+    memoryShortage: (kind) => dataGuard?.shortage(kind),
     describeAt: (url) => bootstrap.describeAt(url),
     initialMembers: (own) => bootstrap.initialMembers(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>

@@ -8,7 +8,7 @@ import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { exactEnvironment } from "../base/text/argument-bytes.js";
 import { shownArguments } from "../base/text/shown-arguments.js";
-import { DataAdmission } from "../memory/data-guard.js";
+import { DataGuard } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
 import type { RunningServer } from "./compose.js";
@@ -149,7 +149,7 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
 function processHost(life: ProcessLife, log: LogWriter, memory: Memory): Host {
   return {
     clock: nodeClock,
-    admission: new DataAdmission("member", memory, log),
+    dataGuard: new DataGuard("member", memory, log),
     memory,
     holdsProcess: true,
     stopSignal: life.ending,

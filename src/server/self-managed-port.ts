@@ -1,6 +1,6 @@
 /** The port of self-managed membership (core/ports/self-managed.ts) in a server. */
 import { readFile } from "node:fs/promises";
-import type { LifecyclePort } from "../core/ports/self-managed.js";
+import type { SelfManagedPort } from "../core/ports/self-managed.js";
 import { stretched } from "../member/settings.js";
 import { survey } from "../member/start/survey.js";
 import { askAt } from "../net/peer/ask.js";
@@ -13,10 +13,10 @@ import { peerPortRisk } from "./tls/peer-exposure.js";
 const callbackMs = 3_000;
 
 /** Undefined without --initial-cluster-state=auto. */
-export function lifecyclePort(
+export function selfManagedPort(
   config: ServerConfig,
   { dialers, restartForced }: { readonly dialers: PeerDialers; readonly restartForced: () => void },
-): LifecyclePort | undefined {
+): SelfManagedPort | undefined {
   const { state, token, sizeFile } = config.bootstrap;
   if (state !== "auto") return undefined;
   const asking = { connect: dialers.connect, metadata: {}, timeoutMs: stretched(callbackMs, config.member) };

@@ -168,7 +168,7 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   for (const cause of Object.keys(blockerAdvice))
     registry
       .gauge("quorate_rebuild_blocked", cause)
-      .follow(() => Number(parts.lifecycle.blockers.some((blocker) => blocker.cause === cause)));
+      .follow(() => Number(parts.selfManaged.blockers.some((blocker) => blocker.cause === cause)));
 }
 
 /** The label of a refused promotion. etcd has the text of its own packages there, which can differ from that for clients. */

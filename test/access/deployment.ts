@@ -127,7 +127,7 @@ async function startMember(flags: ServerFlags, probe: Probe, turned: () => void)
   const host = {
     memory: memoryOfProcess(),
     clock: nodeClock,
-    admission: undefined,
+    dataGuard: undefined,
     holdsProcess: true,
     turned,
   };

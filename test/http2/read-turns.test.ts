@@ -36,13 +36,17 @@ test("a read with thousands of requests is handled in several turns, and nothing
 test.for([
   ["a client take turns", true, 1],
   ["another member are handled at once", false, 10],
-] as const)("the short TLS records of %s", ([, takesTurns, expected]) => {
+] as const)("the short TLS records of %s", ([, isTimeLimited, expected]) => {
   let handled = 0;
   const handle = (): undefined => {
     handled++;
     for (const untilMs = performance.now() + http2Limits.readMsMax; performance.now() < untilMs; );
   };
-  const reads = new ReadTurns({ pause: () => {}, resume: () => {} } as unknown as Socket, handle, takesTurns);
+  const reads = new ReadTurns(
+    { pause: () => {}, resume: () => {} } as unknown as Socket,
+    handle,
+    isTimeLimited,
+  );
   for (let at = 0; at < 10; at++) reads.take(Buffer.alloc(4_200));
   expect(handled).toBe(expected);
 });

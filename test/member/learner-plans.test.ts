@@ -48,7 +48,7 @@ test("a leader with too many changes that wait looks again later", async () => {
   const first = new Promise<void>((resolve) => {
     end = resolve;
   });
-  const waiting = Array.from({ length: 64 }, () => decisions.inTurn(1_000, () => first));
+  const waiting = Array.from({ length: 64 }, () => decisions.serialized(1_000, () => first));
   plans.look();
   end();
   await Promise.all(waiting);

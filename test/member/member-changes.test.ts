@@ -42,7 +42,7 @@ class TwoLeaders {
     const changes = new MemberChanges({ ...defaultTimers, memberId: 1n, requestTimeoutMs: 7_000 }, {
       core: { applied: 5, state: { membership: noEtcd } },
       decisions: { decide, checkCutOff: () => {}, steadyMembers: () => [] },
-      lifecycle: { checkChange() {} },
+      selfManaged: { checkChange() {} },
       leaders: this.leaders,
       peers: { ask: () => expect.unreachable() },
       clock,

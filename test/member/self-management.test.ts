@@ -11,7 +11,7 @@ import { encodeConfChange } from "../../src/core/raft/codec.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import type { JoinRequest } from "../../src/core/self-managed/join.js";
 import { learnerStallMs } from "../../src/core/self-managed/leader-steps.js";
-import { openLifecycle } from "../../src/member/self-managed/open-self-management.js";
+import { openSelfManagement } from "../../src/member/self-managed/open-self-management.js";
 import { MemoryState } from "../support/memory-state.js";
 import { defaultTimers } from "./fakes.js";
 
@@ -34,11 +34,11 @@ function fakeLog(membership: Membership) {
       propose: async (_field: number, body: Uint8Array, _caller: unknown, known: Map<bigint, number>) => {
         requireFeatureVersion(ownFeatureVersion, membership, (id) => known.get(id), "changes");
         membership.raiseFeatureVersion(ownFeatureVersion);
-        membership.applyLifecycle(body);
+        membership.applySelfManaged(body);
       },
     },
     decisions: {
-      inTurn: (_ms: number, act: () => unknown) => act(),
+      serialized: (_ms: number, act: () => unknown) => act(),
       checkLearners: () => membership.checkLearners(1),
       checkAutomatic: async () => {},
       decideNext: async ({ change }: ChangeRequest) => {
@@ -94,7 +94,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
   const cluster = { leader: 1n, isWithoutLeader: false, about, members: () => membership.members() };
   const ask = vi.fn<() => Promise<unknown>>();
   const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
-  const lifecycle = openLifecycle(options, {
+  const selfManaged = openSelfManagement(options, {
     reachability: { hasOtherScheme: false },
     publisher: { clientUrls: ["c"] },
     ...fakeLog(membership),
@@ -102,7 +102,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
     cluster,
     peers: { about, ask },
     identity: { checkServing: () => {}, origin: { dataId: "d1" } },
-    lifecycle: isAuto ? port : undefined,
+    selfManaged: isAuto ? port : undefined,
     clock: {
       nowMs: Date.now,
       monotonicMs: Date.now,
@@ -111,14 +111,14 @@ function setUp({ term = 5, isAuto = true } = {}) {
     logger: silentLogger,
     fail: (error: unknown) => expect.unreachable(String(error)),
   } as never);
-  lifecycle.start();
-  const join = (more: Partial<JoinRequest> = {}) => lifecycle.answers.join({ ...m3, ...more }, 1_000);
+  selfManaged.start();
+  const join = (more: Partial<JoinRequest> = {}) => selfManaged.answers.join({ ...m3, ...more }, 1_000);
   const problems = () =>
-    lifecycle
+    selfManaged
       .report()!
       .problems.map(({ text }) => text)
       .join("\n");
-  return { ...state, lifecycle, join, problems, links, learner, port, cluster, ask, unapplied };
+  return { ...state, selfManaged, join, problems, links, learner, port, cluster, ask, unapplied };
 }
 
 const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
@@ -179,11 +179,11 @@ test.each([
   const { links, membership } = setUp({ term });
   links.set(3n, ownFeatureVersion);
   await pass();
-  expect(membership.lifecycle?.size).toBe(size);
+  expect(membership.selfManaged?.size).toBe(size);
 });
 
 test("the size file counts when it is valid, and all connected voters have it", async () => {
-  const { port, ask, problems, lifecycle, links } = setUp();
+  const { port, ask, problems, selfManaged, links } = setUp();
   links.set(3n, ownFeatureVersion);
   port.readSizeFile = async () => "five";
   await pass();
@@ -198,7 +198,7 @@ test("the size file counts when it is valid, and all connected voters have it", 
   expect(problems()).toBe("the size 5 is not yet in the --cluster-size-file of m2");
   ask.mockResolvedValue(5);
   await pass();
-  expect(lifecycle.report()!.size).toBe(5);
+  expect(selfManaged.report()!.size).toBe(5);
 });
 
 test("a learner is removed after five minutes without progress, but not during its snapshot", async () => {
@@ -217,17 +217,17 @@ test("a learner is removed after five minutes without progress, but not during i
 });
 
 test("only the newest survivor without a quorum is forced, and only with its own data ID", async () => {
-  const { lifecycle, cluster, confState, ask, port } = setUp();
+  const { selfManaged, cluster, confState, ask, port } = setUp();
   ask.mockResolvedValue({ applied: 11 });
   cluster.isWithoutLeader = true;
-  await expect(lifecycle.force("d1")).rejects.toThrow("reaches a quorum");
+  await expect(selfManaged.force("d1")).rejects.toThrow("reaches a quorum");
   confState.voters.push(4n, 5n);
-  await expect(lifecycle.force("d1")).rejects.toThrow("m2 has newer data");
+  await expect(selfManaged.force("d1")).rejects.toThrow("m2 has newer data");
   ask.mockResolvedValue({ applied: 10, hasLeader: true });
-  await expect(lifecycle.force("d1")).rejects.toThrow("m2 still has a leader");
+  await expect(selfManaged.force("d1")).rejects.toThrow("m2 still has a leader");
   ask.mockResolvedValue({ applied: 10 });
-  await expect(lifecycle.force("d2")).rejects.toThrow("has other data");
-  await lifecycle.force("d1");
+  await expect(selfManaged.force("d2")).rejects.toThrow("has other data");
+  await selfManaged.force("d1");
   expect(port.force).toHaveBeenCalledOnce();
 });
 
@@ -245,47 +245,47 @@ test.each<[string, string, (cluster: ReturnType<typeof setUp>) => unknown]>([
   change(cluster);
   await pass();
   expect(cluster.problems()).toContain(reason);
-  expect(cluster.lifecycle.blockers).toMatchObject([{ cause }]);
+  expect(cluster.selfManaged.blockers).toMatchObject([{ cause }]);
 });
 
 test("a rebuild that is under way is no blocker", async () => {
-  const { join, lifecycle } = setUp();
+  const { join, selfManaged } = setUp();
   await join();
   await pass();
-  expect(lifecycle.blockers).toEqual([]);
+  expect(selfManaged.blockers).toEqual([]);
 });
 
 test("a new member gets the shared flags, unless the cluster has no leader without it", () => {
-  const { lifecycle, membership } = setUp();
+  const { selfManaged, membership } = setUp();
   const first = membership.member(1n)!;
-  expect(lifecycle.sharedFlags([first, added(true)])).toEqual({
+  expect(selfManaged.sharedFlags([first, added(true)])).toEqual({
     initialCluster: "m1=http://m1:1,m2=http://m2:1,m3=http://m3:1",
     token: "t",
   });
-  expect(lifecycle.sharedFlags([first, added(false)])).toBeUndefined();
+  expect(selfManaged.sharedFlags([first, added(false)])).toBeUndefined();
 });
 
 test("a list with the members' names but other URLs is reported, and given to no new member", () => {
-  const { lifecycle, membership, port, problems } = setUp();
+  const { selfManaged, membership, port, problems } = setUp();
   port.initialMembers = port.initialMembers.map((one) => ({
     ...one,
     peerUrls: [`http://old-${one.name}:1`],
   }));
-  expect(lifecycle.sharedFlags([...membership.members(), added(true)])).toBeUndefined();
+  expect(selfManaged.sharedFlags([...membership.members(), added(true)])).toBeUndefined();
   expect(problems()).toContain("not in --initial-cluster");
-  expect(lifecycle.report()!.problems[0]!.advice).toContain("the present members");
+  expect(selfManaged.report()!.problems[0]!.advice).toContain("the present members");
 });
 
 test("a member whose log removes it neither advises nor accepts force, after which its process would exit", async () => {
-  const { lifecycle, cluster, links, unapplied, ask, port } = setUp();
+  const { selfManaged, cluster, links, unapplied, ask, port } = setUp();
   cluster.isWithoutLeader = true;
   links.delete(2n);
   ask.mockRejectedValue(new Error("silent"));
-  const advice = () => lifecycle.report()!.problems[0]!.advice;
+  const advice = () => selfManaged.report()!.problems[0]!.advice;
   expect(advice()).toContain("member force");
   const removal = { type: ConfChangeType.RemoveNode, nodeId: 1n, context: new Uint8Array() };
   unapplied.push({ type: EntryType.ConfChange, data: encodeConfChange({ version: 1, id: 0n, ...removal }) });
   expect(advice()).not.toContain("member force");
-  await expect(lifecycle.force("d1")).rejects.toThrow("force another member");
+  await expect(selfManaged.force("d1")).rejects.toThrow("force another member");
   expect(port.force).not.toHaveBeenCalled();
 });

@@ -1,7 +1,7 @@
 /** If this fails, a member accepts data that kills it, or refuses data for garbage, for a client, or for the program around it. */
 import { expect, test } from "vitest";
 import { MemoryUse } from "../../src/memory/budget.js";
-import { DataAdmission, type DataSizes } from "../../src/memory/data-guard.js";
+import { DataGuard, type DataSizes } from "../../src/memory/data-guard.js";
 import { type DataKind, hasRoom, passingShortage } from "../../src/memory/data-limit.js";
 import type { ProcessOwner } from "../../src/memory/readings.js";
 import { FakeMemory } from "../support/fake-memory.js";
@@ -77,7 +77,7 @@ function memberWith(owner: ProcessOwner, sizes: Partial<DataSizes>, plannedMib =
     cachedBytes: 0,
     ...sizes,
   });
-  const admission = new DataAdmission(owner, { readings, budget, dataSizes }, { info: log, warn: log });
+  const admission = new DataGuard(owner, { readings, budget, dataSizes }, { info: log, warn: log });
   const shortage = (): string | undefined => {
     budget.gauge.measure();
     return admission.shortage("keys");

@@ -78,7 +78,7 @@ test("memory that no client holds refuses nobody and closes nothing, and a full 
   hold(account, 2 * mib);
   budget.look();
   expect([account.isRefused, budget.evictions, memory.collections]).toEqual([false, 0, 0]);
-  expect(account.turn({}, 50 * mib)).toBeUndefined();
+  expect(account.reserve({}, 50 * mib)).toBeUndefined();
 });
 
 test("a measurement is made for thousands of small calls, and more often as memory fills", () => {
@@ -136,27 +136,27 @@ function jobs(memory: FakeMemory) {
   const byName = new Map<string, object>();
   const ask = (account: MemoryAccount, name: string, bytes = 5 * mib): void => {
     byName.set(name, {});
-    void Promise.resolve(account.turn(byName.get(name)!, bytes)).then(() => begun.push(name));
+    void Promise.resolve(account.reserve(byName.get(name)!, bytes)).then(() => begun.push(name));
   };
-  return { begun, ask, end: (name: string) => memory.budget.turns.end(byName.get(name)!) };
+  return { begun, ask, end: (name: string) => memory.budget.reservations.end(byName.get(name)!) };
 }
 
-test("the garbage of jobs that pass their turns on at once is collected between them", async () => {
+test("the garbage of jobs that end at once is collected between them", async () => {
   const { memory, budget, open } = heapOf100();
   const account = open();
   let garbageBytesMax = 0;
   const run = async (job: object): Promise<void> => {
-    await account.turn(job, 5 * mib);
+    await account.reserve(job, 5 * mib);
     memory.garbageBytes += 5 * mib;
     garbageBytesMax = Math.max(garbageBytesMax, memory.garbageBytes);
-    budget.turns.end(job);
+    budget.reservations.end(job);
   };
   memory.live.outside = 140 * mib;
   await Promise.all(Array.from({ length: 40 }, () => run({})));
   expect(memory.live.outside + garbageBytesMax).toBeLessThan(0.85 * memory.containerBytes);
 });
 
-test("large work takes turns by connection, and a job that hangs holds up the others only for a while", async () => {
+test("connections get equal shares of the reservations, and a job that hangs holds up the others only for a while", async () => {
   const { memory, budget, open } = heapOf100();
   const { begun, ask, end } = jobs(memory);
   const [greedy, modest] = [open(), open()];
@@ -166,7 +166,7 @@ test("large work takes turns by connection, and a job that hangs holds up the ot
   end("g2");
   await Promise.resolve();
   expect(begun).toEqual(["g1", "g2", "m"]);
-  memory.timeMs += limits.turnMsMax;
+  memory.timeMs += limits.reservationMsMax;
   budget.look();
   await Promise.resolve();
   expect(begun.at(-1)).toBe("g3");
@@ -179,8 +179,8 @@ test("while memory stays tight, writes of some kilobytes still run side by side,
   const account = open();
   account.count(MemoryUse.Requests, 64 * 5_000);
   expect([account.pressure, account.isFlooded]).toEqual([Pressure.Tight, false]);
-  for (let put = 0; put < 64; put++) expect(account.turn({}, 15_000)).toBeUndefined();
-  expect(account.turn({}, 3 * mib)).toBeDefined();
+  for (let put = 0; put < 64; put++) expect(account.reserve({}, 15_000)).toBeUndefined();
+  expect(account.reserve({}, 3 * mib)).toBeDefined();
 });
 
 test("a small job does not wait for the large ones of many connections, and does not starve them", async () => {
@@ -207,8 +207,8 @@ test("a client that does not read is slowed first, but does not wait for ever", 
   end("r");
   await Promise.resolve();
   expect(begun).toEqual(["s1", "r"]);
-  memory.timeMs += limits.backedUpTurnMs;
+  memory.timeMs += limits.backedUpReservationMs;
   budget.look();
   await Promise.resolve();
-  expect([begun.at(-1), budget.turns.hasWaiting]).toEqual(["s2", false]);
+  expect([begun.at(-1), budget.reservations.hasWaiting]).toEqual(["s2", false]);
 });

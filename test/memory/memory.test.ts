@@ -2,7 +2,7 @@
 import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
-import { DataAdmission } from "../../src/memory/data-guard.js";
+import { DataGuard } from "../../src/memory/data-guard.js";
 import { Pressure } from "../../src/memory/gauge.js";
 import { Memory } from "../../src/memory/memory.js";
 import { divideMemory } from "../../src/memory/shares.js";
@@ -49,7 +49,7 @@ test("members share one room for data, in which the copies of other threads coun
     cachedBytes: 0,
   };
   for (const tenant of tenants) tenant.holds(() => each);
-  const admission = new DataAdmission("program", memory, silentLogger);
+  const admission = new DataGuard("program", memory, silentLogger);
   memory.copiedBytes = 59 * mib;
   expect(admission.shortage("keys")).toBeUndefined();
   memory.copiedBytes = 61 * mib;

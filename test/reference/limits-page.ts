@@ -259,12 +259,12 @@ memory. A compaction then frees it, and no key needs to be deleted.
 
 ### Memory for clients
 
-Requests and answers in transit may take ${percent(member.passingPart)} of the heap, and at most ${size(member.passingBytesMax)}. Beyond that, large work waits for its turn: requests of
-${size(member.turnBytesMin)} or more, long ranges, and snapshots. The member also acts when its total use reaches one of these levels, in the container or in the heap:
+Requests and answers in transit may take ${percent(member.passingPart)} of the heap, and at most ${size(member.passingBytesMax)}. Beyond that, large work waits for a reservation of memory: requests of
+${size(member.reservationBytesMin)} or more, long ranges, and snapshots. The member also acts when its total use reaches one of these levels, in the container or in the heap:
 
 | Level | Of the container | Of the heap | What the member does |
 |---|---|---|---|
-| tight | ${pressureCells(0)} | Large work waits for its turn. |
+| tight | ${pressureCells(0)} | Large work waits for a reservation. |
 | full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call or watch. |
 | critical | ${pressureCells(2)} | A connection that holds more than ${size(member.smallAccountBytes)} gets no new call or watch. The largest connections are closed and logged. If clients hold little, writes are refused instead. |
 

@@ -13,7 +13,7 @@ import { type Logger, silentLogger } from "../../src/base/logger.js";
 import type { GrpcChannel } from "../../src/http2/client/client.js";
 import { ConfigError } from "../../src/server/flags/config-error.js";
 import type { TlsConfig } from "../../src/server/flags/server-config.js";
-import { Admission, type Resolver } from "../../src/server/tls/certificate-rules.js";
+import { CertificateRules, type Resolver } from "../../src/server/tls/certificate-rules.js";
 import { parseRevocationLists } from "../../src/server/tls/revocation-list.js";
 import { dialTls, listenTls } from "../../src/server/tls/tls.js";
 import { startServer, type TestServer } from "../http2/support.js";
@@ -72,8 +72,12 @@ function tlsConfig(change: Partial<TlsConfig> = {}): TlsConfig {
 
 const x509 = (pair: KeyPair): X509Certificate => new X509Certificate(pair.cert);
 
-function admission(change: Partial<TlsConfig>, checksAddress = false, resolver = emptyResolver): Admission {
-  return new Admission(tlsConfig(change), { checksAddress }, { resolver });
+function admission(
+  change: Partial<TlsConfig>,
+  checksAddress = false,
+  resolver = emptyResolver,
+): CertificateRules {
+  return new CertificateRules(tlsConfig(change), { checksAddress }, { resolver });
 }
 
 describe("a member's certificate and the address of its connection", () => {

@@ -32,7 +32,7 @@ test("serves puts, gets, watches and leases, and knows no flag or call of an ext
   const host = {
     memory: memoryOfProcess(),
     clock: nodeClock,
-    admission: undefined,
+    dataGuard: undefined,
     holdsProcess: false,
     stopSignal: new AbortController().signal,
     turned: () => {},

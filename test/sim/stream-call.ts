@@ -123,7 +123,7 @@ export class StreamCall implements CallContext {
   }
 
   /** There are no names here that could lead to another server. */
-  turn(): undefined {}
+  reserve(): undefined {}
 
   sendAway(): void {}
 

@@ -29,7 +29,7 @@ export const patientCall: CallContext = {
   abort: () => {},
   sendAway: () => {},
   account: unlimitedAccount,
-  turn: () => undefined,
+  reserve: () => undefined,
   way: "grpc",
 };
 

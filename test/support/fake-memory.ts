@@ -40,7 +40,7 @@ export class FakeMemory implements MemorySource {
 
   /** A call on a connection of its own. */
   call(account = this.budget.open(() => {})): CallContext {
-    const call: CallContext = { ...patientCall, account, turn: (bytes) => account.turn(call, bytes) };
+    const call: CallContext = { ...patientCall, account, reserve: (bytes) => account.reserve(call, bytes) };
     return call;
   }
 }

@@ -12,12 +12,12 @@ export const upgrade: FaultKind<OfMember> = {
   draw: freeMember,
   async begin({ member }, { victims, binary }) {
     victims.replaceBinary(member, binary);
-    await restartInTurn(victims, [member]);
+    await restartOneByOne(victims, [member]);
     return undefined;
   },
 };
 
-export async function restartInTurn(victims: Victims, members: readonly number[]): Promise<void> {
+export async function restartOneByOne(victims: Victims, members: readonly number[]): Promise<void> {
   for (const at of members) {
     await victims.stop(at);
     victims.restart(at);

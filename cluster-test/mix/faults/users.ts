@@ -1,6 +1,6 @@
 /** Passwords and keys of tokens that change. Tokens themselves expire within seconds, without a fault. */
 import { allMembers, type FaultKind } from "./kind.js";
-import { restartInTurn } from "./restarts.js";
+import { restartOneByOne } from "./restarts.js";
 
 export const changePasswords: FaultKind = {
   name: "change-passwords",
@@ -23,7 +23,7 @@ export const exchangeTokenKey: FaultKind = {
   draw: allMembers,
   async begin(_, { victims, users }) {
     await users!.exchangeKey();
-    await restartInTurn(
+    await restartOneByOne(
       victims,
       victims.endpoints.map((_, at) => at),
     );

@@ -1,6 +1,6 @@
 /**
  * Min-heap by rank. Each item stores its index, so that removing one costs O(log n) too, and a removed item does not
- * stay in memory until its turn.
+ * stay in memory until it is first.
  *
  * Example: ranks 5, 9, 7 → [5, 9, 7]; `add` 6 → [5, 6, 7, 9]; `remove` of 5 → [6, 9, 7].
  */

@@ -84,7 +84,7 @@ export class Election {
   async campaign(session: Session, value: BytesLike, { signal }: WaitOptions = {}): Promise<Leadership> {
     const waiters = waitersOf(session);
     // One request at a time, because the campaigns of a session share a waiter.
-    const { entry, existing } = await waiters.inTurn(`campaign ${this.prefix}`, signal, () =>
+    const { entry, existing } = await waiters.serialized(`campaign ${this.prefix}`, signal, () =>
       waiters.join(waiters.candidate(this.prefix), value, [], signal),
     );
     try {

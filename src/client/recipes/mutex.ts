@@ -54,7 +54,7 @@ export class Mutex {
    * answers.
    */
   lock({ signal }: WaitOptions = {}): Promise<HeldLock> {
-    return waitersOf(this.session).inTurn(this.prefix, signal, async () => {
+    return waitersOf(this.session).serialized(this.prefix, signal, async () => {
       const { entry, isFront } = await this.queue(signal);
       const isAborted = signal?.aborted === true;
       if (isFront && !isAborted) return new HeldLock(this.session, entry, entry.header);

@@ -38,8 +38,8 @@ export class Waiters {
   private readonly all = new Map<string, Waiter>();
   /** The waiters in elections, by the prefix of the queue. */
   private readonly candidates = new Map<string, Waiter>();
-  /** By queue: resolves when all tasks have had their turn. */
-  private readonly turns = new Map<string, Promise<void>>();
+  /** By queue: resolves when all tasks have run. */
+  private readonly lastTasks = new Map<string, Promise<void>>();
   private readonly names: KeyNames;
   private readonly strays: StrayKeys;
 
@@ -69,13 +69,13 @@ export class Waiters {
    * Does `work` when the earlier tasks in this queue have done theirs. After an abort or the loss of the session, `work` begins at once,
    * and must fail.
    */
-  inTurn<Result>(
+  serialized<Result>(
     queue: string,
     signal: AbortSignal | undefined,
     work: () => Promise<Result>,
   ): Promise<Result> {
     const { lost } = this.session;
-    const before = this.turns.get(queue) ?? Promise.resolve();
+    const before = this.lastTasks.get(queue) ?? Promise.resolve();
     const stops: (() => void)[] = [];
     const done = new Promise<void>((begin) => {
       // On Node.js 20, `AbortSignal.any` leaves something at the session's signal for each call.
@@ -85,10 +85,10 @@ export class Waiters {
       for (const stop of stops) stop();
       return work();
     });
-    const turn: Promise<void> = Promise.allSettled([before, done]).then(() => {
-      if (this.turns.get(queue) === turn) this.turns.delete(queue);
+    const last: Promise<void> = Promise.allSettled([before, done]).then(() => {
+      if (this.lastTasks.get(queue) === last) this.lastTasks.delete(queue);
     });
-    this.turns.set(queue, turn);
+    this.lastTasks.set(queue, last);
     return done;
   }
 

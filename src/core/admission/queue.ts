@@ -1,5 +1,5 @@
 /**
- * Where calls wait while a member has more work than it can do. Clients take turns by cost (self-clocked fair queueing), and the calls of
+ * Where calls wait while a member has more work than it can do. Clients get equal shares of the cost (self-clocked fair queueing), and the calls of
  * one client keep their order. The clients of one host share its part, so more connections gain nothing.
  * Without overload, a call passes through and leaves no state.
  *
@@ -27,7 +27,7 @@ export interface Link<Call> {
   after: Link<Call> | undefined;
 }
 
-/** The calls of one client. An empty flow stays until its turn, so that it is not taken for a light one. */
+/** The calls of one client. An empty flow stays until it is first, so that it is not taken for a light one. */
 interface Flow<Call> {
   readonly client: unknown;
   readonly host: string;
@@ -64,7 +64,7 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
   private readonly flows = new Map<unknown, Flow<Call>>();
   private readonly flowsOfHost = new Map<string, number>();
   private readonly misses = new Map<unknown, Misses>();
-  private readonly turns = new MinHeap<Flow<Call>>();
+  private readonly order = new MinHeap<Flow<Call>>();
   /** The rank and the cost of the last turn. */
   private readonly last = { rank: 0, cost: 0 };
   private passes = 0;
@@ -92,7 +92,7 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     const flow = this.flows.get(client);
     if (
       flow !== undefined &&
-      // A JSON call learns of no refusal before its timeout, so it keeps its chance until its turn.
+      // A JSON call learns of no refusal before its timeout, so it keeps its chance until it is first.
       call.caller.way !== "json" &&
       this.misses.has(client) &&
       this.refuses(call, flow, nowMs, flow.count * flow.paceMs)
@@ -126,10 +126,10 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
   /** Starts the calls for which there is room now. */
   advance(nowMs: number): void {
     const { capacity, events, last } = this;
-    for (let flow = this.turns.first; flow !== undefined; flow = this.turns.first) {
+    for (let flow = this.order.first; flow !== undefined; flow = this.order.first) {
       const call = flow.first?.call;
       if (call !== undefined && capacity.room(call, this.isUrgent(call, nowMs)) !== "any") return;
-      assert(flow.rank >= last.rank, "turns come in the order of their ranks");
+      assert(flow.rank >= last.rank, "flows are served in the order of their ranks");
       last.rank = flow.rank;
       if (call === undefined) {
         this.close(flow);
@@ -180,11 +180,11 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
 
   private run(call: Call, flow: Flow<Call>, nowMs: number): number {
     const cost = this.capacity.start(call, nowMs);
-    this.turns.remove(flow);
+    this.order.remove(flow);
     flow.starts++;
     const factor = this.misses.has(flow.client) ? admissionFigures.refusedCostFactor : 1;
     flow.rank += factor * cost * this.flowsOfHost.get(flow.host)!;
-    this.turns.add(flow);
+    this.order.add(flow);
     return cost;
   }
 
@@ -204,12 +204,12 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
       paceMs: 0,
     };
     this.flows.set(client, flow);
-    this.turns.add(flow);
+    this.order.add(flow);
     return flow;
   }
 
   private close(flow: Flow<Call>): void {
-    this.turns.remove(flow);
+    this.order.remove(flow);
     this.flows.delete(flow.client);
     const siblings = this.flowsOfHost.get(flow.host)! - 1;
     if (siblings === 0) this.flowsOfHost.delete(flow.host);

@@ -1,5 +1,5 @@
 /**
- * Decides whether a call is refused: only if it would miss its deadline. At first that is judged when its turn has come, and not by a forecast.
+ * Decides whether a call is refused: only if it would miss its deadline. At first that is judged when it is first, and not by a forecast.
  * So a burst that fits its deadline is served, and so is the backlog after an election.
  *
  * A queue that is always full would start each call at its last moment, and any delay on the way back would make all of them late. So a client
@@ -27,7 +27,7 @@ export interface Misses {
 
 export interface Outlook {
   readonly nowMs: number;
-  /** The forecast for a call that has just arrived; 0 when its turn has come. */
+  /** The forecast for a call that has just arrived; 0 when it is first. */
   readonly waitMs: number;
   /** How long such a call takes once it has started. */
   readonly takesMs: number;

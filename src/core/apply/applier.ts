@@ -245,7 +245,7 @@ export class Applier {
         return { kind: "done" };
       }
       case RequestField.Lifecycle:
-        return { kind: "lifecycle", change: this.deps.membership.applyLifecycle(body) };
+        return { kind: "selfManaged", change: this.deps.membership.applySelfManaged(body) };
       case RequestField.V2:
       case RequestField.DowngradeVersionTest:
         return { kind: "done" };

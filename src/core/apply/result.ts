@@ -29,7 +29,7 @@ export type ApplyResult =
   | { readonly kind: "names"; readonly names: readonly string[] }
   | { readonly kind: "permissions"; readonly permissions: readonly Permission[] }
   /** `change`: what the leader is about to do, if the entry says that. */
-  | { readonly kind: "lifecycle"; readonly change: AutomaticChange | undefined }
+  | { readonly kind: "selfManaged"; readonly change: AutomaticChange | undefined }
   /** Applied, with nothing to return (member attributes, cluster version, lease checkpoints). */
   | { readonly kind: "done" };
 
@@ -47,7 +47,7 @@ interface ResultKinds {
   readonly [RequestField.AuthUserList]: "names";
   readonly [RequestField.AuthRoleList]: "names";
   readonly [RequestField.AuthRoleGet]: "permissions";
-  readonly [RequestField.Lifecycle]: "lifecycle";
+  readonly [RequestField.Lifecycle]: "selfManaged";
 }
 
 export type ResultOf<Field extends RequestField> = Extract<

@@ -58,7 +58,7 @@ export function hostOf(call: Pick<ClientCall, "peer"> | undefined): string {
   return call?.peer?.slice(0, call.peer.lastIndexOf(":")) ?? "";
 }
 
-/** Who takes turns under overload: a connection. For JSON it is a host, because HTTP/1.1 needs a connection for each waiting call. */
+/** Who gets a share under overload: a connection. For JSON it is a host, because HTTP/1.1 needs a connection for each waiting call. */
 export function clientOf({ call, way }: Caller): unknown {
   if (way === "json") return hostOf(call);
   // A forwarded call has its client's address, but not its account. A unix socket has no address.

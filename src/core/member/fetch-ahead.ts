@@ -1,5 +1,5 @@
 /**
- * Fetches the values of entries before their turn to be applied, from the moment that they are in the log. Otherwise each entry would
+ * Fetches the values of entries before they are applied, from the moment that they are in the log. Otherwise each entry would
  * wait for its own read, after its commit and after the read of the entry before it.
  *
  * It decodes each entry a second time, so it runs only while entries need the disk. Nothing but time depends on it. A transaction of more

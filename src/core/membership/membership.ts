@@ -29,7 +29,7 @@ export const clusterVersionKey = "cluster/version";
 /** The version that a downgrade leads to. Absent: there is none. */
 export const downgradeKey = "cluster/downgrade";
 export const featureVersionKey = "cluster/level";
-export const lifecycleKey = "cluster/lifecycle";
+export const selfManagedKey = "cluster/lifecycle";
 
 /** Of the first release that says it. A log without a record has this one. */
 export const firstFeatureVersion = 1;
@@ -83,7 +83,7 @@ export class Membership {
     this.version = textOf(clusterVersionKey);
     this.downgrade = textOf(downgradeKey);
     this.ownFeatureVersion = Number(textOf(featureVersionKey) ?? firstFeatureVersion);
-    const managed = deps.records.getState(lifecycleKey);
+    const managed = deps.records.getState(selfManagedKey);
     this.managed = managed && LifecycleRecord.decode(managed);
   }
 
@@ -139,7 +139,7 @@ export class Membership {
   }
 
   /** Undefined until the log has an entry of self-managed membership. */
-  get lifecycle(): LifecycleRecord | undefined {
+  get selfManaged(): LifecycleRecord | undefined {
     return this.managed;
   }
 
@@ -242,10 +242,10 @@ export class Membership {
   }
 
   /** Applies a `LifecycleEntry`. Returns the change that it announces. */
-  applyLifecycle(body: Uint8Array): AutomaticChange | undefined {
+  applySelfManaged(body: Uint8Array): AutomaticChange | undefined {
     const entry = LifecycleEntry.decode(body);
     this.managed = recordAfter(this.managed, entry, this.members());
-    this.deps.records.setState(lifecycleKey, LifecycleRecord.encode(this.managed).finish());
+    this.deps.records.setState(selfManagedKey, LifecycleRecord.encode(this.managed).finish());
     return entry.step?.$case === "change" ? entry.step.value : undefined;
   }
 

@@ -4,7 +4,7 @@ import type { ClusterDirectory } from "./peer-rpcs.js";
 
 export type InitialAddress = Pick<MemberRecord, "name" | "peerUrls">;
 
-export interface LifecyclePort {
+export interface SelfManagedPort {
   /** --initial-cluster. */
   readonly initialMembers: readonly InitialAddress[];
   /** --initial-cluster-token. */

@@ -237,7 +237,7 @@ export function auditedMethod(method: ServiceMethod, audit: Audit): ServiceMetho
 export function logOwnChanges(audit: Audit, effects: Effects): void {
   for (const { id, field, outcome } of effects.applied) {
     if (outcome instanceof StoreError) continue;
-    if (outcome.kind === "lifecycle" && outcome.change !== undefined) audit.changesMembers(outcome.change);
+    if (outcome.kind === "selfManaged" && outcome.change !== undefined) audit.changesMembers(outcome.change);
     // Requests of clients have an id.
     if (id !== 0n || outcome.kind !== "leaseRevoke") continue;
     // The result names the keys.

@@ -15,7 +15,7 @@ export interface ConnectionOptions {
   readonly concurrentStreamsMax: number;
   readonly keepalive: KeepaliveOptions;
   /** True for the connections of clients (read-turns.ts). They bring new work, as forwarded calls do. Other work is under way. */
-  readonly takesTurns?: boolean;
+  readonly isTimeLimited?: boolean;
 }
 
 /** Events of a connection, for its owner: a server session or a client's channel. */

@@ -82,7 +82,7 @@ export class Connection implements ReceivingEnd {
     });
     this.inbound = new Inbound(this);
     socket.setNoDelay(true);
-    this.reads = new ReadTurns(socket, (bytes) => this.received(bytes), options.takesTurns === true);
+    this.reads = new ReadTurns(socket, (bytes) => this.received(bytes), options.isTimeLimited === true);
     socket.on("data", (chunk: Buffer) => this.reads.take(chunk));
     socket.on("drain", () => this.flush());
     socket.on("end", () => this.destroy("the peer closed the connection"));

@@ -25,13 +25,13 @@ export class ReadTurns {
     /** Handles received bytes. Returns those that are left after `readMsMax`. Returns nothing once the connection is closed. */
     private readonly handle: (bytes: Buffer) => Buffer | undefined,
     /** False: all data is handled as it arrives. It can become true at any time. */
-    public takesTurns: boolean,
+    public isTimeLimited: boolean,
   ) {}
 
   take(bytes: Buffer): void {
     // TLS delivers each record by itself, so short chunks add up.
     this.untimedBytes += bytes.length;
-    if (this.takesTurns && this.untimedBytes >= http2Limits.untimedReadBytesMax)
+    if (this.isTimeLimited && this.untimedBytes >= http2Limits.untimedReadBytesMax)
       this.leftMs ??= this.beginTurn();
     let rest: Buffer | undefined = bytes;
     while (rest !== undefined && !this.isTimeUp) {

@@ -3,10 +3,10 @@
  * blocks no other. That of a stream is reopened when its handler has consumed the data.
  *
  * A stream may send a megabyte unasked, and a connection may have thousands. So during congestion a SETTINGS frame narrows the windows
- * of all its streams (RFC 9113, section 6.9.2), and a long request gets more only when it has its turn. Small calls, such as
+ * of all its streams (RFC 9113, section 6.9.2), and a long request gets more only with its reservation. Small calls, such as
  * keep-alives, pass as before. Data is still checked against the wide window, because it may have been sent before the frame arrived.
  *
- * HAProxy stops reading its client when one stream has no window, so the request that has its turn never arrives, and no keep-alive
+ * HAProxy stops reading its client when one stream has no window, so the request that has its reservation never arrives, and no keep-alive
  * either. Such a connection gets its wide windows back until the congestion has ended.
  */
 
@@ -86,7 +86,7 @@ export class Receiver {
     this.grow(stream, bytes);
   }
 
-  /** The only request of the stream need not wait for its turn, or has it: lets the peer send the rest at full speed. */
+  /** The only request of the stream needs no reservation, or has it: lets the peer send the rest at full speed. */
   admit(stream: Stream): void {
     this.admitted = stream;
     this.connection.reads.stall(false);
@@ -121,13 +121,13 @@ export class Receiver {
   }
 
   /** Stops reading until `turn` resolves, or another request is let in: the peer has sent much before its windows were narrow. */
-  stall(stream: Stream, turn: Promise<void>): void {
+  stall(stream: Stream, reserved: Promise<void>): void {
     // It was let in before the congestion began.
     if (this.admitted === stream) this.admitted = undefined;
     if (this.admitted?.remoteClosed === false || this.urgent.size > 0) return;
     const { reads } = this.connection;
     reads.stall(true);
-    void turn.then(() => reads.stall(false));
+    void reserved.then(() => reads.stall(false));
   }
 
   /** The stream has ended. Its buffered data no longer counts. */

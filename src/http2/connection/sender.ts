@@ -1,6 +1,6 @@
 /**
  * Sends the output of all streams, within the flow-control windows of the peer (RFC 9113, section 5.2) and the room
- * in the socket. Output that fits is written at once. Otherwise the streams take turns, one frame each, so that a
+ * in the socket. Output that fits is written at once. Otherwise the streams send round-robin, one frame each, so that a
  * large response does not delay the small ones.
  */
 import { concatBytes, copyBytes, emptyBytes } from "../../base/bytes.js";
@@ -36,7 +36,7 @@ export class Sender {
   peerStreamsMax = Number.POSITIVE_INFINITY;
   /** Bytes of data that wait, on all streams together. */
   waitingBytes = 0;
-  /** Streams that have something to send, in the order of their turns. */
+  /** Streams that have something to send, in the order in which they send. */
   private readonly round = new Set<Stream>();
   /** Long answers that wait until less data waits, the oldest first. */
   private readonly paused = new Map<Stream, () => void>();
@@ -205,7 +205,7 @@ export class Sender {
   }
 
   /**
-   * Lets the waiting streams take turns, until there is enough output for one write, the connection's window is used
+   * Lets the waiting streams send round-robin, until there is enough output for one write, the connection's window is used
    * up, or no stream can send. Returns true if streams can continue after a flush.
    */
   pump(): boolean {
@@ -219,17 +219,17 @@ export class Sender {
       const outbox = stream.openOutbox();
       if (windows.sendBytes <= 0 && needsWindow(outbox)) return false;
       this.round.delete(stream);
-      this.turn(stream, outbox);
+      this.sendNext(stream, outbox);
     }
     return false;
   }
 
-  private turn(stream: Stream, outbox: Outbox): void {
+  private sendNext(stream: Stream, outbox: Outbox): void {
     if (outbox.head !== undefined) {
       this.writeBlock(stream.id, outbox.head, false);
       outbox.head = undefined;
     }
-    if (outbox.dataBytes > 0) this.dataTurn(stream, outbox);
+    if (outbox.dataBytes > 0) this.sendNextData(stream, outbox);
     if (outbox.dataBytes === 0) {
       if (outbox.end !== undefined && !stream.localClosed) {
         const { end } = outbox;
@@ -246,7 +246,7 @@ export class Sender {
     }
   }
 
-  private dataTurn(stream: Stream, outbox: Outbox): void {
+  private sendNextData(stream: Stream, outbox: Outbox): void {
     const bytes = Math.min(
       outbox.dataBytes,
       stream.sendBytes,

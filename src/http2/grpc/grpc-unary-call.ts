@@ -24,8 +24,8 @@ export class SingleRequestCall<Request, Response>
   /** The request is complete, and its handler has it. */
   begun = false;
   private beginsSoon = false;
-  /** Resolves when a long request has its turn. */
-  private awaitedTurn: Promise<void> | undefined;
+  /** Resolves when a long request has its reservation. */
+  private awaitedReservation: Promise<void> | undefined;
   private message: Uint8Array | undefined;
   private reader: MessageReader | undefined;
   /** Where the message was assembled, if this memory can be used again. */
@@ -51,7 +51,7 @@ export class SingleRequestCall<Request, Response>
     else if (this.message !== undefined && this.method.kind === "unary") this.beginSoon();
   }
 
-  /** Opens the window for the rest of the request, now or in its turn. */
+  /** Opens the window for the rest of the request, now or with its reservation. */
   private receiveRest(messageBytes: number): void {
     const { stream, account } = this;
     const { receiving, sender } = this.session.connection;
@@ -59,21 +59,25 @@ export class SingleRequestCall<Request, Response>
     else if (stream.bufferedBytes <= http2Limits.narrowWindowBytes || !account.isFlooded) return;
     else if (account.isRefused && !this.method.essential) this.refuseForMemory();
     // Waiting answers need the client's window updates.
-    else if (sender.waitingBytes === 0) receiving.stall(stream, this.awaitedTurn!);
+    else if (sender.waitingBytes === 0) receiving.stall(stream, this.awaitedReservation!);
   }
 
-  /** True while the request waits for its turn. It asks for one only once. */
+  /** True while the request waits for its reservation. It asks for one only once. */
   private waits(messageBytes: number): boolean {
-    if (this.turnAccount === undefined && messageBytes >= limits.turnBytesMin && this.account.isCongested) {
+    if (
+      this.reservedAccount === undefined &&
+      messageBytes >= limits.reservationBytesMin &&
+      this.account.isCongested
+    ) {
       // It is copied into the log, and from there into the store.
-      this.awaitedTurn = this.turn(3 * messageBytes)?.then(() => {
-        this.awaitedTurn = undefined;
+      this.awaitedReservation = this.reserve(3 * messageBytes)?.then(() => {
+        this.awaitedReservation = undefined;
         if (this.over) return;
         if (this.message === undefined) this.session.connection.receiving.admit(this.stream);
         else if (this.stream.remoteClosed || this.method.kind === "unary") this.requestsEnded();
       });
     }
-    return this.awaitedTurn !== undefined;
+    return this.awaitedReservation !== undefined;
   }
 
   /**

@@ -35,15 +35,15 @@ export class HttpExchange implements StreamHandler {
     const { request, response, account } = this;
     account.note(http2Limits.httpAnswerBytes);
     // HTTP/1.1 has one request at a time. A few streams, such as that of a probe, do not wait either.
-    const turn =
-      account.isCongested && account.heldBytes > limits.smallAccountBytes ? this.turn() : undefined;
-    if (turn === undefined) handler(request, response);
-    else turn.then(() => response.destroyed || handler(request, response)).catch(failed);
+    const reserved =
+      account.isCongested && account.heldBytes > limits.smallAccountBytes ? this.reserve() : undefined;
+    if (reserved === undefined) handler(request, response);
+    else reserved.then(() => response.destroyed || handler(request, response)).catch(failed);
   }
 
-  private turn(): Promise<void> | undefined {
-    this.response.once("close", () => this.account.endTurn(this));
-    return this.account.turn(this, http2Limits.httpAnswerBytes);
+  private reserve(): Promise<void> | undefined {
+    this.response.once("close", () => this.account.endReservation(this));
+    return this.account.reserve(this, http2Limits.httpAnswerBytes);
   }
 
   headers(_fields: unknown, endStream: boolean): void {

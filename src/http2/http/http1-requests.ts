@@ -1,6 +1,6 @@
 /**
  * Serves the requests of an HTTP/1.1 connection one at a time, as Go's server does: the next begins when the system has taken the
- * answer to the last. Node.js would begin all that a client has sent, and keep their answers. During congestion, long heads take turns.
+ * answer to the last. Node.js would begin all that a client has sent, and keep their answers. During congestion, long heads wait for a reservation.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -33,7 +33,7 @@ class Pipeline {
   /** Of the head that is not complete. */
   private headBytes = 0;
   private readonly head: Tally;
-  private headTurn: "none" | "awaited" | "given" = "none";
+  private headReservation: "none" | "awaited" | "given" = "none";
   private stopProbes: (() => void) | undefined;
 
   constructor(private readonly socket: Socket) {
@@ -114,22 +114,26 @@ class Pipeline {
 
   private headWaits(): boolean {
     const { account } = this;
-    if (this.headTurn === "none" && this.headBytes > http2Limits.narrowWindowBytes && account.isCongested) {
+    if (
+      this.headReservation === "none" &&
+      this.headBytes > http2Limits.narrowWindowBytes &&
+      account.isCongested
+    ) {
       // The parser copies what it has with each read.
-      const turn = account.turn(this, 2 * http2Limits.http1HeadBytesMax);
-      this.headTurn = turn === undefined ? "given" : "awaited";
-      void turn?.then(() => {
-        this.headTurn = "given";
+      const reserved = account.reserve(this, 2 * http2Limits.http1HeadBytesMax);
+      this.headReservation = reserved === undefined ? "given" : "awaited";
+      void reserved?.then(() => {
+        this.headReservation = "given";
         this.socket.resume();
       });
     }
-    return this.headTurn === "awaited";
+    return this.headReservation === "awaited";
   }
 
   private endHead(): void {
     this.headBytes = 0;
     this.head.set(0);
-    if (this.headTurn !== "none") this.account.endTurn(this);
-    this.headTurn = "none";
+    if (this.headReservation !== "none") this.account.endReservation(this);
+    this.headReservation = "none";
   }
 }

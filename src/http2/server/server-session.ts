@@ -104,7 +104,7 @@ export class ServerSession implements ConnectionOwner {
       return undefined;
     }
     if (method.kind === "bidi" && method.essential) this.connection.receiving.keepReading(stream);
-    if (method.isForwarded) this.connection.reads.takesTurns = true;
+    if (method.isForwarded) this.connection.reads.isTimeLimited = true;
     meter.started.add();
     const deps = { session: this.session, stream, meter };
     const call =

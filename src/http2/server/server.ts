@@ -284,7 +284,7 @@ export class GrpcServer {
     const session = new ServerSession(
       {
         role: "server",
-        takesTurns: options.endpoint !== "peer",
+        isTimeLimited: options.endpoint !== "peer",
         concurrentStreamsMax: Math.min(options.concurrentStreamsMax, http2Limits.connectionStreamsMax),
         keepalive: {
           intervalMs: options.keepaliveIntervalMs,

@@ -73,7 +73,7 @@ export class ChangeDecisions {
   decide(request: ChangeRequest, timeoutMs: number): Promise<ChangeDecision | "notLeader"> {
     return this.withRefusals(request.change, () => {
       if (!request.isRepeated) this.checkCutOff(request.change);
-      return this.inTurn(timeoutMs, (caller) => this.decideNext(request, caller));
+      return this.serialized(timeoutMs, (caller) => this.decideNext(request, caller));
     });
   }
 
@@ -102,7 +102,7 @@ export class ChangeDecisions {
       await requests.changeConfiguration((id) => ({ ...confChange, id }), caller);
       return this.done(confChange.nodeId);
     };
-    return this.withRefusals(change, () => this.inTurn(timeoutMs, decideNow));
+    return this.withRefusals(change, () => this.serialized(timeoutMs, decideNow));
   }
 
   private async withRefusals(
@@ -123,7 +123,7 @@ export class ChangeDecisions {
   }
 
   /** Calls `act` when all changes that came before are decided. Errors: RequestTooManyRequests, and those of `act`. */
-  async inTurn<Result>(timeoutMs: number, act: (caller: Caller) => Promise<Result>): Promise<Result> {
+  async serialized<Result>(timeoutMs: number, act: (caller: Caller) => Promise<Result>): Promise<Result> {
     if (this.waiting >= changesWaitingMax) throw storeError("RequestTooManyRequests");
     const caller = { ...otherMember, untilMs: this.deps.clock.monotonicMs() + timeoutMs };
     this.waiting++;
@@ -180,7 +180,7 @@ export class ChangeDecisions {
     return this.options.strictChanges || kind === "repair" || kind === "replace";
   }
 
-  /** Only within `inTurn`. Errors: those that `changeRefusals` names, and those of `decide`. */
+  /** Only within `serialized`. Errors: those that `changeRefusals` names, and those of `decide`. */
   decideNext(
     { change, isRepeated, steadyMembers = [] }: ChangeRequest,
     caller: Caller,

@@ -34,7 +34,7 @@ import {
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
 import type { Peer } from "../../core/ports/peer-transport.js";
-import type { LifecyclePort } from "../../core/ports/self-managed.js";
+import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import type { PartContext } from "../context.js";
 import type { IdentityChecks } from "../contract.js";
 import { formatId } from "../ids.js";
@@ -50,7 +50,7 @@ interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "descri
   readonly knownPeers: KnownPeers;
   readonly requests: Pick<MemberRequests, "linearize" | "withdraw">;
   readonly removed: () => void;
-  readonly lifecycle?: Pick<LifecyclePort, "initialMembers" | "survey"> | undefined;
+  readonly selfManaged?: Pick<SelfManagedPort, "initialMembers" | "survey"> | undefined;
 }
 
 export class ClusterIdentity implements IdentityChecks {
@@ -140,7 +140,7 @@ export class ClusterIdentity implements IdentityChecks {
     const own = this.membership.member(this.options.memberId);
     if (own === undefined) return [];
     const { list, survivors, later, called, isOutdated } = this;
-    const initialMembers = this.deps.lifecycle?.initialMembers;
+    const initialMembers = this.deps.selfManaged?.initialMembers;
     const beside = (peers: ClusterDirectory) => ({ single: { ...list, isOutdated }, peers, initialMembers });
     if (later !== undefined) return [foreignConflict(own, beside(later))];
     for (const answer of this.foreign.values()) {
@@ -265,12 +265,13 @@ export class ClusterIdentity implements IdentityChecks {
 
   private async searchLaterCluster(): Promise<void> {
     if (this.isSearching || this.isOutdated) return;
-    const { lifecycle } = this.deps;
+    const { selfManaged } = this.deps;
     // The peers in an old list may all be gone, and the only voter has none.
-    const asksFlags = lifecycle && (this.called || (this.isOnlyVoter && lifecycle.initialMembers.length > 1));
+    const asksFlags =
+      selfManaged && (this.called || (this.isOnlyVoter && selfManaged.initialMembers.length > 1));
     if (!asksFlags && this.foreign.size === 0) return;
     this.isSearching = true;
-    const heard = [...this.foreign.values(), ...(asksFlags ? await lifecycle.survey() : [])];
+    const heard = [...this.foreign.values(), ...(asksFlags ? await selfManaged.survey() : [])];
     for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
     this.later = await findLaterCluster(heard, {
       own: () => this.list,

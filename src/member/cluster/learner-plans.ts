@@ -41,7 +41,7 @@ export class LearnerPlans {
     if (plans.length === 0 || core.raft.state.role !== "leader") return;
     const [learner, plan] = plans[this.attempts++ % plans.length]!;
     try {
-      await decisions.inTurn(stretched(attemptMs, this.options), (caller) =>
+      await decisions.serialized(stretched(attemptMs, this.options), (caller) =>
         this.carryOut(learner, plan, caller),
       );
     } catch (error) {

@@ -30,7 +30,7 @@ export class MemberChanges implements Changes {
     private readonly deps: PartContext<"core" | "peers" | "clock"> & {
       readonly decisions: ChangeDecisions;
       readonly leaders: LeaderWatch;
-      readonly lifecycle: { checkChange(change: MemberChange, caller: Caller): Promise<void> };
+      readonly selfManaged: { checkChange(change: MemberChange, caller: Caller): Promise<void> };
     },
   ) {}
 
@@ -41,7 +41,7 @@ export class MemberChanges implements Changes {
     if (change.kind === "add" && change.plan !== undefined)
       requireOwnProgram(membership, "learners that get their vote by themselves");
     decisions.checkCutOff(change);
-    await this.deps.lifecycle.checkChange(change, caller);
+    await this.deps.selfManaged.checkChange(change, caller);
     // A leader of etcd or of an earlier release does not check this.
     if (leaders.current !== this.options.memberId) await decisions.checkLinks(change);
     const startedMs = clock.monotonicMs();

@@ -43,7 +43,7 @@ export class Hashes {
 
   /** The same without the hashes of compactions: from what the store has now. */
   private keysNow(revision: Revision, asker: Asker): Promise<HashKvResult> {
-    return this.inTurn(asker, async (isWanted) => {
+    return this.serialized(asker, async (isWanted) => {
       while (true) {
         const result = await tryHashKv(revision, this.deps, isWanted);
         if (result !== undefined) return result;
@@ -56,7 +56,7 @@ export class Hashes {
    * have the same hash. Errors: Unavailable while the store is being replaced, Canceled if the asker has left.
    */
   store(asker: Asker = patientAsker): Promise<number> {
-    return this.inTurn(asker, (isWanted) => hashStore(this.deps, isWanted));
+    return this.serialized(asker, (isWanted) => hashStore(this.deps, isWanted));
   }
 
   /**
@@ -90,7 +90,10 @@ export class Hashes {
     }
   }
 
-  private inTurn<Result>(asker: Asker, make: (isWanted: () => boolean) => Promise<Result>): Promise<Result> {
+  private serialized<Result>(
+    asker: Asker,
+    make: (isWanted: () => boolean) => Promise<Result>,
+  ): Promise<Result> {
     let isWanted = true;
     asker.onCancel(() => {
       isWanted = false;

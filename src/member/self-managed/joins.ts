@@ -7,7 +7,12 @@ import { type Blocker, flagsBlocker } from "../../core/self-managed/blockers.js"
 import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
 import { joinStep } from "../../core/self-managed/leader-steps.js";
 import { formatId } from "../ids.js";
-import { failureReason, type LifecycleDeps, type LifecycleOptions, type ManagedLog } from "./managed-log.js";
+import {
+  failureReason,
+  type ManagedLog,
+  type SelfManagedDeps,
+  type SelfManagedOptions,
+} from "./managed-log.js";
 
 /** Requests in progress, and waiting processes that are reported: more than a cluster has members. */
 const joinersMax = 16;
@@ -18,8 +23,8 @@ export class Joins {
   private inProgress = 0;
 
   constructor(
-    private readonly options: LifecycleOptions,
-    private readonly deps: LifecycleDeps & { readonly log: ManagedLog },
+    private readonly options: SelfManagedOptions,
+    private readonly deps: SelfManagedDeps & { readonly log: ManagedLog },
   ) {}
 
   async answer(asked: JoinRequest): Promise<JoinAnswer> {
@@ -106,7 +111,7 @@ export class Joins {
         await log.carryOut(step.change, caller);
       } else if (step.kind === "grant") {
         // An operator has added it, which must also work beside older releases.
-        if (core.state.membership.lifecycle === undefined) return { ...step, kind: "admitted" };
+        if (core.state.membership.selfManaged === undefined) return { ...step, kind: "admitted" };
         const value = { member: step.memberId, nonce: request.nonce, name: request.name };
         await log.write({ $case: "grant", value }, caller);
       } else return step;
@@ -118,8 +123,8 @@ export class Joins {
 /** Undefined at the leader of the cluster that the process has chosen. */
 export function redirection(
   asked: JoinRequest,
-  { clusterId, memberId }: LifecycleOptions,
-  { core, cluster }: Pick<LifecycleDeps, "core" | "cluster">,
+  { clusterId, memberId }: SelfManagedOptions,
+  { core, cluster }: Pick<SelfManagedDeps, "core" | "cluster">,
 ): JoinAnswer | undefined {
   if (asked.clusterId !== clusterId)
     return { kind: "wait", reason: `another cluster has answered: ${formatId(clusterId)}` };

@@ -11,7 +11,12 @@ import {
 } from "../../core/self-managed/leader-steps.js";
 import { isAutomatic, type ManagedCluster } from "../../core/self-managed/size.js";
 import { foundingTerm } from "../start/bootstrap.js";
-import { failureReason, type LifecycleDeps, type LifecycleOptions, type ManagedLog } from "./managed-log.js";
+import {
+  failureReason,
+  type ManagedLog,
+  type SelfManagedDeps,
+  type SelfManagedOptions,
+} from "./managed-log.js";
 import type { SizeFile } from "./size-file.js";
 
 export class LeaderUpkeep {
@@ -25,8 +30,8 @@ export class LeaderUpkeep {
   private readonly isNewCluster: boolean;
 
   constructor(
-    private readonly options: LifecycleOptions,
-    private readonly deps: LifecycleDeps & { readonly log: ManagedLog; readonly file: SizeFile },
+    private readonly options: SelfManagedOptions,
+    private readonly deps: SelfManagedDeps & { readonly log: ManagedLog; readonly file: SizeFile },
   ) {
     this.isNewCluster = deps.core.raft.state.term === foundingTerm;
   }
@@ -36,7 +41,7 @@ export class LeaderUpkeep {
     const waits: string[] = [];
     if (core.raft.state.role !== "leader" || cluster.isCutOff) this.learner = undefined;
     else {
-      if (this.isNewCluster && core.state.membership.lifecycle === undefined)
+      if (this.isNewCluster && core.state.membership.selfManaged === undefined)
         await log.write(undefined, ownServer).catch(failureReason);
       const fileSize = await this.newFileSize(waits);
       if (this.steps(fileSize).length > 0)

@@ -9,7 +9,7 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { changeText, firstRecord } from "../../core/membership/self-managed-record.js";
-import type { LifecyclePort } from "../../core/ports/self-managed.js";
+import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import { memberChangeOf } from "../../core/self-managed/leader-steps.js";
 import type { ManagedCluster } from "../../core/self-managed/size.js";
 import { type AutomaticChange, LifecycleEntry } from "../../gen/lifecycle.js";
@@ -20,12 +20,12 @@ import type { PartContext } from "../context.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings, Timers } from "../settings.js";
 
-export type LifecycleOptions = Settings<"clusterId" | "memberId" | "name" | "requestTimeoutMs"> & Timers;
+export type SelfManagedOptions = Settings<"clusterId" | "memberId" | "name" | "requestTimeoutMs"> & Timers;
 
-export interface LifecycleDeps extends PartContext<"core" | "peers" | "clock" | "logger" | "fail"> {
+export interface SelfManagedDeps extends PartContext<"core" | "peers" | "clock" | "logger" | "fail"> {
   readonly reachability: { readonly hasOtherScheme: boolean };
   readonly publisher: { readonly clientUrls: readonly string[] | undefined };
-  readonly port: LifecyclePort;
+  readonly port: SelfManagedPort;
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;
   readonly decisions: ChangeDecisions;
@@ -38,7 +38,7 @@ export class ManagedLog {
   /** As last seen: the members that are to be replaced or removed have no link. */
   private readonly featureVersions = new Map<MemberId, number>();
 
-  constructor(private readonly deps: LifecycleDeps) {}
+  constructor(private readonly deps: SelfManagedDeps) {}
 
   view(): ManagedCluster {
     const { core, port, peers, clock } = this.deps;
@@ -48,7 +48,7 @@ export class ManagedLog {
     return {
       members: membership.members(),
       plans: membership.plans,
-      record: membership.lifecycle ?? firstRecord(size, initialMembers.length),
+      record: membership.selfManaged ?? firstRecord(size, initialMembers.length),
       initialMembers,
       nowMs: clock.nowMs(),
       isReachable: (id) => peers.about(id).isActive,
@@ -85,10 +85,10 @@ export class ManagedLog {
     await this.deps.requests.propose(RequestField.Lifecycle, body, caller, this.featureVersions);
   }
 
-  /** Calls `act` with the newest state, between other changes of the members. Errors: NotLeader, and those of `inTurn`. */
+  /** Calls `act` with the newest state, between other changes of the members. Errors: NotLeader, and those of `serialized`. */
   asLeader<Result>(timeoutMs: number, act: (caller: Caller) => Promise<Result>): Promise<Result> {
     const { decisions, requests, identity, core } = this.deps;
-    return decisions.inTurn(timeoutMs, async (caller) => {
+    return decisions.serialized(timeoutMs, async (caller) => {
       await requests.linearize(caller);
       if (core.raft.state.role !== "leader") throw storeError("NotLeader");
       identity.checkServing();

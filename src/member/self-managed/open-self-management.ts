@@ -3,14 +3,14 @@ import { sharesUrl } from "../../core/identity/origin.js";
 import { withoutAuto } from "../../core/self-managed/blockers.js";
 import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
 import { redirection } from "./joins.js";
-import type { LifecycleDeps, LifecycleOptions } from "./managed-log.js";
-import { type MemberLifecycle, refusal, SelfManagement } from "./self-management.js";
+import type { SelfManagedDeps, SelfManagedOptions } from "./managed-log.js";
+import { refusal, type SelfManagedPart, SelfManagement } from "./self-management.js";
 
-export function openLifecycle(
-  options: LifecycleOptions,
-  deps: Omit<LifecycleDeps, "port"> & { readonly lifecycle?: LifecycleDeps["port"] | undefined },
-): MemberLifecycle {
-  if (deps.lifecycle !== undefined) return new SelfManagement(options, { ...deps, port: deps.lifecycle });
+export function openSelfManagement(
+  options: SelfManagedOptions,
+  deps: Omit<SelfManagedDeps, "port"> & { readonly selfManaged?: SelfManagedDeps["port"] | undefined },
+): SelfManagedPart {
+  if (deps.selfManaged !== undefined) return new SelfManagement(options, { ...deps, port: deps.selfManaged });
   return {
     answers: {
       join: (request) => redirection(request, options, deps) ?? addedByOperator(request, deps),
@@ -28,10 +28,10 @@ export function openLifecycle(
 }
 
 /** Changes nothing, and tells no more than the list of members does. */
-function addedByOperator(request: JoinRequest, { core }: Pick<LifecycleDeps, "core">): JoinAnswer {
+function addedByOperator(request: JoinRequest, { core }: Pick<SelfManagedDeps, "core">): JoinAnswer {
   const { membership } = core.state;
   const added = membership.members().find((member) => member.name === "" && sharesUrl(member, request));
-  if (added === undefined || membership.lifecycle?.grants.some(({ member }) => member === added.id))
+  if (added === undefined || membership.selfManaged?.grants.some(({ member }) => member === added.id))
     return { kind: "wait", reason: `the leader ${withoutAuto}; use "member repair" or "member add"` };
   return { kind: "admitted", memberId: added.id };
 }

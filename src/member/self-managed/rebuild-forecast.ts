@@ -12,7 +12,12 @@ import { joinStep } from "../../core/self-managed/leader-steps.js";
 import { isAutomatic } from "../../core/self-managed/size.js";
 import { askOthers } from "../ask-others.js";
 import type { Joins } from "./joins.js";
-import { failureReason, type LifecycleDeps, type LifecycleOptions, type ManagedLog } from "./managed-log.js";
+import {
+  failureReason,
+  type ManagedLog,
+  type SelfManagedDeps,
+  type SelfManagedOptions,
+} from "./managed-log.js";
 
 export class RebuildForecast {
   /** As of the last look, each reason once. */
@@ -24,8 +29,8 @@ export class RebuildForecast {
   >();
 
   constructor(
-    private readonly options: LifecycleOptions,
-    private readonly deps: LifecycleDeps & { readonly log: ManagedLog; readonly joins: Joins },
+    private readonly options: SelfManagedOptions,
+    private readonly deps: SelfManagedDeps & { readonly log: ManagedLog; readonly joins: Joins },
   ) {}
 
   async look(): Promise<void> {

@@ -19,16 +19,16 @@ import {
 import type { MembershipProblem, MembershipReport, SharedFlags } from "../../gen/trouble.js";
 import { askOthers } from "../ask-others.js";
 import { planIntervalMs } from "../cluster/learner-plans.js";
-import type { Lifecycle } from "../contract.js";
+import type { SelfManaged } from "../contract.js";
 import { repeat } from "../repeat.js";
 import { canBeAlone } from "../start/lone-log.js";
 import { Joins } from "./joins.js";
 import { LeaderUpkeep } from "./leader-upkeep.js";
-import { type LifecycleDeps, type LifecycleOptions, logCaller, ManagedLog } from "./managed-log.js";
+import { logCaller, ManagedLog, type SelfManagedDeps, type SelfManagedOptions } from "./managed-log.js";
 import { RebuildForecast } from "./rebuild-forecast.js";
 import { SizeFile } from "./size-file.js";
 
-export interface MemberLifecycle extends Lifecycle {
+export interface SelfManagedPart extends SelfManaged {
   readonly answers: Pick<PeerAnswers, "join" | "sizeFile" | "joinFlags">;
   /** What would stop this member from rebuilding another one. */
   readonly blockers: readonly Blocker[];
@@ -41,8 +41,8 @@ export interface MemberLifecycle extends Lifecycle {
 const removedAdvice =
   "Start the other members that have data. This one cannot continue alone, because its log removes it, or has not added it yet";
 
-export class SelfManagement implements MemberLifecycle {
-  readonly answers: MemberLifecycle["answers"] = {
+export class SelfManagement implements SelfManagedPart {
+  readonly answers: SelfManagedPart["answers"] = {
     join: (request) => this.joins.answer(request),
     sizeFile: () => this.file.size,
     joinFlags: () => ({ isAuto: true, token: this.deps.port.token }),
@@ -55,8 +55,8 @@ export class SelfManagement implements MemberLifecycle {
   private logged: readonly string[] = [];
 
   constructor(
-    private readonly options: LifecycleOptions,
-    private readonly deps: LifecycleDeps,
+    private readonly options: SelfManagedOptions,
+    private readonly deps: SelfManagedDeps,
   ) {
     this.log = new ManagedLog(deps);
     this.file = new SizeFile(options, deps);

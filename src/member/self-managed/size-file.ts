@@ -1,6 +1,6 @@
 /** This member's --cluster-size-file, and the size on which the files of the voters agree. */
 import { askOthers } from "../ask-others.js";
-import type { LifecycleDeps, LifecycleOptions } from "./managed-log.js";
+import type { SelfManagedDeps, SelfManagedOptions } from "./managed-log.js";
 
 export class SizeFile {
   /** As last read; 0 without a valid file. */
@@ -8,8 +8,8 @@ export class SizeFile {
   problem: string | undefined;
 
   constructor(
-    private readonly options: LifecycleOptions,
-    private readonly deps: Pick<LifecycleDeps, "port" | "cluster" | "peers">,
+    private readonly options: SelfManagedOptions,
+    private readonly deps: Pick<SelfManagedDeps, "port" | "cluster" | "peers">,
   ) {}
 
   async read(): Promise<void> {

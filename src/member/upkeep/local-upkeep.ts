@@ -8,7 +8,7 @@ import type { StoreView } from "../../core/ports/revision-store.js";
 import type { DataKind } from "../../memory/port.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { Hashed, PartContext } from "../context.js";
-import type { Asker, DeleteAdmission, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
+import type { Asker, DeleteSpace, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { StalledWrites } from "../health/stalled-writes.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -89,8 +89,8 @@ export class LocalUpkeep implements Upkeep {
     return this.deps.headroom.onShortage(listener);
   }
 
-  admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
-    return this.deps.keeper.admitDelete(spans);
+  spaceForDelete(spans: readonly KeySpan[]): DeleteSpace {
+    return this.deps.keeper.spaceForDelete(spans);
   }
 
   compactionFinished(): Promise<void> {

@@ -134,7 +134,7 @@ async function add(member: Member, wanted: Addition, caller: Caller): Promise<Me
   return {
     ...membersAnswer(member, members),
     member: added,
-    sharedFlags: member.lifecycle.sharedFlags(members),
+    sharedFlags: member.selfManaged.sharedFlags(members),
   };
 }
 

@@ -6,7 +6,7 @@ import { limits } from "../../base/limits.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 
-export type Wanted = Pick<CallContext, "cancelled" | "account" | "turn">;
+export type Wanted = Pick<CallContext, "cancelled" | "account" | "reserve">;
 
 /**
  * Lets other work run, at least until `wait` is over, and during congestion waits for the call's turn. `heldBytes`: what the work keeps
@@ -21,8 +21,8 @@ export async function nextTurnOf(call: Wanted, wait: Wait | undefined, heldBytes
 
 /** Waits until there is room for `bytes` beside the other large work, or none runs. Errors: as of `nextTurnOf`. */
 export async function turnOf(call: Wanted, bytes: number): Promise<void> {
-  const turn = bytes > 0 ? call.turn(bytes) : undefined;
-  if (turn !== undefined) await turn;
+  const reserved = bytes > 0 ? call.reserve(bytes) : undefined;
+  if (reserved !== undefined) await reserved;
   if (call.cancelled) throw cancelledStatus();
 }
 

@@ -11,7 +11,7 @@ import { electionMethods } from "./locks/election.js";
 import { lockMethods } from "./locks/lock.js";
 import { unservingText } from "./maintenance/degradation.js";
 import { maintenanceMethods } from "./maintenance/maintenance.js";
-import { lifecycleMethods } from "./self-managed.js";
+import { selfManagedMethods } from "./self-managed.js";
 import type { ServiceMethod } from "./service.js";
 import { timelineMethods } from "./timelines.js";
 import { type WatchDeps, type WatchOptions, watchMethods } from "./watch/watch.js";
@@ -37,7 +37,7 @@ export function apiMethods(
     ...lockMethods(member, options),
     ...electionMethods(member, options),
     ...clusterMethods(member),
-    ...lifecycleMethods({ ...deps, member }),
+    ...selfManagedMethods({ ...deps, member }),
     ...timelineMethods(member),
     ...maintenanceMethods(member, {
       serverVersion: etcdVersion,

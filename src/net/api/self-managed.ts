@@ -6,7 +6,7 @@ import { administration } from "./call-row.js";
 import { membersAnswer } from "./cluster.js";
 import { type ServiceMethod, unary } from "./service.js";
 
-export function lifecycleMethods(deps: AuthDeps): readonly ServiceMethod[] {
+export function selfManagedMethods(deps: AuthDeps): readonly ServiceMethod[] {
   const { member } = deps;
   return [
     unary(ClusterDefinition, "memberScale", {
@@ -14,7 +14,7 @@ export function lifecycleMethods(deps: AuthDeps): readonly ServiceMethod[] {
       ...administration,
       about: ({ size }) => ({ size: String(size) }),
       handle: async ({ size }, caller) => {
-        await member.lifecycle.scale(size, caller);
+        await member.selfManaged.scale(size, caller);
         return membersAnswer(member, member.cluster.members());
       },
     }),
@@ -35,7 +35,7 @@ export function lifecycleMethods(deps: AuthDeps): readonly ServiceMethod[] {
           const authRevision = await checkPassword({ name, password }, call, deps);
           checkAdmin(member.access.auth, { kind: "user", name, authRevision });
         }
-        await member.lifecycle.force(dataId);
+        await member.selfManaged.force(dataId);
         return membersAnswer(
           member,
           member.cluster.members().filter(({ id }) => id === member.memberId),

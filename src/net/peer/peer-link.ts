@@ -49,7 +49,7 @@ export class PeerLink<Other extends Link> {
   other: Other | undefined;
   /** Where the peer says that it is. It can have moved before the list of members says so. */
   private heardUrls: readonly string[] = [];
-  private urlTurn = 0;
+  private dialCount = 0;
   private wasCalled = false;
   private isClosed = false;
   /** "refused": its port has refused a connection since the link was last up. "gone": that was reported, or the link was never up. */
@@ -245,7 +245,7 @@ export class PeerLink<Other extends Link> {
 
   private nextUrl(): string | undefined {
     const urls = this.knownUrls;
-    return urls[this.urlTurn++ % urls.length];
+    return urls[this.dialCount++ % urls.length];
   }
 
   private noteActivity(): void {

@@ -28,7 +28,14 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
-import { type AdmissionDeps, type Asker, admit, Refusal, removedText, twinText } from "./caller-check.js";
+import {
+  type Asker,
+  type CallerCheckDeps,
+  checkCaller,
+  Refusal,
+  removedText,
+  twinText,
+} from "./caller-check.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane, readProcessId, readRelay } from "./metadata.js";
@@ -61,7 +68,7 @@ export interface CalledLinks extends RelayLinks {
   received(peer: MemberId, message: Message): void;
 }
 
-export interface PeerServiceDeps extends AdmissionDeps {
+export interface PeerServiceDeps extends CallerCheckDeps {
   readonly pool: BufferPool;
   readonly lineage: Lineage;
   readonly links: CalledLinks;
@@ -90,7 +97,7 @@ const rawBytes = { decode: (bytes: Uint8Array) => bytes, encode: (parts: Message
 async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps): Promise<Peer> {
   const { from = 0n, urls, ...rest } = readCaller(call);
   try {
-    await admit({ ...rest, from, urls }, asker, deps);
+    await checkCaller({ ...rest, from, urls }, asker, deps);
     // A relay has a direct link to the caller, and so has made this check.
     const isChecked = asker === "member" && readRelay(call) === undefined;
     if (isChecked && (await deps.links.isTwin({ id: from, urls }, readProcessId(call), rest.lineage?.dataId)))

@@ -31,7 +31,7 @@ export const standbyLimits = {
   sendAwayMsMin: 3_000,
   /**
    * Go's clientv3 opens a refused stream again after 500 ms, at the endpoint whose turn it is. A busy client often comes back here until a
-   * lease of some seconds has ended. So it cannot connect here for some more ms, and then only the other endpoints take turns.
+   * lease of some seconds has ended. So it cannot connect here for some more ms, and then it uses only the other endpoints.
    */
   keepAwayMs: 700,
   /**

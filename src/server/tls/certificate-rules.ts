@@ -54,7 +54,7 @@ interface Revocations {
   readonly intermediates: readonly X509Certificate[];
 }
 
-export class Admission {
+export class CertificateRules {
   private readonly revocations: WatchedFiles<Revocations> | undefined;
 
   constructor(

@@ -13,7 +13,7 @@ import { clientContext } from "../../http2/tls/tls-context.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
-import { Admission, isAllowed, notAllowedText, type Resolver } from "./certificate-rules.js";
+import { CertificateRules, isAllowed, notAllowedText, type Resolver } from "./certificate-rules.js";
 import { WatchedFiles } from "./file-watch.js";
 
 export interface ListenAddress {
@@ -42,9 +42,9 @@ export function listenTls(
   // Connections over a unix socket have no address.
   const checksAddress =
     address.endpoint === "peer" && !tls.skipClientSanVerification && !address.url.startsWith("unixs:");
-  const admission = new Admission(tls, { checksAddress }, deps);
+  const rules = new CertificateRules(tls, { checksAddress }, deps);
   const first = readForStart(() => {
-    admission.check();
+    rules.check();
     const [clientCert, clientKey] = clientPair(tls).map(loadPem);
     const { chain } = readKeyPair(clientCert!, clientKey!);
     if (address.endpoint === "peer" && trustedCaFile !== "") warnOfOwnCertificate(chain, tls, deps.log);
@@ -59,7 +59,7 @@ export function listenTls(
     return options;
   };
   const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
-    admission.admit(certificate, socket.remoteAddress ?? "");
+    rules.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
   return { ...first, requestCert, alsoPlain, refreshed, admit };
 }

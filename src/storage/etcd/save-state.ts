@@ -21,10 +21,10 @@ import {
   clusterVersionKey,
   downgradeKey,
   featureVersionKey,
-  lifecycleKey,
   memberPrefix,
   planPrefix,
   removedPrefix,
+  selfManagedKey,
 } from "../../core/membership/membership.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
@@ -106,7 +106,7 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
       // A view may leave out the dead revisions of a later compaction (snapshot.ts).
       return undefined;
     case featureVersionKey:
-    case lifecycleKey:
+    case selfManagedKey:
       // A restored cluster has members and a log of its own.
       return undefined;
     case replicationKey:

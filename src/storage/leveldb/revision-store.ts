@@ -7,7 +7,7 @@
  *   read ─→ PendingUnits, then BlockTable: index → cache → disk
  *   fetch ─→ ValueFetch: reads in the thread pool, so that `read` need not go to the disk
  *
- * Writers take turns (writer-lock.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
+ * One writer runs at a time (writer-lock.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
  *
  * On disk, the store may lag behind the Raft log but is never ahead of it. The caller guarantees three things: it tells `flush` when
@@ -56,7 +56,7 @@ import { type PendingBatch, PendingUnits } from "./pending/pending-units.js";
 import { ReplacedPairs } from "./reads/replaced-pairs.js";
 import { Fetches, ValueFetch } from "./reads/value-fetch.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
-import { WriteTurns } from "./writer-lock.js";
+import { WriterLock } from "./writer-lock.js";
 
 export interface RevisionStoreOptions {
   /** Bytes of blocks kept in memory for reads: shares.blockCacheBytesMax. */
@@ -65,7 +65,7 @@ export interface RevisionStoreOptions {
 
 export class LevelRevisionStore implements RevisionStore {
   private readonly pending: PendingUnits;
-  private readonly turns = new WriteTurns();
+  private readonly writerLock = new WriterLock();
   /** The newest revision; 0.0 for an empty store. */
   private newestMain: Revision;
   private newestSub: number;
@@ -87,9 +87,9 @@ export class LevelRevisionStore implements RevisionStore {
     this.replaced = new ReplacedPairs(content.blocks, deps.yieldTurn);
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
-    const { turns } = this;
-    this.reclaimer = new Reclaimer({ content, turns }, deps);
-    this.blockCheck = new BlockCheck({ content, turns }, deps);
+    const { writerLock } = this;
+    this.reclaimer = new Reclaimer({ content, writerLock }, deps);
+    this.blockCheck = new BlockCheck({ content, writerLock }, deps);
   }
 
   /**
@@ -218,7 +218,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   seal(applied: AppliedPosition): void {
-    this.turns.check();
+    this.writerLock.check();
     assert(applied.index >= this.durableApplied.index, "units are sealed in the order of the log");
     this.pending.seal(applied);
     this.replaced.dropAfterTurn();
@@ -227,7 +227,7 @@ export class LevelRevisionStore implements RevisionStore {
   /** See the port. It takes several batches if much is pending, so that no single step blocks the event loop for long. */
   async flush(logHas?: (index: Index) => Promise<void> | undefined): Promise<void> {
     assert(!this.flushing, "one flush at a time");
-    this.turns.check();
+    this.writerLock.check();
     const startedMs = this.deps.clock.monotonicMs();
     this.flushing = true;
     try {
@@ -236,7 +236,7 @@ export class LevelRevisionStore implements RevisionStore {
         // Units that are sealed from now on join a later batch, so the wait ends although the log never catches up.
         const batch = this.pending.nextBatch();
         await logHas?.(batch.applied.index);
-        await this.turns.write(() => this.writeBatch(batch));
+        await this.writerLock.write(() => this.writeBatch(batch));
         flushedBytes += batch.recordBytes;
       }
       this.deps.observer.flushed(this.sinceMs(startedMs));
@@ -247,7 +247,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   async *heads(): AsyncGenerator<RevisionSlice> {
-    const view = await this.turns.run(async () => new ContentView(this.content, () => {}));
+    const view = await this.writerLock.run(async () => new ContentView(this.content, () => {}));
     try {
       yield* view.heads();
     } finally {
@@ -278,16 +278,16 @@ export class LevelRevisionStore implements RevisionStore {
 
   openSnapshot(): Promise<StoreSnapshot> {
     const closed = this.timeSnapshot();
-    return this.turns.run(async () => new LevelSnapshot(this.content, closed));
+    return this.writerLock.run(async () => new LevelSnapshot(this.content, closed));
   }
 
   openView(): Promise<StoreView> {
     const closed = this.timeSnapshot();
-    return this.turns.run(async () => new ContentView(this.content, closed));
+    return this.writerLock.run(async () => new ContentView(this.content, closed));
   }
 
   async shareBlocks(target: BlockTaker): Promise<void> {
-    const view = await this.turns.run(async () => this.content.view());
+    const view = await this.writerLock.run(async () => this.content.view());
     try {
       await shareBlocks(view, this.content.ordered.location, target);
     } finally {
@@ -323,12 +323,12 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   async close(): Promise<void> {
-    await this.turns.stop();
+    await this.writerLock.stop();
     await this.content.ordered.close();
   }
 
   freeState(): void {
-    assert(this.turns.isStopped, "only a closed store loses its state records");
+    assert(this.writerLock.isStopped, "only a closed store loses its state records");
     this.content.state.free();
   }
 

@@ -3,7 +3,7 @@
 import { InOrder } from "../../base/async/in-order.js";
 import { storeError } from "../../base/etcd/errors.js";
 
-export class WriteTurns {
+export class WriterLock {
   private readonly writers = new InOrder();
   private failure: unknown;
 

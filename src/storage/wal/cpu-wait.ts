@@ -1,6 +1,6 @@
 /**
  * Tells waiting for the disk from waiting for a CPU. On a busy machine a thread that slept for a moment, for instance in an
- * fdatasync, gets its turn only some milliseconds later. The disk is not to blame for that time.
+ * fdatasync, gets a CPU only some milliseconds later. The disk is not to blame for that time.
  */
 import { closeSync, openSync, readSync } from "node:fs";
 import { syncPolicyFigures } from "./sync-policy.js";

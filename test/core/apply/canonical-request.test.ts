@@ -62,7 +62,7 @@ test("the transaction of a Kubernetes update is not copied", () => {
 const proposals: { readonly field: number; readonly body: Uint8Array }[] = [];
 const member = {
   access: freshAccess(),
-  upkeep: { shortage: () => undefined, memoryShortage: () => undefined, admitDelete: () => "ample" },
+  upkeep: { shortage: () => undefined, memoryShortage: () => undefined, spaceForDelete: () => "ample" },
   keys: { sizeOf: () => 0, spaceLeftBytes: Number.POSITIVE_INFINITY },
   requests: {
     propose: (field: number, body: Uint8Array) => {

@@ -37,7 +37,7 @@ function lateMember() {
     },
     header: () => ({ clusterId: 1n, memberId: 1n, revision: 1, raftTerm: 1 }),
     identity: oneCluster,
-    lifecycle: { sharedFlags() {} },
+    selfManaged: { sharedFlags() {} },
     gate: openGate,
   } as unknown as Member;
   const call = (path: MethodPath, request: object): Promise<MemberAddResponse> => {

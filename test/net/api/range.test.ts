@@ -155,7 +155,7 @@ test("while memory stays tight, an answer is read only once as long as few other
 
 const byRevision = range("k", "l", { sortTarget: SortTarget.Mod, sortOrder: SortOrder.Descend });
 
-test("sorted reads for which there is no room take turns, and their memory is free after the answer", async () => {
+test("sorted reads for which there is no room wait for a reservation, and their memory is free after the answer", async () => {
   const store = storeOfSlices(5);
   const { memory, budget } = callWithin(4 * 2 ** 20);
   let sorted = 0;
@@ -165,7 +165,7 @@ test("sorted reads for which there is no room take turns, and their memory is fr
     sorted++;
     await received(Promise.resolve(answer), () => expect(sorted).toBe(1));
     sorted--;
-    budget.turns.end(call);
+    budget.reservations.end(call);
   });
   await Promise.all(answers);
   expect(budget.refusals).toBe(0);
@@ -173,7 +173,7 @@ test("sorted reads for which there is no room take turns, and their memory is fr
   expect(store.held.holdsBelow(store.revision + 1)).toBe(false);
 });
 
-test("of many sorted reads that begin together, few list any key before their turn", async () => {
+test("of many sorted reads that begin together, few list any key before their reservation", async () => {
   const store = storeOfSlices(2);
   const { memory, budget } = callWithin(16 * 2 ** 20);
   const visits = vi.spyOn(store.index, "visit");
@@ -182,7 +182,7 @@ test("of many sorted reads that begin together, few list any key before their tu
     const { bytes } = await received(
       rangeInSlices(memberOf(store), byRevision, { caller: patientClient, call }),
     );
-    budget.turns.end(call);
+    budget.reservations.end(call);
     return bytes;
   });
   expect(visits.mock.calls.length).toBeLessThan(6);
@@ -340,7 +340,7 @@ test("each chunk of a stream is timed, and the failpoint beforeRangeStreamChunk 
   expect(metrics).toContain('etcd_server_range_duration_seconds_count{success="true"} 2\n');
 });
 
-test("streams that sort take turns too", async () => {
+test("streams that sort need a reservation too", async () => {
   const store = storeOfSlices(5);
   const { memory, budget } = callWithin(4 * 2 ** 20);
   const method = rangeStreamMethod(
@@ -353,19 +353,19 @@ test("streams that sort take turns too", async () => {
     const call = memory.call();
     const sink = { write: () => writers.push(number) > 0, drained: async () => {} };
     await method.handle({ message, body: new Uint8Array() }, patientClient, call, sink, sameCaller);
-    budget.turns.end(call);
+    budget.reservations.end(call);
   });
   await Promise.all(streams);
   expect(writers).toEqual(writers.toSorted((a, b) => writers.indexOf(a) - writers.indexOf(b)));
   expect([new Set(writers).size, budget.usedBytes]).toEqual([3, 0]);
 });
 
-test("a stream that waits for its turn does not keep the chunk that it has sent", async () => {
+test("a stream that waits for its reservation does not keep the chunk that it has sent", async () => {
   const times = new ReadTimes({ clock: nodeClock, times: rangeDurations(new MetricRegistry()) });
   const chunks: WeakRef<Uint8Array>[] = [];
   const write = (parts: readonly Uint8Array[]): boolean => chunks.push(new WeakRef(parts.at(-1)!)) > 0;
   const kept: boolean[] = [];
-  const turn = async (): Promise<void> => {
+  const reserve = async (): Promise<void> => {
     await nextTurn();
     collectNow();
     kept.push(chunks.at(-1)!.deref() !== undefined);
@@ -374,6 +374,6 @@ test("a stream that waits for its turn does not keep the chunk that it has sent"
   const request = { message: range("k", "l", { serializable: true, limit: 50 }), body: new Uint8Array() };
   const sink = { write, drained: async () => {} };
   const method = rangeStreamMethod(memberOf(storeOfSlices(1)), times);
-  await method.handle(request, patientClient, { ...patientCall, account, turn }, sink, sameCaller);
+  await method.handle(request, patientClient, { ...patientCall, account, reserve }, sink, sameCaller);
   expect(kept).toEqual([false, false]);
 });

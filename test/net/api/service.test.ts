@@ -122,7 +122,7 @@ describe("a learner", () => {
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
     identity: oneCluster,
     gate: openGate,
-    lifecycle: { report: () => undefined },
+    selfManaged: { report: () => undefined },
     memory: testMemory,
   } as unknown as Member;
   const registry = new MetricRegistry();

@@ -61,7 +61,7 @@ export type Intervention = (typeof interventions)[number];
 export const setups = ["plain", "backups", "directoryStandby", "standby"] as const;
 const autoSetups = setups.slice(0, 2);
 
-export interface LifecycleOptions {
+export interface SelfManagedOptions {
   readonly seed: number;
   /** With --initial-cluster-state=auto. */
   readonly auto: boolean;
@@ -73,10 +73,10 @@ export interface LifecycleOptions {
 }
 
 export type LifecycleOverrides = {
-  readonly [Name in keyof LifecycleOptions]?: LifecycleOptions[Name] | undefined;
+  readonly [Name in keyof SelfManagedOptions]?: SelfManagedOptions[Name] | undefined;
 };
 
-export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): LifecycleOptions {
+export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): SelfManagedOptions {
   const dice = (name: string): Dice => Dice.of(seed, name);
   const { auto = false, verbose = false } = overrides;
   const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
@@ -88,7 +88,7 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   };
   if (auto && (members !== 3 || !autoSetups.includes(setup)))
     throw new Error("--auto runs three initial members without a standby");
-  const possible: LifecycleOptions["faults"] = auto
+  const possible: SelfManagedOptions["faults"] = auto
     ? [...autoAccidents, ...interventions]
     : accidents.filter(isPossible);
   const faults = overrides.faults ?? [1, 2, 3].map((at) => dice(`accident ${at}`).pick(possible));
@@ -100,10 +100,10 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   return { seed, auto, members, setup, faults, verbose };
 }
 
-export function hasBackups({ setup }: Pick<LifecycleOptions, "setup">): boolean {
+export function hasBackups({ setup }: Pick<SelfManagedOptions, "setup">): boolean {
   return setup === "backups" || setup === "directoryStandby";
 }
 
-export function describeLifecycleOptions({ seed, auto, members, setup, faults }: LifecycleOptions): string {
+export function describeLifecycleOptions({ seed, auto, members, setup, faults }: SelfManagedOptions): string {
   return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}`;
 }

@@ -5,7 +5,7 @@ import { supervised } from "../supervised.js";
 import { Accidents } from "./accidents.js";
 import { liveSelfManaged } from "./auto/live.js";
 import { Operator } from "./operator.js";
-import { type Accident, hasBackups, type LifecycleOptions } from "./options.js";
+import { type Accident, hasBackups, type SelfManagedOptions } from "./options.js";
 import { runBounded } from "./run-bounded.js";
 import { type Manifest, Site } from "./site.js";
 import { startStandby } from "./standby.js";
@@ -14,7 +14,7 @@ import type { Runtime } from "./system/runtime.js";
 import { World } from "./world.js";
 
 export interface LifecycleResult {
-  readonly options: LifecycleOptions;
+  readonly options: SelfManagedOptions;
   readonly violation: string | undefined;
   readonly lines: readonly string[];
   readonly traceHash: number;
@@ -22,7 +22,7 @@ export interface LifecycleResult {
   readonly acknowledged: number;
 }
 
-export function simulateLifecycle(options: LifecycleOptions, runtime: Runtime): Promise<LifecycleResult> {
+export function simulateLifecycle(options: SelfManagedOptions, runtime: Runtime): Promise<LifecycleResult> {
   return outsidePromises(() => {
     const world = new World(options, runtime);
     const { scheduler, trace } = world;

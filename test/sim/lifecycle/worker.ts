@@ -1,11 +1,11 @@
 /** A worker process for runs of the life cycle. */
 import { serveJobs } from "../job-worker.js";
-import type { LifecycleOptions } from "./options.js";
+import type { SelfManagedOptions } from "./options.js";
 import { type LifecycleResult, simulateLifecycle } from "./simulate-lifecycle.js";
 import { Runtime } from "./system/runtime.js";
 
 export interface LifecycleJob {
-  readonly options: LifecycleOptions;
+  readonly options: SelfManagedOptions;
   /** The bundle of the product. It is the same in all jobs of a worker. */
   readonly source: string;
   /** Run the seed twice and compare the traces. */

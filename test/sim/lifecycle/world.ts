@@ -4,7 +4,7 @@ import { Scheduler } from "../scheduler.js";
 import { Trace } from "../trace.js";
 import { type Violation, violationOf } from "../violation.js";
 import { Copies } from "./copies.js";
-import type { LifecycleOptions } from "./options.js";
+import type { SelfManagedOptions } from "./options.js";
 import type { Runtime } from "./system/runtime.js";
 import { Folder } from "./system/volume.js";
 
@@ -19,7 +19,7 @@ export class World {
   violation: Violation | undefined;
 
   constructor(
-    readonly options: LifecycleOptions,
+    readonly options: SelfManagedOptions,
     readonly runtime: Runtime,
   ) {
     this.trace = new Trace({ verbose: options.verbose, now: () => this.scheduler.nowUs });

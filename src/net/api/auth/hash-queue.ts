@@ -1,5 +1,5 @@
 /**
- * Hashes that wait for a thread. The addresses of clients take turns, so that many logins from one do not hold up those from
+ * Hashes that wait for a thread. The addresses of clients are served round-robin, so that many logins from one do not hold up those from
  * others. Clients that need the same hash share it.
  */
 

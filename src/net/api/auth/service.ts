@@ -80,7 +80,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
         const body = entry.encode(prepared).finish();
         if (method.adds?.(prepared)) {
           // It is kept encoded and decoded, and counts only when it is applied.
-          if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
+          if (body.length >= limits.reservationBytesMin) await turnOf(call, 3 * body.length);
           refuseWithoutMemory(member, call, "auth", body.length);
         }
         const result = await member.requests.propose(method.field, body, caller);

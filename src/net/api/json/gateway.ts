@@ -101,11 +101,11 @@ async function serve(
   };
   const body = new Tally(account, MemoryUse.Requests);
   let hasAsked = false;
-  // While a long body waits for its turn, the rest stays in the socket.
+  // While a long body waits for its reservation, the rest stays in the socket.
   const turnOfBody = (bytes: number, wholeBytes: number): Promise<void> | undefined => {
-    if (hasAsked || bytes < limits.turnBytesMin || !account.isCongested) return undefined;
+    if (hasAsked || bytes < limits.reservationBytesMin || !account.isCongested) return undefined;
     hasAsked = true;
-    return call.turn(copiesOfText * Math.max(bytes, wholeBytes));
+    return call.reserve(copiesOfText * Math.max(bytes, wholeBytes));
   };
   const admit = (): void => {
     if (account.isRefused && !method.essential) throw account.refusal();
@@ -113,7 +113,7 @@ async function serve(
   const hold = (bytes: number): Promise<void> | undefined => {
     body.set(bytes);
     // The conversion takes several times the bytes, and many seconds for a long list. A client that only half-closes cancels its call too.
-    if (call.cancelled && bytes >= limits.turnBytesMin && account.pressure !== Pressure.None)
+    if (call.cancelled && bytes >= limits.reservationBytesMin && account.pressure !== Pressure.None)
       throw cancelledStatus();
     if (bytes > limits.largeAccountBytes && !account.isClosed) admit();
     return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
@@ -154,8 +154,8 @@ async function run(
 ): Promise<void> {
   if (method.kind === "bidi") {
     call.beginStream();
-    const takeEach = async (taker: RequestTaker<unknown>): Promise<void> => {
-      for await (const bytes of requests) await taker.take(decode(bytes));
+    const takeEach = async (reserver: RequestTaker<unknown>): Promise<void> => {
+      for await (const bytes of requests) await reserver.take(decode(bytes));
     };
     await method.handle({ takeEach }, call, call);
     call.finish();

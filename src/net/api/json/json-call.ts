@@ -79,7 +79,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     this.sender = new TextSender(response, (error) => void options.mapError(error), options.account);
     response.on("close", () => {
       if (!this.over) this.cancel();
-      super.endTurn();
+      super.endReservation();
     });
   }
 
@@ -183,8 +183,8 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   }
 
   /** The text of an answer is made after the end of its call. */
-  protected override endTurn(): void {
-    if (this.response.destroyed) super.endTurn();
+  protected override endReservation(): void {
+    if (this.response.destroyed) super.endReservation();
   }
 
   /**
@@ -192,7 +192,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
    * status 429 as final, and Patroni then demotes its primary. An early timeout would make others repeat the call without a pause.
    */
   private timeOut(): void {
-    super.endTurn();
+    super.endReservation();
     const leftMs = this.arrivedMs + this.options.requestTimeoutMs - performance.now();
     const timer = setTimeout(() => this.fail(timedOut), Math.max(0, Math.ceil(leftMs)));
     this.onCancel(() => clearTimeout(timer));

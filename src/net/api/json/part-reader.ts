@@ -103,7 +103,7 @@ export class PartReader {
   }
 
   private inPart(countMax: number): Uint8Array {
-    if (this.offset === this.part.length) this.turn();
+    if (this.offset === this.part.length) this.nextPart();
     const from = this.offset;
     this.offset = Math.min(from + countMax, this.part.length);
     this.at += this.offset - from;
@@ -111,12 +111,12 @@ export class PartReader {
   }
 
   private byte(): number {
-    if (this.offset === this.part.length) this.turn();
+    if (this.offset === this.part.length) this.nextPart();
     this.at++;
     return this.part[this.offset++]!;
   }
 
-  private turn(): void {
+  private nextPart(): void {
     this.free();
     while (this.part.length === 0) {
       if (this.next === this.parts.length && this.message !== undefined) {

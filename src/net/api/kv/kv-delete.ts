@@ -19,9 +19,9 @@ export function deleteIfFits<Result>(
   propose: () => Later<Result>,
 ): Later<Result> | Promise<Awaited<Result>> {
   if (spans.length === 0 || (spans.length === 1 && isSingleKey(spans[0]!))) return propose();
-  const admission = member.upkeep.admitDelete(spans);
-  if (admission === "refused") throw shortageError(shortage, undefined);
-  return admission === "ample" ? propose() : releaseAfter(propose, admission.release);
+  const space = member.upkeep.spaceForDelete(spans);
+  if (space === "refused") throw shortageError(shortage, undefined);
+  return space === "ample" ? propose() : releaseAfter(propose, space.release);
 }
 
 async function releaseAfter<Result>(

@@ -192,21 +192,23 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
       const lack = lackOfSpace(member, received.body);
       if (lack !== undefined) return refuseForSpace(member, lack, caller, call);
       const bytes = putBytes(member, received.message);
-      const turn = bytes > limits.answerShortBytesMax ? call.turn(bytes) : undefined;
-      if (turn === undefined)
+      const reserved = bytes > limits.answerShortBytesMax ? call.reserve(bytes) : undefined;
+      if (reserved === undefined)
         return member.requests.propose(RequestField.Put, received.body, caller).map(encode);
       const { body } = keep(received);
-      return afterTurn(turn, call, () => member.requests.propose(RequestField.Put, body, caller).map(encode));
+      return afterReservation(reserved, call, () =>
+        member.requests.propose(RequestField.Put, body, caller).map(encode),
+      );
     },
   };
 }
 
-async function afterTurn<Result>(
-  turn: Promise<void>,
+async function afterReservation<Result>(
+  reserved: Promise<void>,
   call: CallContext,
   work: () => Result,
 ): Promise<Awaited<Result>> {
-  await turn;
+  await reserved;
   if (call.cancelled) throw cancelledStatus();
   return await work();
 }
@@ -323,11 +325,13 @@ function txnMethod(
       call.account.note(bytes);
       const isLarge =
         bytes > (call.account.isCongested ? limits.answerShortBytesMax : limits.listingBytes / 4);
-      const turn = isLarge ? call.turn(bytes) : undefined;
-      if (turn === undefined) return run(received, caller, call, renew);
+      const reserved = isLarge ? call.reserve(bytes) : undefined;
+      if (reserved === undefined) return run(received, caller, call, renew);
       // Only the bytes wait, which take far less than the decoded operations.
       const body = copyBytes(received.body);
-      return afterTurn(turn, call, () => run({ body, message: decode(body) }, caller, call, renew));
+      return afterReservation(reserved, call, () =>
+        run({ body, message: decode(body) }, caller, call, renew),
+      );
     },
   };
 }

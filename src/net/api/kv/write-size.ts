@@ -1,6 +1,6 @@
 /**
  * Short requests that take much memory once they are in the log, where nothing waits for a measurement: a put that returns or keeps a
- * large value, and a transaction with thousands of operations. They take turns before they are proposed.
+ * large value, and a transaction with thousands of operations. They reserve memory before they are proposed.
  */
 import { bytesToLatin1 } from "../../../base/bytes.js";
 import { StoreError } from "../../../base/etcd/errors.js";

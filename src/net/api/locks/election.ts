@@ -36,7 +36,7 @@ import {
   leaveQueue,
   putOp,
   type SharedRow,
-  waitForTurn,
+  waitUntilFirst,
 } from "./lease-keys.js";
 
 export function electionMethods(member: Member, options: LeaseOptions): readonly ServiceMethod[] {
@@ -87,8 +87,8 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
         if (!entered.isNew && !equalBytes(entered.value, value))
           await proclaim(member, { key, createRevision, lease, value }, caller);
         const leader = { name, key, rev: BigInt(createRevision), lease };
-        const turn = waitForTurn(member, candidates(name), { key, createRevision }, call, notLeader);
-        const elected = turn.then(() => ({ header: generatedHeader(member, entered.revision), leader }));
+        const whenFirst = waitUntilFirst(member, candidates(name), { key, createRevision }, call, notLeader);
+        const elected = whenFirst.then(() => ({ header: generatedHeader(member, entered.revision), leader }));
         return await waitOrForward({ call, lease: given }, CampaignResponse, elected);
       } catch (error) {
         await leaveQueue(member, key, createRevision);

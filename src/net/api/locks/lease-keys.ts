@@ -192,7 +192,7 @@ export async function firstCreated({ keys }: Member, span: KeySpan): Promise<Ran
  * Rejects with `lost()` as soon as `own` is deleted, by the end of its lease or by a client. Errors: RpcStatus Canceled
  * when the client is gone.
  */
-export async function waitForTurn(
+export async function waitUntilFirst(
   member: Member,
   span: KeySpan,
   own: { readonly key: Uint8Array; readonly createRevision: Revision },

@@ -20,7 +20,7 @@ import {
   entering,
   leaseFor,
   leaveQueue,
-  waitForTurn,
+  waitUntilFirst,
 } from "./lease-keys.js";
 
 export function lockMethods(member: Member, options: LeaseOptions): readonly ServiceMethod[] {
@@ -37,8 +37,8 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value: emptyBytes, lease }, caller);
       const own = { key, createRevision: entered.createRevision };
-      const wait = () => waitForTurn(member, candidates(name), own, call, sessionExpired);
-      const turn = async (): Promise<LockResponse> => {
+      const wait = () => waitUntilFirst(member, candidates(name), own, call, sessionExpired);
+      const whenFirst = async (): Promise<LockResponse> => {
         const waited = await wait();
         if (waited) {
           // The client's lease may have ended in the meantime: check its key again in the newest state.
@@ -48,7 +48,7 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
         return { header: generatedHeader(member, waited ? undefined : entered.revision), key };
       };
       try {
-        return await waitOrForward({ call, lease: given }, LockResponse, turn());
+        return await waitOrForward({ call, lease: given }, LockResponse, whenFirst());
       } catch (error) {
         // The client does not get the lock, so its key must leave the queue, whatever its permissions are now.
         await leaveQueue(member, key, own.createRevision);

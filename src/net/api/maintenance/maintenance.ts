@@ -139,7 +139,7 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
     },
     backup: backup === undefined ? undefined : { ageSeconds: BigInt(backup.ageSeconds ?? -1) },
     troubles,
-    membership: member.lifecycle.report(),
+    membership: member.selfManaged.report(),
   };
   return withTroubles(response, kinds);
 }

@@ -1,5 +1,5 @@
 /**
- * Decides when another snapshot may begin. Unlike other long answers, a snapshot keeps its memory until its end, so a turn that expires
+ * Decides when another snapshot may begin. Unlike other long answers, a snapshot keeps its memory until its end, so a reservation that expires
  * (memory/reservations.ts) does not bound it.
  */
 import { limits } from "../../../base/limits.js";

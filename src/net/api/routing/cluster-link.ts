@@ -103,7 +103,7 @@ export class ClusterLink {
 
   /** The member of `channel` is unavailable: new calls go to the next one. */
   leave(channel: GrpcChannel): void {
-    if (this.channels.get(this.endpoint) === channel) this.turn();
+    if (this.channels.get(this.endpoint) === channel) this.useNextEndpoint();
   }
 
   close(): void {
@@ -128,7 +128,7 @@ export class ClusterLink {
     return this.connecting;
   }
 
-  private turn(): void {
+  private useNextEndpoint(): void {
     this.current = (this.current + 1) % this.endpoints.length;
   }
 
@@ -151,7 +151,7 @@ export class ClusterLink {
           this.deps.log.warn(caller, "failed to reach a member", { endpoint, error });
         }
         this.unreachable.add(endpoint);
-        this.turn();
+        this.useNextEndpoint();
         failures++;
       }
     }

@@ -116,8 +116,8 @@ export class ForwardedCall implements CallContext {
   /** The connection belongs to the forwarding member. */
   sendAway(): void {}
 
-  turn(bytes: number): Promise<void> | undefined {
-    return this.call.turn(bytes, this.account);
+  reserve(bytes: number): Promise<void> | undefined {
+    return this.call.reserve(bytes, this.account);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Calls that wait in the queue of a lock or an election (lease-keys.ts). A member that lags does not see their turn come, but still renews
+ * Calls that wait in the queue of a lock or an election (lease-keys.ts). A member that lags does not see them become first, but still renews
  * their leases, so they would block the queue for everybody. It forwards them instead: an equal call finds the key of its lease, and keeps
  * its position.
  */

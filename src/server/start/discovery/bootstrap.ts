@@ -54,7 +54,7 @@ export class Bootstrap {
     try {
       if (urls || disk.kind !== "empty")
         return { answers: await this.askAll(urls ?? (await this.configuredUrls())) };
-      if (this.config.bootstrap.state === "existing") return { answers: await this.askInTurn(isEnough) };
+      if (this.config.bootstrap.state === "existing") return { answers: await this.askOneByOne(isEnough) };
       const { memberId, clusterId, otherUrls } = await this.found();
       return { answers: await this.askAll(otherUrls), initial: { memberId, clusterId } };
     } catch (error) {
@@ -111,7 +111,7 @@ export class Bootstrap {
   }
 
   /** A silent member, or a host that DNS has forgotten, costs many seconds. So this asks and resolves no more than it must. */
-  private async askInTurn(isEnough: (answers: readonly HeardMember[]) => boolean) {
+  private async askOneByOne(isEnough: (answers: readonly HeardMember[]) => boolean) {
     const { name } = this.config;
     const { cluster, resolveHost } = await this.initialCluster();
     const answers: HeardMember[] = [];

@@ -43,7 +43,7 @@ export class EtcdDiscoveryService implements DiscoveryService {
   private channel: GrpcChannel | undefined;
   private metadata: Readonly<Record<string, string>> = {};
   /** The next endpoint to try. */
-  private turn = 0;
+  private callCount = 0;
 
   /** Errors: ConfigError. */
   constructor(
@@ -89,7 +89,7 @@ export class EtcdDiscoveryService implements DiscoveryService {
   private async connected(): Promise<GrpcChannel> {
     if (this.channel !== undefined && !this.channel.closed) return this.channel;
     const { endpoints, dialTimeoutMs, keepaliveIntervalMs, keepaliveTimeoutMs, user } = this.config;
-    const endpoint = endpoints[this.turn++ % endpoints.length]!;
+    const endpoint = endpoints[this.callCount++ % endpoints.length]!;
     const url = parseEndpointUrl(endpoint, "http");
     const isSecure = this.config.usesTls || usesTls(url);
     const channel = await connectGrpc({

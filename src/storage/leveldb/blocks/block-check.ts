@@ -13,7 +13,7 @@ import type { DiskHeadroom } from "../../../core/ports/disk-headroom.js";
 import { damagedStore } from "../damage.js";
 import type { DurableContent } from "../durable-content.js";
 import { encodeStoredKey, type StoredBlockKey } from "../keys.js";
-import type { WriteTurns } from "../writer-lock.js";
+import type { WriterLock } from "../writer-lock.js";
 import { Block } from "./block-codec.js";
 import { headsOf } from "./block-heads.js";
 import type { IndexedBlock } from "./block-index.js";
@@ -24,7 +24,7 @@ export class BlockCheck {
   private restUntilMs = 0;
 
   constructor(
-    private readonly store: { readonly content: DurableContent; readonly turns: WriteTurns },
+    private readonly store: { readonly content: DurableContent; readonly writerLock: WriterLock },
     private readonly deps: {
       readonly clock: Pick<Clock, "monotonicMs">;
       readonly headroom: Pick<DiskHeadroom, "fits">;
@@ -60,7 +60,7 @@ export class BlockCheck {
     }
     // On a full disk, the next pass tries again.
     if (missing.length > 0 && this.deps.headroom.fits(missingBytes, "kept"))
-      await this.store.turns.write(() => this.addHeads(missing));
+      await this.store.writerLock.write(() => this.addHeads(missing));
   }
 
   /** The first block that starts at `next` or later. */

@@ -13,7 +13,7 @@ import type { RevisionId } from "../../../core/mvcc/contract.js";
 import type { ReclaimStep, RevisionAlive } from "../../../core/ports/revision-store.js";
 import type { DurableContent } from "../durable-content.js";
 import type { RevisionStoreDeps } from "../store-deps.js";
-import type { WriteTurns } from "../writer-lock.js";
+import type { WriterLock } from "../writer-lock.js";
 import { type BlockChoice, planStep, type RewriteStep, splicesOf } from "./block-rewrite.js";
 import { Compaction } from "./compaction.js";
 import { ReclaimPace, type StepBytes } from "./reclaim-pace.js";
@@ -51,7 +51,7 @@ export class Reclaimer {
   private hasUnmerged = false;
 
   constructor(
-    private readonly store: { readonly content: DurableContent; readonly turns: WriteTurns },
+    private readonly store: { readonly content: DurableContent; readonly writerLock: WriterLock },
     private readonly deps: RevisionStoreDeps,
   ) {}
 
@@ -77,10 +77,10 @@ export class Reclaimer {
 
   /** See the port. */
   async restoreMarks(upTo: Revision, alive: RevisionAlive): Promise<void> {
-    const { content, turns } = this.store;
+    const { content, writerLock } = this.store;
     const { yieldTurn } = this.deps;
     const compaction = new Compaction(content, { upTo, alive, isOnlyNoted: true, yieldTurn });
-    while (await turns.run(() => compaction.markSlice()));
+    while (await writerLock.run(() => compaction.markSlice()));
     this.hasNewDead = true;
   }
 
@@ -92,7 +92,7 @@ export class Reclaimer {
     return this.runningStep;
   }
 
-  /** Call after each flush, outside its turn. */
+  /** Call after each flush, outside the writer lock. */
   async keepPace(flushedBytes: number): Promise<void> {
     this.pace?.flushed(flushedBytes);
     while (this.pace?.holdsFlush === true && !this.isMerging) await this.step();
@@ -101,7 +101,7 @@ export class Reclaimer {
   /** See the port. */
   async defragment(): Promise<void> {
     const { clock, observer, logger } = this.deps;
-    this.store.turns.check();
+    this.store.writerLock.check();
     const startedMs = clock.monotonicMs();
     observer.defragmenting(true);
     this.defragmentations++;
@@ -126,10 +126,10 @@ export class Reclaimer {
 
   /** Returns false after the last slice. */
   private async markAndRest(compaction: Compaction): Promise<boolean> {
-    const { turns } = this.store;
+    const { writerLock } = this.store;
     const { clock, observer, restAfter } = this.deps;
     const before = { ...compaction.counts };
-    const hasMore = await turns.write(async () => {
+    const hasMore = await writerLock.write(async () => {
       const startedMs = clock.monotonicMs();
       await sleepAt("compactAfterAcquiredBatchTxLock");
       const isUnfinished = await compaction.markSlice();
@@ -138,16 +138,19 @@ export class Reclaimer {
     });
     const { live, dead } = compaction.counts;
     if (dead > before.dead) observer.dropped(dead - before.dead);
-    await restAfter({ revisions: live + dead, before: before.live + before.dead }, () => turns.isStopped);
+    await restAfter(
+      { revisions: live + dead, before: before.live + before.dead },
+      () => writerLock.isStopped,
+    );
     return hasMore;
   }
 
   /** Only deletes keys of LevelDB, and then the files without a block. So it does not ask for free space. */
   private async dropDeadBlocks(): Promise<void> {
-    const { content, turns } = this.store;
+    const { content, writerLock } = this.store;
     for (let from: RevisionId | undefined = firstRevision; from !== undefined; )
       from = (await this.writeStep(from, (_position, keptBytes) => keptBytes === 0)).next;
-    await turns.run(() => content.files.removeEmpty());
+    await writerLock.run(() => content.files.removeEmpty());
   }
 
   private async nextStep(): Promise<ReclaimStep | undefined> {
@@ -166,7 +169,7 @@ export class Reclaimer {
   }
 
   private async *reclaimRound(): Batches {
-    const { content, turns } = this.store;
+    const { content, writerLock } = this.store;
     const { index } = content.blocks;
     const { livePart } = this;
     this.hasNewDead = false;
@@ -181,7 +184,7 @@ export class Reclaimer {
       // Other files may be emptier now.
       if (hasFreed && this.hasNewDead) break;
     }
-    const pin = await turns.run(async () => oldestPin(index));
+    const pin = await writerLock.run(async () => oldestPin(index));
     if (pin !== undefined) {
       if (yield* this.rewrite(pin)) hasFreed = true;
       else skippedBytes = Math.min(skippedBytes, pin.copyBytes);
@@ -203,10 +206,10 @@ export class Reclaimer {
     return false;
   }
 
-  /** In a turn, because the blocks of a running batch would look like garbage. */
+  /** Under the writer lock, because the blocks of a running batch would look like garbage. */
   private chooseFiles(livePart: number): Promise<readonly Rewrite[]> {
-    const { content, turns } = this.store;
-    return turns.run(async () => {
+    const { content, writerLock } = this.store;
+    return writerLock.run(async () => {
       const rewrites = emptiestFirst(content, livePart);
       // The newest file would take the copies of the others, and outgrow its `copyBytes`.
       for (const { file } of rewrites) content.files.seal(file);
@@ -244,11 +247,12 @@ export class Reclaimer {
 
   /** Returns false as soon as the rest does not fit on the disk. */
   private async *rewrite({ file, isChosen, copyBytes }: Rewrite): Batches<boolean> {
-    const { content, turns } = this.store;
+    const { content, writerLock } = this.store;
     let leftBytes = copyBytes;
     for (let from: RevisionId | undefined = firstRevision; from !== undefined; ) {
       if (leftBytes > 0 && !(await this.fitsNow(leftBytes))) return false;
-      if (file !== undefined && from === firstRevision) await turns.run(async () => content.files.seal(file));
+      if (file !== undefined && from === firstRevision)
+        await writerLock.run(async () => content.files.seal(file));
       const step: RewriteStep = await this.writeStep(from, isChosen);
       leftBytes -= step.copyBytes;
       from = step.next;
@@ -258,8 +262,8 @@ export class Reclaimer {
   }
 
   private writeStep(from: RevisionId, isChosen: BlockChoice): Promise<RewriteStep> {
-    const { content, turns } = this.store;
-    return turns.write(async () => {
+    const { content, writerLock } = this.store;
+    return writerLock.write(async () => {
       const step = planStep(content, from, isChosen);
       if (step.runs.length === 0) return step;
       const splices = await splicesOf(content, step, this.deps.yieldTurn);
@@ -310,10 +314,10 @@ export class Reclaimer {
 
   /** Rewrites LevelDB's files without removed records, one range after the other. Logs `done`, or returns false if a merge does not fit. */
   private async mergeTables(done: string): Promise<boolean> {
-    const { content, turns } = this.store;
+    const { content, writerLock } = this.store;
     const bytesBefore = content.diskBytes;
     for (const range of reclaimRanges(content.blocks.index)) {
-      turns.check();
+      writerLock.check();
       const { onDisk, inUse } = content.levelBytes;
       if (!(await this.fitsNow(Math.min(onDisk, inUse, limits.diskMergeBytesMax)))) return false;
       await content.ordered.reclaim(range);

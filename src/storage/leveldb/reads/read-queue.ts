@@ -34,8 +34,8 @@ export class ReadQueue {
     const { urgent, others } = this;
     while (this.running < limits.readsAtOnceMax && urgent.size + others.size > 0) {
       // Scans are never starved.
-      const isOthersTurn = urgent.size === 0 || (others.size > 0 && ++this.startedCount % 4 === 0);
-      const jobs = isOthersTurn ? others : urgent;
+      const isOthersNext = urgent.size === 0 || (others.size > 0 && ++this.startedCount % 4 === 0);
+      const jobs = isOthersNext ? others : urgent;
       const job = jobs.values().next().value!;
       const position = job.started++;
       if (job.started === job.count) jobs.delete(job);

@@ -90,7 +90,7 @@ describe("a member that reaches a healthy one", () => {
     const take = vi.spyOn(ReadTurns.prototype, "take");
     onTestFinished(() => take.mockRestore());
     const takingTurns = () =>
-      new Set((take.mock.contexts as ReadTurns[]).filter((reads) => reads.takesTurns)).size;
+      new Set((take.mock.contexts as ReadTurns[]).filter((reads) => reads.isTimeLimited)).size;
     await call(putPath, putOf("a"));
     expect(takingTurns()).toBe(1);
     lag();
