@@ -13,8 +13,8 @@ export default defineConfig({
   esbuild: { target: "node20" },
   test: {
     include: ["test/**/*.test.ts"],
-    globalSetup: "test/support/old-build.mjs",
-    setupFiles: ["test/support/each-file.ts"],
+    globalSetup: "test/support/vitest/old-build.mjs",
+    setupFiles: ["test/support/vitest/each-file.ts"],
     // These limits only end tests that hang, because other work on the machine can slow down each test. Single tests have no limits.
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,

@@ -2,10 +2,11 @@
  * `npm run bench -- --gate`: is this tree as fast as an earlier release, in the rows that users feel most? Takes 12 minutes. What looks
  * slower is measured again, because other work on the machine can hit one of two servers.
  */
-import { type RowResult, type Samples, sides } from "./results.js";
-import { type Row, rows } from "./rows.js";
-import { type Metric, median, metrics } from "./statistics.js";
-import { steadyRows } from "./steady-rows.js";
+
+import { type Metric, median, metrics } from "../test/support/statistics.js";
+import { type RowResult, type Samples, sides } from "./report/results.js";
+import { type Row, rows } from "./suites/rows.js";
+import { steadyRows } from "./suites/steady-rows.js";
 
 /** Below this part of the other release's speed, the gate is closed. */
 export const speedMin = 0.95;

@@ -1,26 +1,32 @@
 /** `npm run bench`. options.ts has the command line, docs/reference/performance.md the results. */
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildRelease, findCommit, type OldRelease } from "../cluster-test/old-release.js";
 import { quorateVersion } from "../src/base/etcd/version.js";
-import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/server-binary.js";
-import { measureBackups } from "./backups.js";
-import { writeDocs } from "./docs.js";
+import { buildRelease, findCommit, type OldRelease } from "../test/support/processes/old-release.js";
+import { machineFacts } from "../test/support/processes/proc.js";
+import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
 import { gateRows, isSlower, joined, judgedMetrics, speedMin, speedOf } from "./gate.js";
-import { buildGenerator } from "./generator.js";
-import { measureGrowth } from "./growth.js";
-import type { Bench } from "./measure.js";
-import { runMicro } from "./micro.js";
+import { buildGenerator } from "./harness/generator.js";
+import type { Bench } from "./harness/measure.js";
+import { runMicro } from "./harness/micro.js";
+import { type Launches, plainLaunch } from "./harness/servers.js";
 import { type BenchOptions, parseOptions, usage } from "./options.js";
-import { measurePauses, pausesText } from "./pauses.js";
-import { machineFacts } from "./proc.js";
-import { measureProfiles } from "./profile.js";
-import { type RowResult, resultsDirectory, type Side, type TableResult, writeResult } from "./results.js";
-import { rows } from "./rows.js";
-import { type Launches, plainLaunch } from "./servers.js";
-import { measureSteps } from "./steps.js";
-import { measureRows } from "./suites.js";
-import { machineLine, missed, plainTable, plotTable, tables } from "./table.js";
+import { measurePauses, pausesText } from "./profile/pauses.js";
+import { measureProfiles } from "./profile/profile.js";
+import { measureSteps } from "./profile/steps.js";
+import { writeDocs } from "./report/docs.js";
+import {
+  type RowResult,
+  resultsDirectory,
+  type Side,
+  type TableResult,
+  writeResult,
+} from "./report/results.js";
+import { machineLine, missed, plainTable, plotTable, tables } from "./report/table.js";
+import { measureBackups } from "./suites/backups.js";
+import { measureGrowth } from "./suites/growth.js";
+import { rows } from "./suites/rows.js";
+import { measureRows } from "./suites/suites.js";
 
 function findServers(
   options: BenchOptions,
@@ -161,6 +167,6 @@ async function main(): Promise<void> {
   if (options.writeDocs) await writeDocs();
 }
 
-// The servers end when this process exits (test/support/child-process.ts), but not when a signal kills it.
+// The servers end when this process exits (test/support/processes/child-process.ts), but not when a signal kills it.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 await main();

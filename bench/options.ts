@@ -1,7 +1,7 @@
 /** Command line of the benchmark. */
 import { parseArgs } from "node:util";
-import { lastReleaseCommit } from "../cluster-test/old-release.js";
-import { published } from "./published.js";
+import { lastReleaseCommit } from "../test/support/processes/old-release.js";
+import { published } from "./report/published.js";
 
 export type LoadClient = "grpc-go" | "lean";
 

@@ -24,14 +24,14 @@
  * `npm run cluster-test -- list` lists the scenarios.
  */
 import { parseArgs } from "node:util";
+import { requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
 import { printHelpIfAsked } from "../test/support/script-help.js";
-import { requireOurBinary, type ServerBinary } from "../test/support/server-binary.js";
-import { printHistory } from "./mix/print-history.js";
-import { overloadOptions } from "./overload/options.js";
-import { serverBugs } from "./planted/bugs.js";
-import { buildPlanted } from "./planted/build.js";
-import type { Scenario, ScenarioContext } from "./scenario.js";
-import { plansOfMix, scenarios } from "./scenarios.js";
+import { printHistory } from "./reports/print-history.js";
+import { plansOfMix, scenarios } from "./scenarios/all.js";
+import { overloadOptions } from "./scenarios/overload/options.js";
+import { serverBugs } from "./scenarios/planted/bugs.js";
+import { buildPlanted } from "./scenarios/planted/build.js";
+import type { Scenario, ScenarioContext } from "./scenarios/scenario.js";
 
 printHelpIfAsked(import.meta.url);
 const { positionals, values } = parseArgs({
@@ -64,7 +64,7 @@ const { positionals, values } = parseArgs({
   allowPositionals: true,
 });
 const [wanted = "all", argument] = positionals;
-// The exit handler of test/support/child-process.ts kills the members. It does not run if a signal ends this process.
+// The exit handler of test/support/processes/child-process.ts kills the members. It does not run if a signal ends this process.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(1));
 
 if (wanted === "list") {

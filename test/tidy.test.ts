@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
-import { projectFiles } from "./project-files.mjs";
+import { projectFiles } from "./support/project-files.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
@@ -106,6 +106,8 @@ const fileLinesMax = 400;
  */
 const longFiles: readonly string[] = [];
 const longFileLinesMax = 600;
+/** Files and folders in one folder. The largest of etcd-io/raft, TigerBeetle, rqlite and undici has so many. */
+const folderEntriesMax = 40;
 
 function read(file: string): string {
   return readFileSync(join(root, file), "utf8");
@@ -123,7 +125,9 @@ function layerOf(file: string): string {
 }
 
 function importsOf(file: string): string[] {
-  const found = [...code(file).matchAll(/(?:from|import)\s*\(?\s*"(\.[^"]+)"/g)].map((match) => match[1]!);
+  // A line with a single quote has the text of another program.
+  const own = code(file).replace(/^.*'.*$/gm, "");
+  const found = [...own.matchAll(/(?:from|import)\s*\(?\s*"(\.[^"]+)"/g)].map((match) => match[1]!);
   return found.map((path) => relative(root, resolve(root, dirname(file), path)));
 }
 
@@ -148,6 +152,25 @@ describe("layers", () => {
           broken.push(`${file} imports ${imported}`);
       }
     }
+    expect(broken).toEqual([]);
+  });
+
+  test("imports between the top folders go one way, and only tests import tests", () => {
+    // What each may import beside itself.
+    const allowed: Readonly<Record<string, RegExp>> = {
+      "src/": /^$/,
+      "dashboard/src/": /^src\/(?!cli\/|server\/|member\/)/,
+      "test/support/": /^(?:src|build)\//,
+      "cluster-test/": /^(?:src|test\/support)\//,
+      "bench/": /^(?:src|test\/support)\//,
+    };
+    const broken = Object.entries(allowed).flatMap(([folder, others]) =>
+      projectFiles(`${folder}*.ts`, `${folder}*.tsx`, `${folder}*.mjs`).flatMap((file) =>
+        importsOf(file)
+          .filter((imported) => !imported.startsWith(folder) && !others.test(imported))
+          .map((imported) => `${file} imports ${imported}`),
+      ),
+    );
     expect(broken).toEqual([]);
   });
 
@@ -345,6 +368,14 @@ describe("files", () => {
     expect(longerThan(longFileLinesMax)).toEqual([]);
   });
 
+  test("the listing of each folder fits a screen", () => {
+    const entries = new Map<string, Set<string>>();
+    for (const file of projectFiles())
+      for (let path = file; path !== "."; path = dirname(path))
+        entries.set(dirname(path), (entries.get(dirname(path)) ?? new Set<string>()).add(path));
+    expect([...entries].filter(([, { size }]) => size > folderEntriesMax).map(([path]) => path)).toEqual([]);
+  });
+
   test("a file that must last is written in one way, which syncs all that a power failure could undo", () => {
     const renames = /\brenameSync\b|\b(?:fs|promises)\.rename\b|import [^;]*\brename\b[^;]* from "node:fs/;
     const found = sources.filter((file) => renames.test(code(file)));
@@ -382,7 +413,9 @@ describe("files", () => {
     const replacing = projectFiles("test/*.test.ts").filter((file) =>
       /\bvi\.(?:mock|useFakeTimers|stubEnv)\(/.test(code(file)),
     );
-    expect(replacing.filter((file) => importsOf(file)[0] !== "test/support/own-modules.js")).toEqual([]);
+    expect(replacing.filter((file) => importsOf(file)[0] !== "test/support/vitest/own-modules.js")).toEqual(
+      [],
+    );
   });
 
   test("no path of one machine stands in the tree", () => {

@@ -9,7 +9,7 @@ import type { StateRecords } from "../../src/base/state-records.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../src/core/lease/lease-table.js";
 import { StateTable } from "../../src/storage/leveldb/state-table.js";
-import { type Figure, microsEach, type Timing, time, usedBytes } from "../timing.js";
+import { type Figure, microsEach, type Timing, time, usedBytes } from "../harness/timing.js";
 
 const count = 100_000;
 const ttlSeconds = 60;

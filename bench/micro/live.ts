@@ -2,7 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { put } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
-import { type Figure, type Timing, time, timeAsync, usedBytes } from "../timing.js";
+import { type Figure, type Timing, time, timeAsync, usedBytes } from "../harness/timing.js";
 
 const keys = 100_000;
 const writesPerTxn = 100;

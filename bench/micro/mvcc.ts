@@ -6,10 +6,10 @@ import { encodeKeyValue, encodeRangeResponse } from "../../src/core/mvcc/codec.j
 import type { RevisionLog, RevisionRecord } from "../../src/core/mvcc/contract.js";
 import { KeyIndex } from "../../src/core/mvcc/key-index/key-index.js";
 import type { PutRequest } from "../../src/core/mvcc/requests.js";
-import { range, sliceOf } from "../../test/core/mvcc/fakes.js";
-import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";
-import { StoreAtOnce } from "../../test/core/mvcc/store-at-once.js";
-import { type Figure, microsEach, type Timing, time, usedBytes } from "../timing.js";
+import { LogInMemory } from "../../test/support/fakes/log-in-memory.js";
+import { range, sliceOf } from "../../test/support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../test/support/fakes/store-at-once.js";
+import { type Figure, microsEach, type Timing, time, usedBytes } from "../harness/timing.js";
 
 /** Revisions in memory. No transaction here writes more than one key, so there are no sub-revisions. */
 class BenchLog extends LogInMemory implements RevisionLog {

@@ -13,8 +13,8 @@ import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
-import { testMemory } from "../../test/support/test-memory.js";
-import { type Figure, type Timing, time, timeAsync } from "../timing.js";
+import { testMemory } from "../../test/support/fakes/test-memory.js";
+import { type Figure, type Timing, time, timeAsync } from "../harness/timing.js";
 
 const valueBytes = 300;
 const deps = {

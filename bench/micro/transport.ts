@@ -14,8 +14,8 @@ import { GrpcService } from "../../src/http2/grpc/grpc-service.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { GrpcServer } from "../../src/http2/server/server.js";
 import { memoryOfProcess } from "../../src/server/process/process-memory.js";
-import { repositoryRoot } from "../../test/support/server-binary.js";
-import { type Figure, type Timing, timeAsync } from "../timing.js";
+import { repositoryRoot } from "../../test/support/processes/server-binary.js";
+import { type Figure, type Timing, timeAsync } from "../harness/timing.js";
 
 const path = "/etcdserverpb.KV/Range";
 const empty = Buffer.alloc(0);

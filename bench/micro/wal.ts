@@ -9,7 +9,7 @@ import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import { createWal, openWal } from "../../src/storage/wal/open.js";
-import { type Figure, type Timing, timeAsync } from "../timing.js";
+import { type Figure, type Timing, timeAsync } from "../harness/timing.js";
 
 const segmentBytes = limits.walSegmentBytes;
 const data = new Uint8Array(300).fill(120);

@@ -8,10 +8,10 @@ import type { EncodedEvents } from "../../src/core/mvcc/watch/event-batch.js";
 import type { Watch, WatchCreate } from "../../src/core/mvcc/watch/watch.js";
 import { WatchHub } from "../../src/core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../../src/core/mvcc/watch/watch-stream.js";
-import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";
-import { StoreAtOnce } from "../../test/core/mvcc/store-at-once.js";
-import { testMemory } from "../../test/support/test-memory.js";
-import { type Figure, type Timing, time, usedBytes } from "../timing.js";
+import { LogInMemory } from "../../test/support/fakes/log-in-memory.js";
+import { StoreAtOnce } from "../../test/support/fakes/store-at-once.js";
+import { testMemory } from "../../test/support/fakes/test-memory.js";
+import { type Figure, type Timing, time, usedBytes } from "../harness/timing.js";
 
 class BenchLog extends LogInMemory implements RevisionLog, RevisionHistory {
   private readonly records: RevisionRecord[] = [];

@@ -1,6 +1,6 @@
 /**
  * Puts one member together. This is the only place that does so. A server (server/compose.ts) and the simulator
- * (test/sim/member-process.ts) differ in the ports.
+ * (test/sim/machine/member-process.ts) differ in the ports.
  *
  * Each line gets only what stands above it, so the compiler knows the order. A part that must see the turns of the core asks the driver for
  * them when it is made.

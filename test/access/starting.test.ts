@@ -9,9 +9,13 @@ import type { MethodPath } from "../../src/gen/descriptors.js";
 import type { Member } from "../../src/member/contract.js";
 import { forwardedPath } from "../../src/net/api/routing/forwarded.js";
 import { isRouted } from "../../src/net/api/routing/needs.js";
-import { DnsClient } from "../extensions/dns/dns-client.js";
 import { everyMethod } from "../net/api/every-method.js";
-import { TestProcess } from "../support/child-process.js";
+import { DnsClient } from "../support/clients/dns-client.js";
+import { fleetLock } from "../support/clients/fleet-lock-client.js";
+import { jsonLines, openPost, postJson } from "../support/clients/http-post.js";
+import { openChannel } from "../support/clients/open-channel.js";
+import { freePorts } from "../support/network/ports.js";
+import { TestProcess } from "../support/processes/child-process.js";
 import {
   advertisedPeerUrl,
   clientUrl,
@@ -20,20 +24,16 @@ import {
   planCluster,
   RunningMember,
   startMember,
-} from "../support/cluster.js";
-import { fleetLock } from "../support/fleet-lock-client.js";
-import { jsonLines, openPost, postJson } from "../support/http-post.js";
-import { openChannel } from "../support/open-channel.js";
-import { freePorts } from "../support/ports.js";
-import { requireOurBinary } from "../support/server-binary.js";
-import { logMessage, savesSnapshotAfter } from "../support/server-log.js";
+} from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
+import { logMessage, savesSnapshotAfter } from "../support/processes/server-log.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { Caller, emptyStream, everyCaller } from "./callers.js";
 import { encodedRequest, fillStore, mayCall, messagesOf, password, refusalOf, sampleOf } from "./calls.js";
 
 const binary = requireOurBinary();
 const slowApply = 'beforeApplyOneEntryNormal=1*sleep("77h")';
-const heldTimer = new URL("../support/held-timer.mjs", import.meta.url);
+const heldTimer = new URL("../support/processes/held-timer.mjs", import.meta.url);
 const existing = "--initial-cluster-state=existing";
 /** They tell why a member serves nobody. */
 const reasons: readonly MethodPath[] = [

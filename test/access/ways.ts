@@ -4,7 +4,7 @@ import type { CallMetadata } from "../../src/http2/client/client.js";
 import { forwardedMetadata, forwardedPath } from "../../src/net/api/routing/forwarded.js";
 import type { Need } from "../../src/net/api/routing/needs.js";
 import { introductionMetadata } from "../../src/net/peer/metadata.js";
-import { patientCall } from "../support/callers.js";
+import { patientCall } from "../support/fakes/callers.js";
 import { type Caller, type Credentials, lostConnection, noRoute } from "./callers.js";
 import { type Client, encodedRequest, messagesOf, peerCalls, sampleOf } from "./calls.js";
 import type { Deployment, MemberName, Urls } from "./deployment.js";

@@ -1,5 +1,5 @@
 /**
- * Each text that names a command or a flag has a test that follows it (test/support/advice.ts), or a reason in unfollowed.ts. If this fails
+ * Each text that names a command or a flag has a test that follows it (test/support/manual/advice.ts), or a reason in unfollowed.ts. If this fails
  * for a new text, write that test: reach the state, take the command from what is printed, run it, and check the promised effect.
  */
 import { readFileSync } from "node:fs";

@@ -6,8 +6,8 @@ import { expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
 import type { MemberPace } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
-import { advised, type, whyAt } from "../support/advice.js";
-import { writeTlsFiles } from "../support/certificates.js";
+import { writeTlsFiles } from "../support/certificates/certificates.js";
+import { advised, type, whyAt } from "../support/manual/advice.js";
 import { planMembers } from "./members.js";
 
 async function single(state: "new" | "auto" = "new", ...flags: readonly string[]) {

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
-import { advised, ask, type } from "../support/advice.js";
+import { advised, ask, type } from "../support/manual/advice.js";
 import { listOf, planMembers, start, stop } from "./members.js";
 
 test("a member that was restored alone names the command that forces it, and the empty ones join", async () => {

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { QuorateServer, type ServerOptions } from "../../src/embedded/server.js";
-import { run } from "../cli/fake-host.js";
-import { type, whyAt } from "../support/advice.js";
-import { freePorts } from "../support/ports.js";
+import { run } from "../support/fakes/fake-host.js";
+import { type, whyAt } from "../support/manual/advice.js";
+import { freePorts } from "../support/network/ports.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 export class Member {

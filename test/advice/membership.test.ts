@@ -1,8 +1,8 @@
 /** If these fail, `why` gives advice about the members of a running cluster that does not help. */
 import { cp, rename } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { printedFlags } from "../sim/lifecycle/advice.js";
-import { advised, ask, type } from "../support/advice.js";
+import { advised, ask, type } from "../support/manual/advice.js";
+import { printedFlags } from "../support/manual/advised-commands.js";
 import { listOf, type Member, planMembers, start, stop } from "./members.js";
 
 test("an unstarted member starts with the printed flags, and an old volume of the only voter joins again", async () => {
@@ -149,7 +149,7 @@ test("each kind of the alarm CORRUPT ends with the printed commands", async () =
   const { all, bootstrap } = await planMembers("new");
   const [m0, m1, m2] = all;
   await bootstrap();
-  /** test/cluster/corruption.test.ts shows that wrong data raise it, and repairs a running process. */
+  /** test/end-to-end/corruption.test.ts shows that wrong data raise it, and repairs a running process. */
   const raise = async (member?: Member): Promise<void> => {
     const status = await member?.type("endpoint status -w fields");
     const memberID = status ? /"MemberID" : (\d+)/.exec(status)![1] : "0";

@@ -9,7 +9,7 @@ import {
   startSites,
   typed,
 } from "../replication/standby/sites.js";
-import { advised, type, whyAt } from "../support/advice.js";
+import { advised, type, whyAt } from "../support/manual/advice.js";
 
 const why = (site: TestServer) => () => whyAt(site.endpoint);
 const accepts = (site: TestServer) => expect.poll(() => outcomeOfPut(site.client())).toBe("accepted");

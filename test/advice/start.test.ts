@@ -2,7 +2,7 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { advised, ask, type } from "../support/advice.js";
+import { advised, ask, type } from "../support/manual/advice.js";
 import { listOf, planMembers, start, stop } from "./members.js";
 
 describe("with the state auto", () => {

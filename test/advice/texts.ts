@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseAst, transformWithEsbuild } from "vite";
-import { projectFiles } from "../project-files.mjs";
+import { projectFiles } from "../support/project-files.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
 

@@ -1,5 +1,5 @@
 /** If these fail, a member whose name has a slow address and a dead one can not be reached, and a cluster stays without a leader. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { type AddressInfo, createServer, type Server, Socket } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { dial, whenConnected } from "../../src/base/dial.js";

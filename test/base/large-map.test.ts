@@ -7,7 +7,7 @@ import { seededRandom } from "../../src/base/prng.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../src/core/lease/lease-table.js";
 import { StateTable } from "../../src/storage/leveldb/state-table.js";
-import { changeLimits, restoreLimits } from "../support/changed-limits.js";
+import { changeLimits, restoreLimits } from "../support/vitest/changed-limits.js";
 
 afterEach(() => restoreLimits());
 

@@ -1,5 +1,5 @@
 /** If these fail, calls that hang at a stalled disk fill the thread pool, or new connections wait for that disk. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { Later } from "../../src/base/async/later.js";
 import { nextTurn } from "../../src/base/async/next-turn.js";

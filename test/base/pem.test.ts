@@ -10,7 +10,7 @@ import {
   readKeyPair,
   readPrivateKey,
 } from "../../src/base/certificates/pem.js";
-import { type KeyPair, makeCertificates } from "../support/certificates.js";
+import { type KeyPair, makeCertificates } from "../support/certificates/certificates.js";
 
 let server: KeyPair;
 let client: KeyPair;

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { assignment, escapeControls, shell } from "../../src/base/text/printed-text.js";
-import { findProgram } from "../support/server-binary.js";
+import { findProgram } from "../support/processes/server-binary.js";
 
 const awkward = ["", "a b", "$(echo ran)", "`echo ran`", "it's", "\\'; echo ran; '", "a\nb", "~", "*", "ü;"];
 

@@ -1,5 +1,5 @@
 /** Calls that share a timer. If these fail, an idle member wakes up for each of them, or a stopped call goes on. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { sharedInterval } from "../../src/base/async/shared-interval.js";
 

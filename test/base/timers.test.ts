@@ -1,5 +1,5 @@
 /** If these fail, a call with a deadline of a month ends at once, and a task for once a month runs all the time. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { pause, setInterval, setTimeout } from "../../src/base/timers.js";
 

@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { gateRows, isSlower, joined } from "../../bench/gate.js";
 import { parseOptions } from "../../bench/options.js";
-import { parseCpuTicks, parseResidentBytes, parseWrittenBytes } from "../../bench/proc.js";
-import { type CpuProfile, placeOf, roomOf, summariseProfile } from "../../bench/profile-summary.js";
-import type { RowResult } from "../../bench/results.js";
+import { type CpuProfile, placeOf, roomOf, summariseProfile } from "../../bench/profile/profile-summary.js";
+import type { RowResult } from "../../bench/report/results.js";
+import { parseCpuTicks, parseResidentBytes, parseWrittenBytes } from "../support/processes/proc.js";
 
 describe("/proc", () => {
   test("CPU time is user and kernel time, whatever the process is called", () => {

@@ -1,6 +1,6 @@
 /** If these failed, the figures that are published would be wrong, and nobody would see it. */
 import { describe, expect, test } from "vitest";
-import { type LatencyBucket, median, percentile, ratio, reaches } from "../../bench/statistics.js";
+import { type LatencyBucket, median, percentile, ratio, reaches } from "../support/statistics.js";
 
 describe("median", () => {
   test("is the middle of an odd number of runs, in whatever order they came", () => {

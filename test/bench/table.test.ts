@@ -1,11 +1,9 @@
 /** The table is what people read of a benchmark: a miss must be called a miss, and what was not measured left empty. */
 import { describe, expect, test } from "vitest";
-import { replaceSection, tableText } from "../../bench/docs.js";
 import { parseOptions } from "../../bench/options.js";
-import { published } from "../../bench/published.js";
-import type { RowResult, TableResult } from "../../bench/results.js";
-import { rows } from "../../bench/rows.js";
-import type { Target } from "../../bench/statistics.js";
+import { replaceSection, tableText } from "../../bench/report/docs.js";
+import { published } from "../../bench/report/published.js";
+import type { RowResult, TableResult } from "../../bench/report/results.js";
 import {
   ceiling,
   formatFigure,
@@ -15,7 +13,9 @@ import {
   plotTable,
   tables,
   verdict,
-} from "../../bench/table.js";
+} from "../../bench/report/table.js";
+import { rows } from "../../bench/suites/rows.js";
+import type { Target } from "../support/statistics.js";
 
 const put: RowResult = {
   id: "put-1m-100c",

@@ -1,7 +1,7 @@
 /** The timing of single parts: an operation that fails must not give a figure. */
 import { describe, expect, test } from "vitest";
-import { microLine } from "../../bench/micro.js";
-import { time, timeAsync } from "../../bench/timing.js";
+import { microLine } from "../../bench/harness/micro.js";
+import { time, timeAsync } from "../../bench/harness/timing.js";
 
 const broken = new Error("the operation failed");
 

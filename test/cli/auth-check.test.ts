@@ -5,7 +5,7 @@ import { rangeOf } from "../../src/base/collections/key-interval.js";
 import { grantsFor } from "../../src/cli/commands/access/auth.js";
 import { grantsOfRoles } from "../../src/core/auth/grants.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
 import { startQuorate } from "./one-quorate.js";
 
 const keyText = fc.constantFrom("a", "a\0", "ab", "b", "b\xff", "c", "d", "\xff");

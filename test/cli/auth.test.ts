@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type RealEtcd, startEtcd } from "../client/real-etcd.js";
-import { type Outcome, run } from "./fake-host.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
 import { startQuorate } from "./one-quorate.js";
 import { comparable, comparableParts, etcdctl, reason } from "./real-etcdctl.js";
 

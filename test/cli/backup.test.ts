@@ -1,14 +1,14 @@
 /** If these fail, an operator trusts backups that do not restore. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { endOfLog } from "../../src/replication/backups/log-end.js";
-import { ArchivedMember } from "../replication/backups/archived-member.js";
+import { ArchivedMember } from "../support/fakes/archived-member.js";
+import { run } from "../support/fakes/fake-host.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { run } from "./fake-host.js";
 
 let directory: TempDir;
 let scratch: TempDir;

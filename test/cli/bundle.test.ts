@@ -8,8 +8,8 @@ import { afterAll, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { PutResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "../client/fake-server.js";
-import { makeCertificates } from "../support/certificates.js";
-import { repositoryRoot } from "../support/server-binary.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 
 const etcdctl = join(repositoryRoot, "bin/etcdctl");
 const directory = join(repositoryRoot, "dist/bundle/cli");

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { judge, measure, scales, writeKeys } from "../../src/cli/commands/cluster/check.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
 
 const load = { perSecond: 100, clients: 10 };
 

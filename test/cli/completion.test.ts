@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, test } from "vitest";
-import { repositoryRoot } from "../support/server-binary.js";
-import { type RunOptions, run } from "./fake-host.js";
+import { type RunOptions, run } from "../support/fakes/fake-host.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 
 async function words(argv: readonly string[], options?: RunOptions): Promise<string[]> {
   const { out } = await run(["__completeNoDesc", ...argv], options);

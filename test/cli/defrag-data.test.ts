@@ -9,9 +9,9 @@ import { encodeNumber, revisionKey } from "../../src/core/member/replicated-stat
 import { encodeKeyValue } from "../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import { withClosedStore } from "../../src/server/data-dir/closed-store.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
 import { storedRecords } from "../support/stored-records.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { type Outcome, run } from "./fake-host.js";
 
 let dataDir: TempDir;
 beforeEach(async () => {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";
 import { startFakeServer } from "../client/fake-server.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
 
 test("endpoint health does not count the log-in as the member's time", async () => {
   const logInMs = 500;

@@ -17,7 +17,7 @@ import {
   type RealEtcd,
   startEtcd,
 } from "../client/real-etcd.js";
-import { type Outcome, run } from "./fake-host.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
 import { comparable, comparableParts, etcdctl, reason } from "./real-etcdctl.js";
 
 /** Interrupts the command after its first output. */

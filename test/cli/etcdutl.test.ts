@@ -4,10 +4,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { findProgram } from "../support/server-binary.js";
+import { run } from "../support/fakes/fake-host.js";
+import { findProgram } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { goTool } from "../tools/go-tools.js";
-import { run } from "./fake-host.js";
+import { goTool } from "../support/tools/go-tools.js";
 
 let directory: TempDir;
 beforeAll(async () => {

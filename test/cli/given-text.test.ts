@@ -1,7 +1,7 @@
 /** Files and pipes from any editor and shell: commands, transactions and passwords in them are understood, values are kept. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RealEtcd } from "../client/real-etcd.js";
-import { type RunOptions, run } from "./fake-host.js";
+import { type RunOptions, run } from "../support/fakes/fake-host.js";
 import { startQuorate } from "./one-quorate.js";
 
 let member: RealEtcd;

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { ExitCode } from "../../src/cli/failure.js";
 import { connect, del, put, type QuorateClient } from "../../src/client/index.js";
 import type { RealEtcd } from "../client/real-etcd.js";
-import { TestProcess } from "../support/child-process.js";
-import { repositoryRoot } from "../support/server-binary.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
+import { TestProcess } from "../support/processes/child-process.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 import { startQuorate } from "./one-quorate.js";
 
 let servers: readonly RealEtcd[] = [];

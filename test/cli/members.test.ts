@@ -7,9 +7,9 @@ import { memberCommand } from "../../src/cli/commands/cluster/member.js";
 import { findMember } from "../../src/cli/commands/cluster/member-id.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { Member } from "../../src/gen/etcdserver.js";
-import { type RunningCluster, startCluster } from "../support/cluster.js";
-import { requireOurBinary } from "../support/server-binary.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
+import { type RunningCluster, startCluster } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 let cluster: RunningCluster;
 beforeAll(async () => {

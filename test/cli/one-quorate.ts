@@ -1,6 +1,6 @@
 import type { RealEtcd } from "../client/real-etcd.js";
-import { startCluster } from "../support/cluster.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { startCluster } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 /** Starts one member of ours, for tests that run on etcd too. */
 export async function startQuorate(): Promise<RealEtcd> {

@@ -1,8 +1,8 @@
 /** Runs a real etcdctl, and prepares its output and ours for a comparison. */
 import { spawn } from "node:child_process";
 import { etcdctlEnvironment, etcdctlProgram, etcdctlVersion, etcdVersion } from "../client/real-etcd.js";
-import { isAtLeast } from "../support/server-binary.js";
-import type { Outcome } from "./fake-host.js";
+import type { Outcome } from "../support/fakes/fake-host.js";
+import { isAtLeast } from "../support/processes/server-binary.js";
 
 // The formats differ between releases. Ours are those of 3.7.
 export const comparable = isAtLeast(etcdctlVersion, 3, 7) && isAtLeast(etcdVersion, 3, 7);

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
-import { startCluster } from "../support/cluster.js";
-import { requireOurBinary } from "../support/server-binary.js";
-import { type Outcome, run } from "./fake-host.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
+import { startCluster } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 import { startQuorate } from "./one-quorate.js";
 
 test.each([

@@ -9,7 +9,7 @@ import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeStreamResponse } from "../../src/gen/etcdserver.js";
 import { KeyValue } from "../../src/gen/kv.js";
 import { startFakeServer } from "../client/fake-server.js";
-import { run, timedOut } from "./fake-host.js";
+import { run, timedOut } from "../support/fakes/fake-host.js";
 
 /** A port on which nothing listens. Commands with bad arguments fail before they connect. */
 const dead = "--endpoints=127.0.0.1:1";

@@ -11,8 +11,8 @@ import { connect, type QuorateClient } from "../../src/client/index.js";
 import { Services } from "../../src/client/recipes/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
+import { type Outcome, type RunOptions, run } from "../support/fakes/fake-host.js";
 import { makeTempDir } from "../support/temp-dir.js";
-import { type Outcome, type RunOptions, run } from "./fake-host.js";
 
 const reason = etcdVersion === undefined ? " (skipped: no etcd here)" : "";
 const quorate = (argv: readonly string[], options: RunOptions = {}): Promise<Outcome> =>

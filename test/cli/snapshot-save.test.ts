@@ -5,10 +5,10 @@ import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { type BreakingProxy, startProxy } from "../client/breaking-proxy.js";
 import type { RealEtcd } from "../client/real-etcd.js";
-import { TestProcess } from "../support/child-process.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { run } from "../support/fakes/fake-host.js";
+import { TestProcess } from "../support/processes/child-process.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { run } from "./fake-host.js";
 import { startQuorate } from "./one-quorate.js";
 
 const values = 24;

@@ -7,7 +7,7 @@ import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import type { Trouble } from "../../src/gen/trouble.js";
 import { safeguardsOf } from "../../src/server/safeguards.js";
 import { configOf } from "../server/flags/loaded.js";
-import { type Outcome, run } from "./fake-host.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
 
 let server: TestServer;
 beforeAll(async () => {

@@ -10,12 +10,12 @@ import {
   versionToHold,
 } from "../../src/cli/takeover/next-step.js";
 import type { Survey, SurveyedMember } from "../../src/cli/takeover/survey.js";
-import { MixedCluster } from "../mixed/mixed-cluster.js";
-import { advertisedPeerUrl, clientEndpoint, type MemberPlan } from "../support/cluster.js";
-import { leaveOut } from "../support/leave-out.js";
-import { requireOurBinary, type ServerBinary } from "../support/server-binary.js";
-import { pinnedEtcdBinary } from "../tools/go-tools.js";
-import { run } from "./fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
+import { advertisedPeerUrl, clientEndpoint, type MemberPlan } from "../support/processes/cluster.js";
+import { MixedCluster } from "../support/processes/mixed-cluster.js";
+import { requireOurBinary, type ServerBinary } from "../support/processes/server-binary.js";
+import { pinnedEtcdBinary } from "../support/tools/go-tools.js";
+import { leaveOut } from "../support/vitest/leave-out.js";
 
 const comers: readonly Comer[] = ["q1", "q2", "q3"].map((name) => ({
   name,

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
 import { type FakeServer, startFakeServer } from "../client/fake-server.js";
-import { makeCertificates } from "../support/certificates.js";
-import { run, timedOut } from "./fake-host.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { run, timedOut } from "../support/fakes/fake-host.js";
 
 const folder = mkdtempSync(join(tmpdir(), "cli-tls-"));
 const [known, marked, stranger] = ["ca.crt", "marked.crt", "stranger.crt"].map((name) =>

@@ -10,9 +10,9 @@ import { globalFlags } from "../../src/cli/global-flags.js";
 import type { CliHost } from "../../src/cli/host.js";
 import { openSession } from "../../src/cli/session.js";
 import { startCluster, startServer, type TestServer } from "../../src/embedded/testing.js";
-import { freePorts } from "../support/ports.js";
-import { repositoryRoot } from "../support/server-binary.js";
-import { type Outcome, run } from "./fake-host.js";
+import { type Outcome, run } from "../support/fakes/fake-host.js";
+import { freePorts } from "../support/network/ports.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 
 test("top shows each member that answers, also without a majority, and names the others", async () => {
   // Otherwise a change of the members is refused in the first seconds.

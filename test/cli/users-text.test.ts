@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import type { RealEtcd } from "../client/real-etcd.js";
+import { run } from "../support/fakes/fake-host.js";
 import { makeTempDir } from "../support/temp-dir.js";
-import { run } from "./fake-host.js";
 import { startQuorate } from "./one-quorate.js";
 
 const text = "a\x1b[2J\nb\x9b";

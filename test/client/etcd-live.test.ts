@@ -1,7 +1,7 @@
 /** Live copies of a real etcd. Before 3.4.25 and 3.5.8, its progress notifications can overtake events. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
-import { freePorts } from "../support/ports.js";
+import { freePorts } from "../support/network/ports.js";
 import { startProxy } from "./breaking-proxy.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
 

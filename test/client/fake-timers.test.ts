@@ -1,6 +1,6 @@
 /** Jest's fake timers replace nearly everything by default, also `process.nextTick` of the program under test. */
 
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";

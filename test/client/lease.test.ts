@@ -1,4 +1,4 @@
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { HomeKeeper } from "../../src/client/connection/home-endpoint.js";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { compare, connect, get } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
-import { freePorts } from "../support/ports.js";
+import { freePorts } from "../support/network/ports.js";
 
 test("the spellings of npm's `etcd3` mean the same as ours", () => {
   expect(compare("k", "Mod" as "mod", "==" as "=", 1)).toEqual(compare("k", "mod", "=", 1));

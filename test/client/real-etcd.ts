@@ -1,14 +1,14 @@
 /**
- * Starts a real etcd with one member. It is the release that `test/tools/etcd` pins if Go is available to
+ * Starts a real etcd with one member. It is the release that `test/support/tools/etcd` pins if Go is available to
  * build it, else the one in PATH. Tests that need it are skipped if there is neither.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "../support/ports.js";
-import { findProgram, programVersion, versionOf } from "../support/server-binary.js";
-import { goTool } from "../tools/go-tools.js";
+import { freePorts } from "../support/network/ports.js";
+import { findProgram, programVersion, versionOf } from "../support/processes/server-binary.js";
+import { goTool } from "../support/tools/go-tools.js";
 
 const hasGo = findProgram("go") !== undefined;
 const etcdProgram = hasGo ? await goTool("etcd") : "etcd";

@@ -1,5 +1,5 @@
 /** If these fail, a client whose load balancer has chosen a backend that is gone waits for its connect timeout. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import type { NetConnectOpts, Socket } from "node:net";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";

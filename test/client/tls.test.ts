@@ -1,6 +1,6 @@
 /** Which servers the client trusts, and what it says when TLS fails. */
 
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -13,7 +13,7 @@ import { readSystemCas } from "../../src/base/certificates/trusted-cas.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import type { ConnectOptions, QuorateClient } from "../../src/client/index.js";
 import { PutResponse, RangeResponse } from "../../src/gen/etcdserver.js";
-import { type Authority, type KeyPair, makeAuthority } from "../support/certificates.js";
+import { type Authority, type KeyPair, makeAuthority } from "../support/certificates/certificates.js";
 import { type FakeServer, startFakeServer } from "./fake-server.js";
 
 const folder = mkdtempSync(join(tmpdir(), "client-tls-"));

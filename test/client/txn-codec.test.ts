@@ -6,7 +6,7 @@ import { compare, del, get, put, type RequestOp } from "../../src/client/index.j
 import { encodeTxnRequest } from "../../src/client/services/kv.js";
 import { TxnBuilder } from "../../src/client/services/txn.js";
 import { TxnRequest } from "../../src/gen/etcdserver.js";
-import { runs } from "../support/runs.js";
+import { runs } from "../support/vitest/runs.js";
 
 const neverSent = () => Promise.reject(new Error("not sent in this test"));
 

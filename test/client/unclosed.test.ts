@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RangeResponse } from "../../src/gen/etcdserver.js";
-import { repositoryRoot } from "../support/server-binary.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 import { startFakeServer } from "./fake-server.js";
 
 test("a program ends after its calls, though it has not closed its client", async () => {

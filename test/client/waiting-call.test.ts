@@ -1,5 +1,5 @@
 /** A call for a lock has no deadline. It must not wait for ever at a member that cannot answer it any more. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { whileServing } from "../../src/client/connection/waiting-call.js";
 import { GrpcCode } from "../../src/client/errors.js";

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll } from "vitest";
 import type { ServerFlags } from "../../src/embedded/testing.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import { patienceMs } from "../support/patience.js";
-import { findProgram } from "../support/server-binary.js";
+import { findProgram } from "../support/processes/server-binary.js";
 
 export const phone = { width: 400, height: 800 };
 export const desktop = { width: 1_400, height: 900 };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Sample } from "../../dashboard/src/overview/load-sample.js";
 import { quorateRelease } from "../../src/base/etcd/release.js";
 import { startServer } from "../../src/embedded/testing.js";
-import { freePorts } from "../support/ports.js";
+import { freePorts } from "../support/network/ports.js";
 import { phone, useDashboard } from "./browser.js";
 
 const dashboard = useDashboard();

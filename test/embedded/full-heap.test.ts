@@ -1,7 +1,7 @@
 /** If this fails, too many keys in a member end the program that embeds it, with all its other work. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runToEnd } from "../support/child-process.js";
+import { runToEnd } from "../support/processes/child-process.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 test("a program without a container limits its keys by the size of its heap", async () => {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { QuorateServer, type ServerOptions, startServer } from "../../src/embedded/server.js";
-import { freePorts } from "../support/ports.js";
+import { freePorts } from "../support/network/ports.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 
 const anyPort = "http://127.0.0.1:0";

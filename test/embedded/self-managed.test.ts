@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { waitingProblems } from "../../src/cli/top/waiting-problems.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
-import { advised } from "../support/advice.js";
-import { planEmbedded } from "../support/embedded-plan.js";
-import { freePorts } from "../support/ports.js";
+import { advised } from "../support/manual/advice.js";
+import { freePorts } from "../support/network/ports.js";
+import { planEmbedded } from "../support/processes/embedded-plan.js";
 
 test("a stop ends the wait, and leaves nothing on disk", async () => {
   const { reason, path } = await planEmbedded(3);

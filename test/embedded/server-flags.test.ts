@@ -5,7 +5,7 @@ import { flagTexts } from "../../src/embedded/flag-texts.js";
 import { extensions } from "../../src/server/extensions.js";
 import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
-import { repositoryRoot } from "../support/server-binary.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
 
 /** They make no sense without a command line, or the program's own logger takes their place. */
 const leftOut = new Set(["version", "config-file"]);

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
-import { freePorts } from "../support/ports.js";
+import { freePorts } from "../support/network/ports.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { textAt } from "./text-at.js";
 

@@ -1,6 +1,6 @@
 /** A short run of each fuzz target, with seeded mutations and without a native addon. `npm run fuzz` searches further. */
 import { expect, test } from "vitest";
-import { runs } from "../support/runs.js";
+import { runs } from "../support/vitest/runs.js";
 import { mutatedSeeds } from "./mutated-seeds.js";
 import { accepts } from "./target.js";
 import { loadTarget, targetNames } from "./target-list.js";

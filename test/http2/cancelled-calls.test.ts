@@ -3,7 +3,7 @@ import { connect, constants } from "node:http2";
 import { expect, onTestFinished, test } from "vitest";
 import { Later } from "../../src/base/async/later.js";
 import type { CallContext } from "../../src/http2/rpc.js";
-import { message, startServer, unary } from "./support.js";
+import { message, startServer, unary } from "../support/network/grpc-server.js";
 
 test.for([
   ["a promise", "answers"],

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
 import { commonNameOf } from "../../src/http2/tls/certificate-name.js";
-import { makeAuthority } from "../support/certificates.js";
+import { makeAuthority } from "../support/certificates/certificates.js";
 
 const authority = makeAuthority();
 afterAll(() => authority.close());

@@ -1,11 +1,11 @@
 /** How the gRPC client gets a connection and a stream. If these fail, one dead address or a busy server keeps programs out. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { createServer, type Server } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { connectGrpc, type GrpcChannel, type GrpcChannelOptions } from "../../src/http2/client/client.js";
 import { HandshakeError } from "../../src/http2/client/client-connect.js";
 import { RefusedStatus, StatusCode } from "../../src/http2/rpc.js";
-import { startServer, type TestServer } from "./support.js";
+import { startServer, type TestServer } from "../support/network/grpc-server.js";
 
 const [first, second] = ["127.0.0.2", "127.0.0.1"];
 vi.mock("node:dns/promises", async (original) => ({

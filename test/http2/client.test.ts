@@ -17,8 +17,15 @@ import {
 } from "../../src/http2/client/client.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
-import { makeCertificates } from "../support/certificates.js";
-import { bidi, commonMethods, RawPeer, startServer, staticTls, type TestServer } from "./support.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import {
+  bidi,
+  commonMethods,
+  RawPeer,
+  startServer,
+  staticTls,
+  type TestServer,
+} from "../support/network/grpc-server.js";
 
 const channelOptions: GrpcChannelSettings & { readonly host: string } = {
   host: "127.0.0.1",

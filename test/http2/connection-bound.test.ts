@@ -2,7 +2,7 @@
  * The limit on the connections of a process. If this fails, clients can use up all file descriptors of a member just
  * by connecting.
  */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { Socket } from "node:net";
@@ -11,9 +11,9 @@ import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { openAccount } from "../../src/http2/server/open-connections.js";
 import type { GrpcServerOptions } from "../../src/http2/server/server-contract.js";
-import { makeCertificates } from "../support/certificates.js";
-import { FakeMemory } from "../support/fake-memory.js";
-import { RawPeer, startServer, staticTls } from "./support.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
+import { RawPeer, startServer, staticTls } from "../support/network/grpc-server.js";
 
 vi.mock("../../src/http2/limits.js", async (original) => {
   const { http2Limits } = (await original()) as typeof import("../../src/http2/limits.js");

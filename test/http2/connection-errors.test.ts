@@ -5,9 +5,9 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { ServerSession } from "../../src/http2/server/server-session.js";
 import { singleRequest } from "../../src/http2/tls/client-tls.js";
-import { build, ext, keyPem, loopback, pem } from "../support/built-certificates.js";
-import { noDeadline, openChannel } from "../support/open-channel.js";
-import { echoHttp, startServer, staticTls, type TestServer } from "./support.js";
+import { build, ext, keyPem, loopback, pem } from "../support/certificates/built-certificates.js";
+import { noDeadline, openChannel } from "../support/clients/open-channel.js";
+import { echoHttp, startServer, staticTls, type TestServer } from "../support/network/grpc-server.js";
 
 const own = build({ name: "server", extensions: [ext.names(loopback)] });
 const pair = { cert: pem([own]), key: keyPem(own) };

@@ -15,7 +15,7 @@ import {
   startServer,
   type TestServer,
   unary,
-} from "./support.js";
+} from "../support/network/grpc-server.js";
 
 const noBody = Buffer.alloc(0);
 

@@ -1,7 +1,7 @@
 /** If this fails, a connection that was closed for lack of memory still takes more of it. */
 import { expect, onTestFinished, test } from "vitest";
 import { Flag, FrameType } from "../../src/http2/frames/protocol.js";
-import { bidi, frame, grpcHead, message, RawPeer, startServer } from "./support.js";
+import { bidi, frame, grpcHead, message, RawPeer, startServer } from "../support/network/grpc-server.js";
 
 test("the rest of a read is dropped once its connection is evicted", async () => {
   let taken = 0;

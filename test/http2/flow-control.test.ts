@@ -8,7 +8,7 @@ import { FlowWindows } from "../../src/http2/frames/flow-control.js";
 import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/frames/protocol.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
-import { FakeMemory } from "../support/fake-memory.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
 
 test("a send window grows up to 2^31-1 and no further", () => {
   expect(new FlowWindows(1, 0).growSend(0x7fff_fffe)).toBe(true);

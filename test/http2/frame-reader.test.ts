@@ -4,7 +4,7 @@ import { FrameReader } from "../../src/http2/frames/frame-reader.js";
 import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
 import { MessageReader, newMemory } from "../../src/http2/grpc/grpc-framing.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
-import { frame, message, uint32 } from "./support.js";
+import { frame, message, uint32 } from "../support/network/grpc-server.js";
 
 interface Seen {
   readonly type: number;

@@ -11,7 +11,7 @@ import {
 } from "@grpc/grpc-js";
 
 const same = (bytes: Buffer): Buffer => bytes;
-/** A name alone is a method of the server in support.ts. */
+/** A name alone is a method of the server in grpc-server.ts. */
 const pathOf = (name: string): string => (name.startsWith("/") ? name : `/test.Test/${name}`);
 
 export class GrpcJsClient {

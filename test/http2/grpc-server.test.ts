@@ -9,7 +9,6 @@ import { AssertionError } from "../../src/base/assert.js";
 import { LongMessage } from "../../src/base/protobuf/long-message.js";
 import { ProtoError } from "../../src/base/protobuf/protowire.js";
 import { type CallContext, type RpcMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
-import { collect, GrpcJsClient } from "./grpc-js-client.js";
 import {
   bidi,
   commonMethods,
@@ -18,7 +17,8 @@ import {
   startServer,
   type TestServer,
   unary,
-} from "./support.js";
+} from "../support/network/grpc-server.js";
+import { collect, GrpcJsClient } from "./grpc-js-client.js";
 
 let lastCall: CallContext | undefined;
 let cancelled: Promise<void> | undefined;

@@ -1,11 +1,11 @@
 /** h2spec (github.com/summerwind/h2spec): 145 cases of RFC 9113 and RFC 7541, against a running server. */
 import { beforeAll, describe, expect, test } from "vitest";
-import { makeCertificates } from "../support/certificates.js";
-import { runToEnd } from "../support/child-process.js";
-import { leaveOut } from "../support/leave-out.js";
-import { findProgram } from "../support/server-binary.js";
-import { goTool } from "../tools/go-tools.js";
-import { startServer, staticTls } from "./support.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { startServer, staticTls } from "../support/network/grpc-server.js";
+import { runToEnd } from "../support/processes/child-process.js";
+import { findProgram } from "../support/processes/server-binary.js";
+import { goTool } from "../support/tools/go-tools.js";
+import { leaveOut } from "../support/vitest/leave-out.js";
 
 const runs = [
   { title: "all cases", flags: [], summary: "145 tests, 145 passed, 0 skipped, 0 failed" },

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { nextTurn } from "../../src/base/async/next-turn.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { handshakeBacklogMs, noteAccepted, queueHandshake } from "../../src/http2/tls/handshake-queue.js";
-import { makeCertificates } from "../support/certificates.js";
-import { startServer, staticTls } from "./support.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { startServer, staticTls } from "../support/network/grpc-server.js";
 
 const { ca, server: pair } = makeCertificates();
 const host = "127.0.0.1";

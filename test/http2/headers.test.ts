@@ -19,7 +19,7 @@ import {
 import { HeaderBlocks } from "../../src/http2/hpack/header-blocks.js";
 import { encodeHeaders, encodeIndexedLiteral } from "../../src/http2/hpack/hpack-encoder.js";
 import { protocolOf } from "../../src/http2/server/protocol-detection.js";
-import { preface, setting } from "./support.js";
+import { preface, setting } from "../support/network/grpc-server.js";
 
 const field = (name: string, value: string, malformed = false) => ({ name, value, malformed });
 const pseudo = [field(":method", "POST"), field(":scheme", "http"), field(":path", "/a/b")];

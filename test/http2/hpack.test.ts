@@ -4,7 +4,7 @@ import { ConnectionError, ErrorCode } from "../../src/http2/frames/protocol.js";
 import { ResponseHeaders } from "../../src/http2/grpc/response-headers.js";
 import { HpackDecoder } from "../../src/http2/hpack/hpack-decoder.js";
 import { encodeHeaders, type HeaderPair } from "../../src/http2/hpack/hpack-encoder.js";
-import { runs } from "../support/runs.js";
+import { runs } from "../support/vitest/runs.js";
 
 type Pairs = readonly HeaderPair[];
 

@@ -11,8 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Logger } from "../../src/base/logger.js";
 import { silentLogger } from "../../src/base/logger.js";
 import type { HttpHandler } from "../../src/http2/server/server-contract.js";
-import { type Certificates, makeCertificates } from "../support/certificates.js";
-import { GrpcJsClient } from "./grpc-js-client.js";
+import { type Certificates, makeCertificates } from "../support/certificates/certificates.js";
 import {
   commonMethods,
   echoHttp,
@@ -21,7 +20,8 @@ import {
   staticTls,
   type TestServer,
   unary,
-} from "./support.js";
+} from "../support/network/grpc-server.js";
+import { GrpcJsClient } from "./grpc-js-client.js";
 
 interface Http2Answer {
   readonly status: number;

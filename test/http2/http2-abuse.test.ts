@@ -2,12 +2,11 @@
  * Peers that break the rules get the error that the RFC defines, and a correct connection at the same time is not
  * disturbed. If these fail, one hostile client can stop a member.
  */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { FloodGuard } from "../../src/http2/connection/flood-guard.js";
 import { ErrorCode } from "../../src/http2/frames/protocol.js";
-import { makeCertificates } from "../support/certificates.js";
-import { GrpcJsClient } from "./grpc-js-client.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
 import {
   commonMethods,
   frame,
@@ -23,7 +22,8 @@ import {
   type TestServer,
   uint32,
   unary,
-} from "./support.js";
+} from "../support/network/grpc-server.js";
+import { GrpcJsClient } from "./grpc-js-client.js";
 
 vi.mock("../../src/http2/limits.js", async (original) => {
   const { http2Limits } = (await original()) as typeof import("../../src/http2/limits.js");

@@ -5,9 +5,9 @@
 import { connect, createServer, type Socket } from "node:net";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { runs } from "../support/runs.js";
+import { startServer, type TestServer } from "../support/network/grpc-server.js";
+import { runs } from "../support/vitest/runs.js";
 import { collect, GrpcJsClient } from "./grpc-js-client.js";
-import { startServer, type TestServer } from "./support.js";
 
 let server: TestServer;
 let neighbour: GrpcJsClient;

@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GrpcChannel } from "../../src/http2/client/client.js";
 import { type AcrossCuts, Keepalive } from "../../src/http2/connection/keepalive.js";
-import { frame } from "./support.js";
+import { frame } from "../support/network/grpc-server.js";
 
 const hourMs = 3_600_000;
 

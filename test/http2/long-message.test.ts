@@ -4,8 +4,8 @@ import { nextTurn } from "../../src/base/async/next-turn.js";
 import type { Wait } from "../../src/base/async/steps.js";
 import { LongMessage } from "../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../src/base/runtime/garbage-collector.js";
+import { startServer, unary } from "../support/network/grpc-server.js";
 import { GrpcJsClient } from "./grpc-js-client.js";
-import { startServer, unary } from "./support.js";
 
 const stepBytes = 100_000;
 

@@ -7,8 +7,8 @@ import type { HttpHandler } from "../../src/http2/server/server-contract.js";
 import { clientTls, secureSocket } from "../../src/http2/tls/client-tls.js";
 import { connectionIdentity } from "../../src/http2/tls/connection-identity.js";
 import { clientContext } from "../../src/http2/tls/tls-context.js";
-import { makeCertificates } from "../support/certificates.js";
-import { startServer, staticTls, type TestServer } from "./support.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import { startServer, staticTls, type TestServer } from "../support/network/grpc-server.js";
 
 const { ca, server: serverPair, client } = makeCertificates();
 const host = "127.0.0.1";

@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import { expect, test } from "vitest";
 import { Output } from "../../src/http2/frames/output.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 /** Keeps what is written by reference, and reports it as sent only when a test says so, as TLS does. */
 class SecureSocket {

@@ -2,15 +2,23 @@
  * The process pauses for longer than a peer may be silent, while the peer's bytes are already in the kernel. If these
  * tests fail, a busy machine drops healthy connections.
  */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connectGrpc } from "../../src/http2/client/client.js";
-import { makeCertificates } from "../support/certificates.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
+import {
+  frame,
+  grpcHead,
+  preface,
+  RawPeer,
+  startServer,
+  staticTls,
+  type TestServer,
+} from "../support/network/grpc-server.js";
 import { patienceMs } from "../support/patience.js";
-import { frame, grpcHead, preface, RawPeer, startServer, staticTls, type TestServer } from "./support.js";
 
 const timeoutMs = 100;
 

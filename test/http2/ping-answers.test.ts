@@ -2,7 +2,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { WindowPing } from "../../src/http2/connection/window-ping.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { frame, grpcRequest, RawPeer, startServer, type TestServer, unary } from "./support.js";
+import {
+  frame,
+  grpcRequest,
+  RawPeer,
+  startServer,
+  type TestServer,
+  unary,
+} from "../support/network/grpc-server.js";
 
 let server: TestServer;
 let finish: (() => void) | undefined;

@@ -13,9 +13,9 @@ import { Output } from "../../src/http2/frames/output.js";
 import { encodeHeaders } from "../../src/http2/hpack/hpack-encoder.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { unlimitedAccount } from "../../src/memory/budget.js";
-import { FakeMemory } from "../support/fake-memory.js";
-import { runs } from "../support/runs.js";
-import { testMemory } from "../support/test-memory.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
+import { runs } from "../support/vitest/runs.js";
 
 interface Sent {
   readonly type: number;

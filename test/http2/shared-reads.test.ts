@@ -1,6 +1,14 @@
 /** All connections read into one shared buffer. None may see the bytes of another, and no bytes may be lost. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { frame, grpcRequest, preface, RawPeer, startServer, type TestServer, unary } from "./support.js";
+import {
+  frame,
+  grpcRequest,
+  preface,
+  RawPeer,
+  startServer,
+  type TestServer,
+  unary,
+} from "../support/network/grpc-server.js";
 
 let server: TestServer;
 

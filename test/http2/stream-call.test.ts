@@ -12,8 +12,8 @@ import { http2Limits } from "../../src/http2/limits.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
 import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
-import { FakeMemory } from "../support/fake-memory.js";
-import { testMemory } from "../support/test-memory.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 /** A call whose client has room or not. Its handler runs until the test ends. */
 function call(account = unlimitedAccount) {

@@ -5,9 +5,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { accountOf } from "../../src/http2/server/open-connections.js";
 import type { HttpExchange, HttpHandler } from "../../src/http2/server/server-contract.js";
-import { openPost } from "../support/http-post.js";
-import { clientFrame, TestWebSocket, upgradeRequest } from "../support/web-socket.js";
-import { echoHttp, startServer, type TestServer } from "./support.js";
+import { openPost } from "../support/clients/http-post.js";
+import { clientFrame, TestWebSocket, upgradeRequest } from "../support/clients/web-socket.js";
+import { echoHttp, startServer, type TestServer } from "../support/network/grpc-server.js";
 
 const messageBytesMax = 2_000_000;
 

@@ -5,8 +5,8 @@ import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { CoreCluster, type TestMember, tickMs } from "../core/lease/core-cluster.js";
-import { changeLimits, restoreLimits } from "../support/changed-limits.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
+import { changeLimits, restoreLimits } from "../support/vitest/changed-limits.js";
 
 afterEach(restoreLimits);
 

@@ -16,7 +16,7 @@ import { RunningMember, type RunningMemberDeps } from "../../src/member/member.j
 import type { StoreKeeper } from "../../src/member/store-keeper.js";
 import { Compactor } from "../../src/member/upkeep/compactor.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
-import { freshStore, put } from "../core/mvcc/fakes.js";
+import { freshStore, put } from "../support/fakes/mvcc.js";
 import { fakeDriver, type Parts } from "./fakes.js";
 
 // Found by the simulator (seed 3776). The process ended before the newer compaction was durable, but the revisions were

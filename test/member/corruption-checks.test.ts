@@ -9,7 +9,7 @@ import type { PeerHash } from "../../src/core/ports/peer-rpcs.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../src/gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { CorruptionChecks } from "../../src/member/corruption/corruption-checks.js";
-import { freshStore, put } from "../core/mvcc/fakes.js";
+import { freshStore, put } from "../support/fakes/mvcc.js";
 import { defaultTimers, type Parts } from "./fakes.js";
 
 /** "elected": it agrees, and leads now. */

@@ -17,8 +17,8 @@ import { Publisher } from "../../src/member/start/publisher.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
-import { patientClient } from "../support/callers.js";
-import { testMemory } from "../support/test-memory.js";
+import { patientClient } from "../support/fakes/callers.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 import { fakeDriver, type Parts } from "./fakes.js";
 
 afterEach(() => {

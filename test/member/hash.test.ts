@@ -6,9 +6,9 @@ import { limits } from "../../src/base/limits.js";
 import { encodeNumber, finishedCompactionKey } from "../../src/core/member/replicated-state.js";
 import { CompactionHash } from "../../src/core/mvcc/compaction-hash.js";
 import { Hashes } from "../../src/member/corruption/hash.js";
-import { del, freshStore, type MemoryLog, put, sliceOf } from "../core/mvcc/fakes.js";
-import type { StoreAtOnce } from "../core/mvcc/store-at-once.js";
-import { MemoryState } from "../support/memory-state.js";
+import { MemoryState } from "../support/fakes/memory-state.js";
+import { del, freshStore, type MemoryLog, put, sliceOf } from "../support/fakes/mvcc.js";
+import type { StoreAtOnce } from "../support/fakes/store-at-once.js";
 import type { Parts } from "./fakes.js";
 
 interface HashedMember {

@@ -10,7 +10,7 @@ import { MemoryLog } from "../../src/core/raft/log-store.js";
 import type { Progress } from "../../src/core/raft/tracker/progress.js";
 import { EntryType, emptyConfState } from "../../src/core/raft/types.js";
 import { CoreCluster, electionTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 const cutAt = 100;
 const options = { shares: testMemory.shares, snapshotCount: 1_000, catchUpEntries: 10 };

@@ -9,7 +9,7 @@ import { encodeConfChangeV2, entryConfChange } from "../../src/core/raft/codec.j
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import { type Entry, EntryType, emptyConfState } from "../../src/core/raft/types.js";
 import { loneLog } from "../../src/member/start/lone-log.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 const empty = new Uint8Array(0);
 const normal = (index: number): Entry => ({ term: 2, index, type: EntryType.Normal, data: empty });

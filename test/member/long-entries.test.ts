@@ -10,7 +10,7 @@ import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { AuthRoleAddRequest, DeleteRangeRequest } from "../../src/gen/etcdserver.js";
 import { CoreCluster, electionTimeoutMs, type TestMember, tickMs } from "../core/lease/core-cluster.js";
-import { range } from "../core/mvcc/fakes.js";
+import { range } from "../support/fakes/mvcc.js";
 
 const usual = { ...limits };
 beforeEach(() => {

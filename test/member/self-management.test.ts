@@ -1,5 +1,5 @@
 /** The guards around the leader's decisions. If these fail, a stranger joins, a healthy cluster is forced, or a rollback becomes impossible. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { ownFeatureVersion } from "../../src/core/apply/own-requests.js";
@@ -12,7 +12,7 @@ import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import type { JoinRequest } from "../../src/core/self-managed/join.js";
 import { learnerStallMs } from "../../src/core/self-managed/leader-steps.js";
 import { openSelfManagement } from "../../src/member/self-managed/open-self-management.js";
-import { MemoryState } from "../support/memory-state.js";
+import { MemoryState } from "../support/fakes/memory-state.js";
 import { defaultTimers } from "./fakes.js";
 
 afterEach(() => void vi.useRealTimers());

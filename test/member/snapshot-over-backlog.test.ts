@@ -6,7 +6,7 @@ import { encodeChangeContext } from "../../src/core/membership/member-record.js"
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { confState, entry, snapshotAt } from "../core/raft/network.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 const described = { peerUrls: ["http://m4"], isLearner: false, name: "", isPromote: false, plan: undefined };
 const common = { version: 1, id: 0n } as const;

@@ -14,7 +14,7 @@ import { noBackups } from "../../src/member/ports.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { LocalUpkeep } from "../../src/member/upkeep/local-upkeep.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 import { type FakeDriver, fakeDriver, type Parts } from "./fakes.js";
 
 /** A leader's store keeper with `store`. Errors that must stop the member go to `failures`. */

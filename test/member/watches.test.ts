@@ -6,8 +6,8 @@
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
 import { deliverEvents } from "../../src/member/watches.js";
-import { put } from "../core/mvcc/fakes.js";
 import { WatchBench } from "../core/mvcc/watch/fixture.js";
+import { put } from "../support/fakes/mvcc.js";
 import { fakeDriver } from "./fakes.js";
 
 /** Returns a function that puts a key with `count` watches, and lists what the turn sends, in order. */

@@ -4,7 +4,7 @@ import { MemoryUse } from "../../src/memory/budget.js";
 import { DataGuard, type DataSizes } from "../../src/memory/data-guard.js";
 import { type DataKind, hasRoom, passingShortage } from "../../src/memory/data-limit.js";
 import type { ProcessOwner } from "../../src/memory/readings.js";
-import { FakeMemory } from "../support/fake-memory.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
 
 const mib = 2 ** 20;
 /** In MiB. The limit for data is 600. */

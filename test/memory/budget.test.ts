@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
 import { type MemoryAccount, MemoryUse } from "../../src/memory/budget.js";
 import { Pressure } from "../../src/memory/gauge.js";
-import { FakeMemory } from "../support/fake-memory.js";
+import { FakeMemory } from "../support/fakes/fake-memory.js";
 
 const mib = 2 ** 20;
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { BufferPool } from "../../src/memory/buffer-pool.js";
-import { testMemory } from "../support/test-memory.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 const kib = 1024;
 

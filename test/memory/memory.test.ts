@@ -1,12 +1,12 @@
 /** If this fails, the members of one program outgrow its container together, or a member outgrows a container that has shrunk. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { DataGuard } from "../../src/memory/data-guard.js";
 import { Pressure } from "../../src/memory/gauge.js";
 import { Memory } from "../../src/memory/memory.js";
 import { divideMemory } from "../../src/memory/shares.js";
-import { FakeReadings } from "../support/fake-memory.js";
+import { FakeReadings } from "../support/fakes/fake-memory.js";
 
 const mib = 2 ** 20;
 

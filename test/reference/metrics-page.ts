@@ -1,5 +1,5 @@
 /** docs/reference/metrics.md, from the metric catalogues of the member and its extensions. */
-import { everyMetric } from "../support/extension-context.js";
+import { everyMetric } from "../support/fakes/extension-context.js";
 import { code, codeList, page, plain, table } from "./markdown.js";
 
 /** A metric is in the first section whose prefix it has. */

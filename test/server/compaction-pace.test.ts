@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { compactionRest } from "../../src/server/data-dir/open-storage.js";
 import type { ServerConfig } from "../../src/server/flags/server-config.js";
 import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
-import { deps, fill, options } from "../storage/leveldb/fixture.js";
-import { MemoryOrderedStore } from "../support/memory-ordered-store.js";
+import { MemoryOrderedStore } from "../support/fakes/memory-ordered-store.js";
+import { deps, fill, options } from "../support/store-fixture.js";
 
 interface Work {
   /** Keys in the store; default 21. */

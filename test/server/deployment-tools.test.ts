@@ -2,15 +2,15 @@
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { run } from "../cli/fake-host.js";
+import { run } from "../support/fakes/fake-host.js";
 import {
   advertisedPeerUrl,
   type ClusterPlan,
   planCluster,
   type RunningMember,
   startMember,
-} from "../support/cluster.js";
-import { requireOurBinary } from "../support/server-binary.js";
+} from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 let plan: ClusterPlan;
 let started: RunningMember[] = [];

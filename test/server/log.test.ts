@@ -1,4 +1,4 @@
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { execFileSync } from "node:child_process";
 import {
   closeSync,
@@ -19,8 +19,8 @@ import { AssertionError } from "../../src/base/assert.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { testMemory } from "../support/test-memory.js";
 
 let directory: TempDir;
 beforeAll(async () => {

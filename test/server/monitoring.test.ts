@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { runToEnd } from "../support/child-process.js";
-import { everyMetric } from "../support/extension-context.js";
-import { findProgram, repositoryRoot } from "../support/server-binary.js";
+import { everyMetric } from "../support/fakes/extension-context.js";
+import { runToEnd } from "../support/processes/child-process.js";
+import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
 
 const directory = join(repositoryRoot, "examples/monitoring");
 

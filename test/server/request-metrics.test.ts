@@ -18,8 +18,8 @@ import { ReadTimes } from "../../src/net/api/kv/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
 import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
-import { patientClient } from "../support/callers.js";
-import { testMemory } from "../support/test-memory.js";
+import { patientClient } from "../support/fakes/callers.js";
+import { testMemory } from "../support/fakes/test-memory.js";
 
 let registry: MetricRegistry;
 let nowMs: number;

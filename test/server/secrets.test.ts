@@ -16,9 +16,9 @@ import {
   PutRequest,
 } from "../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../http2/grpc-js-client.js";
-import { planCluster, type RunningMember, startMember } from "../support/cluster.js";
-import { postJson } from "../support/http-post.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { postJson } from "../support/clients/http-post.js";
+import { planCluster, type RunningMember, startMember } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 

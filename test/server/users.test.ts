@@ -5,9 +5,14 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { AuthenticateRequest, PutRequest } from "../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../http2/grpc-js-client.js";
-import { type ClusterPlan, planCluster, type RunningMember, startMember } from "../support/cluster.js";
-import { postJson } from "../support/http-post.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { postJson } from "../support/clients/http-post.js";
+import {
+  type ClusterPlan,
+  planCluster,
+  type RunningMember,
+  startMember,
+} from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 const passwords = { root: "the password of root", app: "the password of app" };
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -65,7 +70,7 @@ describe("a JSON client", () => {
     const token = await logIn("app");
     const create = (key: string) => ({ create_request: { key: base64(key) } });
     const watch = [create("b"), create("a")].map((request) => JSON.stringify(request)).join("");
-    const { openPost, jsonLines } = await import("../support/http-post.js");
+    const { openPost, jsonLines } = await import("../support/clients/http-post.js");
     const closing = new AbortController();
     const headers = { Authorization: token };
     const response = await openPost(member.url("/v3/watch"), watch, { headers, signal: closing.signal });

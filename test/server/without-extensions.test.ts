@@ -10,8 +10,8 @@ import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { type LoadedConfig, loadConfig } from "../../src/server/flags/load-config.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { memoryOfProcess } from "../../src/server/process/process-memory.js";
-import { httpGet } from "../support/http-get.js";
-import { postJson } from "../support/http-post.js";
+import { httpGet } from "../support/clients/http-get.js";
+import { postJson } from "../support/clients/http-post.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 function load(...args: readonly string[]): Promise<LoadedConfig> {

@@ -18,13 +18,13 @@
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
+import { type PlantedBug, plantedBugs } from "../support/planted/planted-bugs.js";
 import { printHelpIfAsked } from "../support/script-help.js";
 import { describeOptions, type Fault, faults, type Overrides, optionsOf } from "./options.js";
-import { type PlantedBug, plantedBugs } from "./planted-bugs.js";
-import { runSeeds, type Summary } from "./run-seeds.js";
 import { shrink } from "./shrink.js";
 import { type SimResult, simulate } from "./simulation.js";
-import { writeSpecTraces } from "./spec-run.js";
+import { writeSpecTraces } from "./tla/spec-run.js";
+import { runSeeds, type Summary } from "./workers/run-seeds.js";
 
 const progressIntervalMs = 2_000;
 const linesPrinted = 100;

@@ -1,8 +1,8 @@
 /** The examples of docs/internals/simulation.md do what the page says. If not, a newcomer's first run of the simulator misleads. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import type { PlantedBug } from "./planted-bugs.js";
-import { runSeeds } from "./run-seeds.js";
+import type { PlantedBug } from "../support/planted/planted-bugs.js";
+import { runSeeds } from "./workers/run-seeds.js";
 
 const page = readFileSync(new URL("../../docs/internals/simulation.md", import.meta.url), "utf8");
 const examples = [...page.matchAll(/^npm run sim -- --seed (\d+)(?: --bug (\S+))? +#/gm)];

@@ -1,7 +1,8 @@
 /** The options of one run. The seed chooses all of them, unless the caller overrides some. */
-import type { CpuCosts } from "./cpu.js";
-import { Dice } from "./dice.js";
-import type { PlantedBug } from "./planted-bugs.js";
+
+import { Dice } from "../support/dice.js";
+import type { PlantedBug } from "../support/planted/planted-bugs.js";
+import type { CpuCosts } from "./machine/cpu.js";
 
 /** Faults that follow a script. It needs three voters, and its checks apply only without other faults and other writers. */
 const scriptedFaults = ["catchUp", "firewall", "distance", "badLink", "fullQuorum"] as const;

@@ -1,11 +1,11 @@
 /** The simulator must find each planted bug within a given number of seeds. If not, it would miss real bugs too. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Bundle, bundleWorker } from "./bundle.js";
-import { type SentJob, sentJob } from "./job.js";
-import { JobWorker } from "./job-worker.js";
+import { type PlantedBug, plantedBugs } from "../support/planted/planted-bugs.js";
 import { type DegradedKind, type Overrides, optionsOf } from "./options.js";
-import { type PlantedBug, plantedBugs } from "./planted-bugs.js";
-import type { Outcome } from "./worker.js";
+import { type Bundle, bundleWorker } from "./workers/bundle.js";
+import { type SentJob, sentJob } from "./workers/job.js";
+import { JobWorker } from "./workers/job-worker.js";
+import type { Outcome } from "./workers/worker.js";
 
 /** Many leases, and leaders that are partitioned or paused. */
 const manyLeases: Overrides = {
@@ -270,7 +270,7 @@ describe("a planted bug is found", () => {
   let bundle: Bundle;
   let worker: JobWorker<SentJob, Outcome>;
   beforeAll(async () => {
-    bundle = await bundleWorker("worker.ts");
+    bundle = await bundleWorker("workers/worker.ts");
     worker = new JobWorker(bundle.path);
   });
   afterAll(async () => {

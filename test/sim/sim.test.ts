@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { describeOptions, optionsOf } from "./options.js";
-import { runSeeds } from "./run-seeds.js";
+import { runSeeds } from "./workers/run-seeds.js";
 
 /** Few, because they run on each change. Seed 100 runs twice, to compare the traces (run-seeds.ts). */
 const from = 93;

@@ -1,8 +1,8 @@
 /** Small limits for the simulator. A simulated cluster would never reach the real ones. */
 import { limits } from "../../src/base/limits.js";
-import { changeLimits, type SomeLimits } from "../support/changed-limits.js";
-import { testMemory } from "../support/test-memory.js";
-import type { Dice } from "./dice.js";
+import type { Dice } from "../support/dice.js";
+import { testMemory } from "../support/fakes/test-memory.js";
+import { changeLimits, type SomeLimits } from "../support/vitest/changed-limits.js";
 
 const small = {
   appendMessageBytesMax: 16 * 1024,

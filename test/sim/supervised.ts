@@ -1,9 +1,9 @@
 /** Runs a simulation with small limits, and catches what goes wrong in a promise that nobody waits for. */
 
-import { testMemory } from "../support/test-memory.js";
-import { Dice } from "./dice.js";
+import { Dice } from "../support/dice.js";
+import { testMemory } from "../support/fakes/test-memory.js";
+import { SimulatedCrash } from "./checks/violation.js";
 import { makeLimitsSmall } from "./small-limits.js";
-import { SimulatedCrash } from "./violation.js";
 
 // What uses memory that it has given back then finds wrong bytes at once.
 testMemory.pool.overwritesFree = true;

@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from "vitest";
 import { crc32c, joinCrc32c } from "../../src/base/crc32c.js";
 import { crc32cModule } from "../../src/base/crc32c-module.js";
 import { loadNativeCrc32c } from "../../src/server/native-crc32c.js";
-import { leaveOut, succeeds } from "../support/leave-out.js";
+import { leaveOut, succeeds } from "../support/vitest/leave-out.js";
 
 /** The definition in RFC 3720, bit by bit. */
 function plainCrc32c(bytes: Uint8Array, previous: number): number {

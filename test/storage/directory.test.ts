@@ -8,8 +8,8 @@ import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { makeDirectory, syncDirectoryNow } from "../../src/storage/directory.js";
 import { replaceFileNow } from "../../src/storage/replace-file.js";
 import { createWal } from "../../src/storage/wal/open.js";
+import { openIn } from "../support/store-fixture.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { openIn } from "./leveldb/fixture.js";
 
 const { openSync, fsyncSync } = fs;
 let directory: TempDir;

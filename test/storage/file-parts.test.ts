@@ -1,5 +1,5 @@
 /** A store or a log that is kept in a file for a while. If these fail, a standby serves values that nobody has written. */
-import "../support/own-modules.js";
+import "../support/vitest/own-modules.js";
 import { readdir, readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";

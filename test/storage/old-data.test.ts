@@ -10,8 +10,8 @@ import { dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/cluster.js";
-import { requireOurBinary } from "../support/server-binary.js";
+import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
 
 /** 50 puts to ten keys from revision 2 on, a large value, a key with a lease, a delete of the last key, a compaction. */
 const writes = { puts: 50, keys: 10, largeBytes: 100_000, lease: 7n, revision: 54, compacted: 30 };

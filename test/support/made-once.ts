@@ -7,8 +7,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, stat, utimes } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { runToEnd } from "./child-process.js";
 import { patienceMs } from "./patience.js";
+import { runToEnd } from "./processes/child-process.js";
 
 export const cacheDirectory = join(process.env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "quorate");
 /** What nobody has used for so long is removed. */

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { AdmissionQueue, type QueuedCall } from "../../../src/core/admission/queue.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
-import { clientAt } from "../../support/callers.js";
+import { clientAt } from "../../support/fakes/callers.js";
 
 interface Call extends QueuedCall<Call> {
   readonly name: string;

@@ -10,10 +10,10 @@ import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
 import type { Member } from "../../../src/member/contract.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { everyMethod } from "../../net/api/every-method.js";
-import { freshAccess } from "../../support/access.js";
-import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
+import { freshAccess } from "../../support/fakes/access.js";
+import { patientCall, patientClient, sameCaller } from "../../support/fakes/callers.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { schema } from "../../support/schema.js";
-import { testMemory } from "../../support/test-memory.js";
 import { RandomEncodings } from "./unusual-encoding.js";
 
 const logged = schema.getMessage("etcdserverpb.InternalRaftRequest")!.fields;

@@ -27,10 +27,10 @@ import {
   DeleteRangeRequest,
   PutRequest,
 } from "../../../src/gen/etcdserver.js";
-import { testMemory } from "../../support/test-memory.js";
+import { MemoryLog, range } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
-import { MemoryLog, range } from "../mvcc/fakes.js";
-import { StoreAtOnce } from "../mvcc/store-at-once.js";
 
 export const memberId = 0xdeadn;
 

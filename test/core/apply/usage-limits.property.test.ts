@@ -14,12 +14,12 @@ import { decodeKeyValue } from "../../../src/core/mvcc/key-value.js";
 import type { TxnRequest } from "../../../src/core/mvcc/requests.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import type { UsageLimit } from "../../../src/gen/quorate.js";
-import { MemoryState } from "../../support/memory-state.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { MemoryState } from "../../support/fakes/memory-state.js";
+import { type Bench, freshStore, range, sliceOf, txn } from "../../support/fakes/mvcc.js";
+import type { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { runs } from "../../support/vitest/runs.js";
 import { putRequest, txnRequest } from "../mvcc/arbitraries.js";
-import { type Bench, freshStore, range, sliceOf, txn } from "../mvcc/fakes.js";
-import type { StoreAtOnce } from "../mvcc/store-at-once.js";
 
 const maxima = {
   keys: fc.option(fc.bigInt({ min: 0n, max: 2n }), { nil: undefined }),

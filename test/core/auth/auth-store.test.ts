@@ -6,8 +6,8 @@ import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { encodeRole } from "../../../src/core/auth/records.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
-import { MemoryState } from "../../support/memory-state.js";
-import { testMemory } from "../../support/test-memory.js";
+import { MemoryState } from "../../support/fakes/memory-state.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 const { READ, WRITE, READWRITE } = Permission_Type;
 const passwordHash = Uint8Array.from(utf8Bytes("a hash"));

@@ -5,8 +5,8 @@ import { keyAlone } from "../../../src/base/collections/key-interval.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
 
 afterEach(restoreLimits);

@@ -6,7 +6,7 @@ import { keyAlone, rangeOf } from "../../../src/base/collections/key-interval.js
 import { grantsOfRoles } from "../../../src/core/auth/grants.js";
 import type { Role } from "../../../src/core/auth/records.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
-import { Dice } from "../../sim/dice.js";
+import { Dice } from "../../support/dice.js";
 
 const { READ, WRITE, READWRITE } = Permission_Type;
 

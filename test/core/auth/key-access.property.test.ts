@@ -8,10 +8,10 @@ import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { type AccessStage, KeyAccess } from "../../../src/core/apply/key-access.js";
-import { freshAccess } from "../../support/access.js";
-import { runs } from "../../support/runs.js";
+import { freshAccess } from "../../support/fakes/access.js";
+import { put as putOf } from "../../support/fakes/mvcc.js";
+import { runs } from "../../support/vitest/runs.js";
 import { leaseIds, txnRequest } from "../mvcc/arbitraries.js";
-import { put as putOf } from "../mvcc/fakes.js";
 import { isAllowed, type ModelPermission, needsOf, spanOf } from "./permission-model.js";
 
 /** Every key of a request or a permission is one of these. */

@@ -28,9 +28,9 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
 import { laneOf } from "../../../src/net/peer/grpc-link.js";
-import { testMemory } from "../../support/test-memory.js";
-import { MemoryLog as Revisions } from "../mvcc/fakes.js";
-import { StoreAtOnce } from "../mvcc/store-at-once.js";
+import { MemoryLog as Revisions } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 export const tickMs = 100;
 const electionTicks = 10;

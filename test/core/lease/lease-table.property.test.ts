@@ -9,7 +9,7 @@ import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import type { RenewalOutcome } from "../../../src/core/lease/renewal.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 import { MemoryRecords } from "./core-cluster.js";
 
 const extendMs = 1_000;

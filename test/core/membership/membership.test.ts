@@ -8,7 +8,7 @@ import {
   type MemberRecord,
 } from "../../../src/core/membership/member-record.js";
 import { Membership } from "../../../src/core/membership/membership.js";
-import { MemoryState } from "../../support/memory-state.js";
+import { MemoryState } from "../../support/fakes/memory-state.js";
 
 const bigId = 0xfedc_ba98_7654_3210n;
 

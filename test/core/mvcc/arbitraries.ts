@@ -9,7 +9,7 @@ import type {
   RequestOp,
   TxnRequest,
 } from "../../../src/core/mvcc/requests.js";
-import { del, put, range, txn } from "./fakes.js";
+import { del, put, range, txn } from "../../support/fakes/mvcc.js";
 
 export const leaseIds = [7n, 0x7fff_ffff_ffff_fff1n] as const;
 

@@ -14,7 +14,7 @@ import {
   isTxnSerializable,
 } from "../../../src/core/mvcc/checks.js";
 import type { RequestOp, TxnRequest } from "../../../src/core/mvcc/requests.js";
-import { del, put, range, txn } from "./fakes.js";
+import { del, put, range, txn } from "../../support/fakes/mvcc.js";
 
 function refusal(run: () => void): PlainErrorCode | "accepted" {
   try {

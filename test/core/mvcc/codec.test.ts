@@ -15,8 +15,8 @@ import { encodeTombstone, KeyValueHead } from "../../../src/core/mvcc/key-value.
 import type { ResponseOp, TxnResult } from "../../../src/core/mvcc/results.js";
 import * as gen from "../../../src/gen/etcdserver.js";
 import { KeyValue as GenKeyValue } from "../../../src/gen/kv.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const bytes = fc.uint8Array({ maxLength: 12 });
 const int64 = fc.oneof(

@@ -12,13 +12,13 @@ import type { RevisionLog } from "../../../src/core/mvcc/contract.js";
 import { RangeCursor } from "../../../src/core/mvcc/range/range-cursor.js";
 import type { RequestOp } from "../../../src/core/mvcc/requests.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
-import { openOn } from "../../storage/leveldb/fixture.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { MemoryLeases, MemoryLog, put } from "../../support/fakes/mvcc.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { openOn } from "../../support/store-fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { runs } from "../../support/vitest/runs.js";
 import { deleteRequest, leaseIds, putRequest, rangeRequest, txnRequest } from "./arbitraries.js";
-import { MemoryLeases, MemoryLog, put } from "./fakes.js";
 
 afterEach(restoreLimits);
 

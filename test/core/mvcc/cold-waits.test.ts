@@ -13,12 +13,12 @@ import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import { ValueFetch } from "../../../src/storage/leveldb/reads/value-fetch.js";
-import { openOn } from "../../storage/leveldb/fixture.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { testMemory } from "../../support/test-memory.js";
-import { del, MemoryLeases, put, range, txn } from "./fakes.js";
-import { StoreAtOnce } from "./store-at-once.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { del, MemoryLeases, put, range, txn } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { openOn } from "../../support/store-fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 import { FakeClient, type WatchBench } from "./watch/fixture.js";
 
 afterEach(restoreLimits);

@@ -13,7 +13,7 @@ import {
   Compare_CompareTarget,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
-import { freshStore, put } from "./fakes.js";
+import { freshStore, put } from "../../support/fakes/mvcc.js";
 
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
 const { store } = freshStore();

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { CompactionHash } from "../../../src/core/mvcc/compaction-hash.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import { del, freshStore, put, txn } from "./fakes.js";
+import { del, freshStore, put, txn } from "../../support/fakes/mvcc.js";
 
 function written(): ReturnType<typeof freshStore> {
   const bench = freshStore();

@@ -4,8 +4,8 @@ import { afterEach, expect, test } from "vitest";
 import { finish } from "../../../src/base/async/steps.js";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { del, freshStore, put, range, sliceOf } from "./fakes.js";
+import { del, freshStore, put, range, sliceOf } from "../../support/fakes/mvcc.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 afterEach(() => restoreLimits());
 

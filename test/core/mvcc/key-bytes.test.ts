@@ -4,7 +4,7 @@ import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/key-value.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
-import { del, freshStore, put, range, sliceOf } from "./fakes.js";
+import { del, freshStore, put, range, sliceOf } from "../../support/fakes/mvcc.js";
 
 /** Reads all values for it. */
 function bytesByReading(store: MvccStore, start: string, end: string): number {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { allKeys } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const everything = Number.POSITIVE_INFINITY;
 

@@ -5,7 +5,7 @@ import { allKeys } from "../../../src/base/collections/key-interval.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import type { KeyRevision, SizedRevision } from "../../../src/core/mvcc/key-index/key-revisions.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const everything = Number.POSITIVE_INFINITY;
 type Below = (end: number) => number;

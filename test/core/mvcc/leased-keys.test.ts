@@ -1,7 +1,7 @@
 /** If this fails, a user can end a lease with the keys of others, or each put on a large lease copies all its keys. */
 import { expect, test } from "vitest";
 import { type KeyInterval, KeySet, keyAlone } from "../../../src/base/collections/key-interval.js";
-import { freshStore, put } from "./fakes.js";
+import { freshStore, put } from "../../support/fakes/mvcc.js";
 
 function check(keys: string, permitted: readonly KeyInterval[]) {
   const { store, leases } = freshStore();

@@ -7,8 +7,8 @@ import { limits } from "../../../src/base/limits.js";
 import { encodeRangeResponse, pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import { SortOrder, SortTarget } from "../../../src/core/mvcc/requests.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
-import { testMemory } from "../../support/test-memory.js";
-import { freshStore, put, range } from "./fakes.js";
+import { freshStore, put, range } from "../../support/fakes/mvcc.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 };
 

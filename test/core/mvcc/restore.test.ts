@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom } from "../../../src/base/prng.js";
 import { storedKey } from "../../../src/core/mvcc/key-value.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { type Bench, del, freshStore, put, range, sliceOf } from "./fakes.js";
+import { type Bench, del, freshStore, put, range, sliceOf } from "../../support/fakes/mvcc.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 beforeEach(() => void changeLimits({ restoreRunBytes: 35_000 }));
 afterEach(() => restoreLimits());

@@ -20,12 +20,12 @@ import {
   type TxnRequest,
 } from "../../../src/core/mvcc/requests.js";
 import type { LateRange, MeasuredRange, ResponseOp } from "../../../src/core/mvcc/results.js";
-import { runs } from "../../support/runs.js";
+import { type Bench, freshStore, MemoryLeases, range, sliceOf } from "../../support/fakes/mvcc.js";
+import { nextSlice, type StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { runs } from "../../support/vitest/runs.js";
 import { deleteRequest, leaseIds, putRequest, rangeRequest, txnRequest } from "./arbitraries.js";
-import { type Bench, freshStore, MemoryLeases, range, sliceOf } from "./fakes.js";
 import { hashByEtcdsRules } from "./hash-model.js";
 import { Model, type ModelPair, type ModelResponse } from "./model.js";
-import { nextSlice, type StoreAtOnce } from "./store-at-once.js";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 

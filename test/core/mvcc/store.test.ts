@@ -18,8 +18,8 @@ import {
   SortTarget,
 } from "../../../src/core/mvcc/requests.js";
 import { TxnReading } from "../../../src/core/mvcc/txn-reading.js";
-import { type Bench, del, freshStore, put, range, sliceOf, txn } from "./fakes.js";
-import { nextSlice, type StoreAtOnce } from "./store-at-once.js";
+import { type Bench, del, freshStore, put, range, sliceOf, txn } from "../../support/fakes/mvcc.js";
+import { nextSlice, type StoreAtOnce } from "../../support/fakes/store-at-once.js";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 const keysOf = (result: RangeResult): string[] => result.kvs.map((pair) => text(decodeKeyValue(pair).key));

@@ -13,7 +13,7 @@ import { decodeMessage, encodeMessage, encodeParts } from "../../../src/core/raf
 import type { ConfState, Entry, Snapshot } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
 import * as gen from "../../../src/gen/raft.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 import { leaveJointChange } from "./network.js";
 
 const written = (write: (writer: ProtoWriter) => void): Uint8Array => {

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { leaveOut } from "../../support/leave-out.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 import { ConfChangeDriver } from "./driver/confchange.js";
 import { InteractionDriver } from "./driver/interaction.js";
 import { runQuorumCommand } from "./driver/quorum.js";

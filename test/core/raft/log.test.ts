@@ -6,7 +6,7 @@ import { entrySizeBytes } from "../../../src/core/raft/codec.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import { RaftLog } from "../../../src/core/raft/raft-log.js";
 import type { Entry } from "../../../src/core/raft/types.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { etcdShares } from "./etcd-shares.js";
 import { confState, entry, logOf, snapshotAt } from "./network.js";
 

@@ -20,7 +20,7 @@ import { encodeConfChangeV2 } from "../../../src/core/raft/codec.js";
 import type { TrackedConfig } from "../../../src/core/raft/tracker/tracker.js";
 import type { ConfState } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 import { etcdShares } from "./etcd-shares.js";
 import {
   confState,

@@ -10,7 +10,7 @@ import type { RaftConfig, ReadState } from "../../../src/core/raft/node.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
 import type { ConfState, Entry, HardState, Snapshot } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { etcdShares } from "./etcd-shares.js";
 import { SyncStorage, type Work, workOf } from "./storage-work.js";
 

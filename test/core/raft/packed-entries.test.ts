@@ -5,8 +5,8 @@ import { limits } from "../../../src/base/limits.js";
 import { dataBytes } from "../../../src/core/raft/entry-page.js";
 import { PackedEntries } from "../../../src/core/raft/packed-entries.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { runs } from "../../support/vitest/runs.js";
 
 function payload(index: number, term: number, sizeBytes: number): Uint8Array {
   return new Uint8Array(sizeBytes).fill((index * 7 + term) & 0xff);

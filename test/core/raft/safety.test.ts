@@ -12,7 +12,7 @@ import type { Message, StorageAppendMessage, StorageApplyMessage } from "../../.
 import { decodeMessage, encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
 import type { Entry, HardState } from "../../../src/core/raft/types.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { confState, plainConfig, snapshotAt, text } from "./network.js";
 
 const voters = [1n, 2n, 3n];

@@ -7,8 +7,8 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { cacheDirectory, makeOnce } from "../../support/made-once.js";
-import { findProgram, repositoryRoot } from "../../support/server-binary.js";
-import { goModuleSources } from "../../tools/go-tools.js";
+import { findProgram, repositoryRoot } from "../../support/processes/server-binary.js";
+import { goModuleSources } from "../../support/tools/go-tools.js";
 
 const cached = join(cacheDirectory, "raft-scripts");
 

@@ -20,8 +20,8 @@ import { searchAuditLog } from "../../../src/extensions/audit/audit-reader.js";
 import { AuditWriter } from "../../../src/extensions/audit/audit-writer.js";
 import { auditLimits } from "../../../src/extensions/audit/limits.js";
 import { AuditSearchRequest } from "../../../src/gen/quorate.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { testMemory } from "../../support/test-memory.js";
 
 let directory: TempDir;
 beforeAll(async () => {

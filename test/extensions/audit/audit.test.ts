@@ -11,10 +11,10 @@ import {
   type QuorateClient,
 } from "../../../src/client/index.js";
 import type { AuditLine } from "../../../src/extensions/audit/line.js";
-import { run } from "../../cli/fake-host.js";
-import { type ClusterPlan, planCluster, startMember } from "../../support/cluster.js";
-import { postJson } from "../../support/http-post.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { type ClusterPlan, planCluster, startMember } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 let plan: ClusterPlan;
 let path: string;

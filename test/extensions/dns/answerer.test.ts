@@ -5,8 +5,8 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { DnsAnswerer } from "../../../src/extensions/dns/answerer.js";
 import { dnsLimits } from "../../../src/extensions/dns/limits.js";
 import type { Problem } from "../../../src/extensions/dns/problem-reports.js";
-import { runs } from "../../support/runs.js";
-import { questionBytes } from "./dns-client.js";
+import { questionBytes } from "../../support/clients/dns-client.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const prefix = "/skydns/test/zone";
 let answerer: DnsAnswerer;

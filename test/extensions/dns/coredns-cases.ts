@@ -1,5 +1,5 @@
 /** Records and questions for the comparison with CoreDNS. */
-import type { Asked } from "./dns-client.js";
+import type { Asked } from "../../support/clients/dns-client.js";
 
 export const zones = [
   "skydns.test",

@@ -8,15 +8,15 @@ import { isDeepStrictEqual } from "node:util";
 import type { DecodedPacket } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
-import { TestProcess } from "../../support/child-process.js";
-import { type RunningCluster, startCluster } from "../../support/cluster.js";
-import { leaveOut } from "../../support/leave-out.js";
-import { freePorts } from "../../support/ports.js";
-import { findProgram, requireOurBinary } from "../../support/server-binary.js";
+import { type Asked, type AskOptions, DnsClient } from "../../support/clients/dns-client.js";
+import { freePorts } from "../../support/network/ports.js";
+import { TestProcess } from "../../support/processes/child-process.js";
+import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { goTool } from "../../tools/go-tools.js";
+import { goTool } from "../../support/tools/go-tools.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 import { questions, records, zones } from "./coredns-cases.js";
-import { type Asked, type AskOptions, DnsClient } from "./dns-client.js";
 
 const leaseSeconds = 50_000;
 /** Questions that are under way at the same time. */

@@ -1,8 +1,8 @@
 /** If this fails, the DNS thread keeps the memory of deleted records, and a full member is killed while it compacts them. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runToEnd } from "../../support/child-process.js";
-import { interpreterFlags, repositoryRoot, requireOurBinary } from "../../support/server-binary.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import { interpreterFlags, repositoryRoot, requireOurBinary } from "../../support/processes/server-binary.js";
 
 const built = (path: string): string => JSON.stringify(join(repositoryRoot, "dist", path));
 

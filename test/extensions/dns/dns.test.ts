@@ -5,9 +5,14 @@ import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
-import { planCluster, type RunningCluster, startCluster, startMember } from "../../support/cluster.js";
-import { freePorts } from "../../support/ports.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { freePorts } from "../../support/network/ports.js";
+import {
+  planCluster,
+  type RunningCluster,
+  startCluster,
+  startMember,
+} from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 const path = "/skydns/local/skydns";
 let cluster: RunningCluster;

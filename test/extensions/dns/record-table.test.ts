@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { RecordTable } from "../../../src/extensions/dns/record-table.js";
-import { Dice } from "../../sim/dice.js";
+import { Dice } from "../../support/dice.js";
 
 test("the table keeps its order while blocks are split and emptied", () => {
   const [table, model, dice] = [new RecordTable(), new Set<string>(), new Dice(1)];

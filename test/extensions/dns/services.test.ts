@@ -3,9 +3,9 @@ import { Resolver } from "node:dns/promises";
 import { expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { Services } from "../../../src/client/recipes/index.js";
-import { startCluster } from "../../support/cluster.js";
-import { freePorts } from "../../support/ports.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { freePorts } from "../../support/network/ports.js";
+import { startCluster } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 test("DNS finds a registered service while it exists", async () => {
   const [port] = await freePorts(1);

@@ -1,10 +1,10 @@
 /** If this fails, clients drop the answers of a member with several addresses, because they come from another one. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runToEnd } from "../../support/child-process.js";
-import { isLeftOut } from "../../support/leave-out.js";
-import { missingNetworks } from "../../support/network-namespace.js";
-import { repositoryRoot } from "../../support/server-binary.js";
+import { missingNetworks } from "../../support/network/network-namespace.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { isLeftOut } from "../../support/vitest/leave-out.js";
 
 /** Asks a server for all addresses at two of them. A connected socket takes only answers from the address that it asked. */
 const script = `

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { finish } from "../../../src/base/async/steps.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
 import { type KeyListRequest, listKeys } from "../../../src/extensions/keys/key-list.js";
-import { del, freshStore, put, sliceOf } from "../../core/mvcc/fakes.js";
+import { del, freshStore, put, sliceOf } from "../../support/fakes/mvcc.js";
 
 const all: KeyListRequest = {
   keys: { start: "", end: undefined },

@@ -6,9 +6,9 @@ import type { Identity } from "../../../src/core/auth/caller.js";
 import { RequestRates } from "../../../src/extensions/limits/request-rates.js";
 import type { UsageLimit } from "../../../src/gen/quorate.js";
 import type { Member } from "../../../src/member/contract.js";
-import { del, put, range, txn } from "../../core/mvcc/fakes.js";
 import { everyMethod } from "../../net/api/every-method.js";
-import { freshAccess } from "../../support/access.js";
+import { freshAccess } from "../../support/fakes/access.js";
+import { del, put, range, txn } from "../../support/fakes/mvcc.js";
 
 const nobody: Identity = { kind: "anonymous" };
 const app: Identity = { kind: "user", name: "app", authRevision: 1 };

@@ -1,9 +1,9 @@
 /** Limits in a cluster with users. If this fails, members differ in what they refuse, or a restart forgets the limits. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, GrpcCode, isClientError, type QuorateClient } from "../../../src/client/index.js";
-import { run } from "../../cli/fake-host.js";
-import { type RunningCluster, startCluster, startMember } from "../../support/cluster.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { type RunningCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 const binary = requireOurBinary();
 let cluster: RunningCluster;

@@ -3,10 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { encodeProfile } from "../../../src/extensions/profiles/pprof-format.js";
-import { runToEnd } from "../../support/child-process.js";
-import { leaveOut } from "../../support/leave-out.js";
-import { findProgram } from "../../support/server-binary.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import { findProgram } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 
 const title = "go tool pprof names the function that took the time";
 if (findProgram("go") === undefined) leaveOut([title], "Go is missing");

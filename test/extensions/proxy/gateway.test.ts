@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, expect, test } from "vitest";
-import { runToEnd, TestProcess } from "../../support/child-process.js";
-import { freePorts } from "../../support/ports.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { freePorts } from "../../support/network/ports.js";
+import { runToEnd, TestProcess } from "../../support/processes/child-process.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 const members: Server[] = [];
 let gateway: TestProcess | undefined;

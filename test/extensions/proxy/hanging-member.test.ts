@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, test } from "vitest";
 import { startQuorate } from "../../cli/one-quorate.js";
-import { httpGet } from "../../support/http-get.js";
+import { httpGet } from "../../support/clients/http-get.js";
 import { ask, startProxy } from "./start-proxy.js";
 
 test("after a call that got no answer, the next one goes to another member", async () => {

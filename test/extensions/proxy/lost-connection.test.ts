@@ -8,10 +8,10 @@ import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/ge
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import { StatusCode } from "../../../src/http2/rpc.js";
 import { type BreakingProxy, startProxy as startWire } from "../../client/breaking-proxy.js";
-import { planCluster, type RunningMember, startMember } from "../../support/cluster.js";
-import { postJson } from "../../support/http-post.js";
-import { openChannel } from "../../support/open-channel.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { openChannel } from "../../support/clients/open-channel.js";
+import { planCluster, type RunningMember, startMember } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 import type { TempDir } from "../../support/temp-dir.js";
 import { type RunningProxy, startProxy } from "./start-proxy.js";
 

@@ -1,10 +1,10 @@
 /** `--namespace` and `--resolver-prefix`, with Go's client and etcdctl. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { run } from "../../cli/fake-host.js";
-import { goTestBinary } from "../../compat/prepare.js";
-import { runToEnd } from "../../support/child-process.js";
-import { type RunningCluster, startCluster } from "../../support/cluster.js";
-import { findProgram, requireOurBinary } from "../../support/server-binary.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
+import { goTestBinary } from "../../support/tools/interop-clients.js";
 import { ask, type RunningProxy, startProxy } from "./start-proxy.js";
 
 let cluster: RunningCluster;

@@ -14,8 +14,8 @@ import {
 import type { RpcMethod } from "../../../src/http2/rpc.js";
 import { ClusterLink } from "../../../src/net/api/routing/cluster-link.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { startServer, type TestServer } from "../../http2/support.js";
-import { openChannel } from "../../support/open-channel.js";
+import { openChannel } from "../../support/clients/open-channel.js";
+import { startServer, type TestServer } from "../../support/network/grpc-server.js";
 
 const lease = 7n;
 /** The calls that the cluster got. */

@@ -1,8 +1,8 @@
 /** Starts `etcd grpc-proxy` as a process, and runs etcdctl through it. */
 import { etcdctl } from "../../cli/real-etcdctl.js";
-import { TestProcess } from "../../support/child-process.js";
-import { freePorts } from "../../support/ports.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { freePorts } from "../../support/network/ports.js";
+import { TestProcess } from "../../support/processes/child-process.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 export interface RunningProxy {
   /** "127.0.0.1:port" */

@@ -2,10 +2,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type KeyPair, type KeyPairFiles, makeAuthority } from "../../support/certificates.js";
-import { runToEnd } from "../../support/child-process.js";
-import { type MemberPlan, planCluster, type RunningMember, startMember } from "../../support/cluster.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { type KeyPair, type KeyPairFiles, makeAuthority } from "../../support/certificates/certificates.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import {
+  type MemberPlan,
+  planCluster,
+  type RunningMember,
+  startMember,
+} from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 import type { TempDir } from "../../support/temp-dir.js";
 import { ask, type RunningProxy, startProxy } from "./start-proxy.js";
 

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient, type Watcher } from "../../../src/client/index.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
-import { planCluster, type RunningMember, startMember } from "../../support/cluster.js";
-import { httpGet } from "../../support/http-get.js";
-import { openChannel } from "../../support/open-channel.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { openChannel } from "../../support/clients/open-channel.js";
+import { planCluster, type RunningMember, startMember } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 import type { TempDir } from "../../support/temp-dir.js";
 import { type RunningProxy, startProxy } from "./start-proxy.js";
 

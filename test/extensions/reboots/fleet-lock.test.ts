@@ -4,14 +4,23 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { machinesPrefix } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, locksmithKey } from "../../../src/extensions/reboots/rules/semaphore.js";
-import { run } from "../../cli/fake-host.js";
-import { airlockStep } from "../../support/airlock-steps.js";
-import { type ClusterPlan, planCluster, type RunningMember, startMember } from "../../support/cluster.js";
-import { type FleetLockAnswer, type FleetLockCall, fleetLock } from "../../support/fleet-lock-client.js";
-import { httpGet } from "../../support/http-get.js";
-import { openPost } from "../../support/http-post.js";
-import { freePorts } from "../../support/ports.js";
-import { requireOurBinary } from "../../support/server-binary.js";
+import { airlockStep } from "../../support/clients/airlock-steps.js";
+import {
+  type FleetLockAnswer,
+  type FleetLockCall,
+  fleetLock,
+} from "../../support/clients/fleet-lock-client.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { openPost } from "../../support/clients/http-post.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { freePorts } from "../../support/network/ports.js";
+import {
+  type ClusterPlan,
+  planCluster,
+  type RunningMember,
+  startMember,
+} from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 let plan: ClusterPlan;
 let members: readonly RunningMember[];

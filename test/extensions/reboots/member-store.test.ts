@@ -7,12 +7,12 @@ import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensi
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
-import { freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
-import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
-import { openOn } from "../../storage/leveldb/fixture.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { testMemory } from "../../support/test-memory.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { freshStore, MemoryLeases, put } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { openOn } from "../../support/store-fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 afterEach(restoreLimits);
 

@@ -15,7 +15,7 @@ import {
   withHolder,
 } from "../../../src/extensions/reboots/rules/semaphore.js";
 import { isOpen, windowProblem } from "../../../src/extensions/reboots/rules/windows.js";
-import { findProgram } from "../../support/server-binary.js";
+import { findProgram } from "../../support/processes/server-binary.js";
 
 describe("keys and values", () => {
   test("are those that airlock and locksmith write", () => {

@@ -13,7 +13,7 @@ import {
   returnSlot,
   takeSlot,
 } from "../../../src/extensions/reboots/rules/slots.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 import { RebootingFleet, startMs } from "./rebooting-fleet.js";
 
 const minuteMs = 60_000;

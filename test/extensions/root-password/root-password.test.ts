@@ -8,8 +8,8 @@ import { connect } from "../../../src/client/index.js";
 import { QuorateServer, type ServerOptions } from "../../../src/embedded/server.js";
 import { readRootSecret } from "../../../src/extensions/root-password/password-file.js";
 import { passwordHasher } from "../../../src/server/password-hasher.js";
-import { postJson } from "../../support/http-post.js";
-import { freePorts } from "../../support/ports.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { freePorts } from "../../support/network/ports.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 const hash = await passwordHasher.hash("secret", 4);

@@ -9,7 +9,7 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import { type Span, SpanExporter } from "../../../src/extensions/tracing/span-exporter.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { TraceCollector } from "../../support/trace-collector.js";
+import { TraceCollector } from "../../support/network/trace-collector.js";
 
 const span: Span = {
   traceId: new Uint8Array(16).fill(1),

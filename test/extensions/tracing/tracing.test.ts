@@ -6,7 +6,7 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { startCluster, startServer as startMember } from "../../../src/embedded/testing.js";
 import { PutRequest, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { GrpcJsClient } from "../../http2/grpc-js-client.js";
-import { type SeenSpan, TraceCollector } from "../../support/trace-collector.js";
+import { type SeenSpan, TraceCollector } from "../../support/network/trace-collector.js";
 
 const trace = "4bf92f3577b34da6a3ce929d0e0e4736";
 const span = "00f067aa0ba902b7";

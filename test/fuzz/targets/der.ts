@@ -2,7 +2,7 @@
 import { parseCertificate } from "../../../src/base/certificates/certificate-fields.js";
 import { DerError, DerTag, encodeDer } from "../../../src/base/certificates/der.js";
 import { parseRevocationLists } from "../../../src/server/tls/revocation-list.js";
-import { dnsName, ext, extension, loopback, uriName } from "../../support/built-certificates.js";
+import { dnsName, ext, extension, loopback, uriName } from "../../support/certificates/built-certificates.js";
 import { choose, chosenSeed, type FuzzTarget } from "../target.js";
 
 const parsers = [parseCertificate, parseRevocationLists];

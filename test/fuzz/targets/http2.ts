@@ -5,6 +5,7 @@ import { Flag, FrameType, SettingId } from "../../../src/http2/frames/protocol.j
 import { GrpcService } from "../../../src/http2/grpc/grpc-service.js";
 import { encodeHeaders, encodeIndexedLiteral } from "../../../src/http2/hpack/hpack-encoder.js";
 import { ServerSession } from "../../../src/http2/server/server-session.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import {
   echoHttp,
   frame,
@@ -15,8 +16,7 @@ import {
   serviceOptions,
   setting,
   uint32,
-} from "../../http2/support.js";
-import { testMemory } from "../../support/test-memory.js";
+} from "../../support/network/grpc-server.js";
 import { memorySocket, play } from "../memory-socket.js";
 import { chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 

@@ -13,7 +13,7 @@ import {
   streamOf,
 } from "../../../src/net/etcd-peer/frames.js";
 import { encodeUint64 } from "../../../src/storage/etcd/etcd-schema.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { confState, entry } from "../samples.js";
 import { choose, chosenSeed, chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 

@@ -8,7 +8,7 @@ import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/htt
 import { accountOf, openAccount } from "../../../src/http2/server/open-connections.js";
 import type { HttpRequest } from "../../../src/http2/server/server-contract.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
-import { clientFrame, upgradeRequest } from "../../support/web-socket.js";
+import { clientFrame, upgradeRequest } from "../../support/clients/web-socket.js";
 import { memorySocket, play } from "../memory-socket.js";
 import { chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 

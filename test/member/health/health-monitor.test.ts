@@ -6,7 +6,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { healthFigures } from "../../../src/core/health/detector.js";
 import { HealthMonitor } from "../../../src/member/health/health-monitor.js";
 import { network } from "../../core/raft/network.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { idleOutput } from "../fakes.js";
 
 /** Leads three members that are 600 ms apart. Its write to the log has begun at time 0, and does not end. */

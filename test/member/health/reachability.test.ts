@@ -1,10 +1,10 @@
 /** If these fail, a rollout stops a member that the quorum needs, or waits for one that is down. */
-import "../../support/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { type PeerState, withoutLink } from "../../../src/core/ports/peer-transport.js";
 import { MemberReachability } from "../../../src/member/health/reachability.js";
-import { advanceAlone } from "../../support/advance-alone.js";
+import { advanceAlone } from "../../support/vitest/advance-alone.js";
 
 const linked: PeerState = { isActive: true, activeMs: 1, isCalled: true };
 const waits = "waiting for direct connections to and from m3";

@@ -20,11 +20,11 @@ import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { put as putOf } from "../../core/mvcc/fakes.js";
-import { freshAccess, identificationOf } from "../../support/access.js";
-import { patientCall } from "../../support/callers.js";
-import { oneCluster, openGate } from "../../support/one-cluster.js";
-import { testMemory } from "../../support/test-memory.js";
+import { freshAccess, identificationOf } from "../../support/fakes/access.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { put as putOf } from "../../support/fakes/mvcc.js";
+import { oneCluster, openGate } from "../../support/fakes/one-cluster.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { everyMethod } from "./every-method.js";
 
 const key = utf8Bytes("a/");

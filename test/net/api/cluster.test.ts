@@ -9,7 +9,7 @@ import type {
 } from "../../../src/gen/etcdserver.js";
 import type { Member } from "../../../src/member/contract.js";
 import { clusterMethods } from "../../../src/net/api/cluster.js";
-import { oneCluster, openGate } from "../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../support/fakes/one-cluster.js";
 
 /** A member that learns of the last changes only when it catches up with the leader. */
 function lateMember() {

@@ -4,8 +4,8 @@ import { startCluster } from "../../../src/embedded/testing.js";
 import { StatusResponse } from "../../../src/gen/etcdserver.js";
 import { HealthCheckResponse, HealthCheckResponse_ServingStatus } from "../../../src/gen/health.js";
 import type { RunningServer } from "../../../src/server/embed.js";
-import { httpGet } from "../../support/http-get.js";
-import { openChannel } from "../../support/open-channel.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { openChannel } from "../../support/clients/open-channel.js";
 import { takeOverHealth } from "./routing/degrade.js";
 
 test("a degraded member is ready while it serves, and always says that it is degraded", async () => {

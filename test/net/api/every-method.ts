@@ -11,7 +11,7 @@ import { opener } from "../../../src/server/extension.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../../src/server/flags/flag-values.js";
-import { testContext } from "../../support/extension-context.js";
+import { testContext } from "../../support/fakes/extension-context.js";
 
 const flags = new FlagValues(new FlagTable(extensions));
 const instances = await Promise.all(extensions.map((extension) => opener(extension, flags)(testContext())));

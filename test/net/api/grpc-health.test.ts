@@ -16,7 +16,7 @@ import {
 } from "../../../src/http2/rpc.js";
 import { grpcHealthMethods, ServingStatus } from "../../../src/net/api/grpc-health.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { patientCall, servedByVoter } from "../../support/callers.js";
+import { patientCall, servedByVoter } from "../../support/fakes/callers.js";
 
 let refusal: string | undefined;
 const server = new ServingStatus({ clock: nodeClock, refusal: () => refusal });

@@ -12,7 +12,7 @@ import type { CallContext } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { Identification } from "../../../src/net/api/auth/identification.js";
 import { type JwtOptions, JwtTokens, jwtMethods } from "../../../src/net/api/auth/jwt.js";
-import { patientCall } from "../../support/callers.js";
+import { patientCall } from "../../support/fakes/callers.js";
 
 const secret = createSecretKey(Buffer.from("the bytes of a file\n"));
 const rsa = generateKeyPairSync("rsa", { modulusLength: 2_048 });

@@ -6,9 +6,9 @@ import type { LeaseId } from "../../../src/base/brand.js";
 import { limits } from "../../../src/base/limits.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
 import { keepAliveMethod } from "../../../src/net/api/lease/keep-alives.js";
-import { patientCall, patientClient } from "../../support/callers.js";
-import { FakeMemory } from "../../support/fake-memory.js";
-import { requestStream } from "../../support/request-stream.js";
+import { patientCall, patientClient } from "../../support/fakes/callers.js";
+import { FakeMemory } from "../../support/fakes/fake-memory.js";
+import { requestStream } from "../../support/fakes/request-stream.js";
 
 async function* leases(count: number): AsyncIterable<LeaseId> {
   for (let at = 0; at < count; at++) yield BigInt(at);

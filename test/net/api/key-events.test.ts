@@ -2,10 +2,10 @@
 import { expect, test } from "vitest";
 import type { Member } from "../../../src/member/contract.js";
 import { KeyEventReader } from "../../../src/net/api/watch/key-events.js";
-import { range } from "../../core/mvcc/fakes.js";
 import { WatchBench } from "../../core/mvcc/watch/fixture.js";
-import { patientCall } from "../../support/callers.js";
-import { FakeMemory } from "../../support/fake-memory.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { FakeMemory } from "../../support/fakes/fake-memory.js";
+import { range } from "../../support/fakes/mvcc.js";
 
 test("a reader of events ends its watches when it is disposed", () => {
   const { hub } = new WatchBench();

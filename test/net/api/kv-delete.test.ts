@@ -11,8 +11,8 @@ import { deleteIfFits, deletesIn } from "../../../src/net/api/kv/kv-delete.js";
 import { ReservedHeadroom } from "../../../src/storage/disk-headroom.js";
 import type { ReserveDisk } from "../../../src/storage/disk-space.js";
 import { directoryEntryBytes } from "../../../src/storage/leveldb/blocks/block-codec.js";
-import { del, freshStore, put, txn } from "../../core/mvcc/fakes.js";
 import { fakeDriver } from "../../member/fakes.js";
+import { del, freshStore, put, txn } from "../../support/fakes/mvcc.js";
 
 const mib = 1024 * 1024;
 const refusal = /database space exceeded: .* delete them in parts/;

@@ -7,7 +7,7 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import type { CallContext } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
-import { patientCall } from "../../support/callers.js";
+import { patientCall } from "../../support/fakes/callers.js";
 
 class Bench {
   readonly cluster = { leader: 1n };

@@ -7,9 +7,9 @@ import type { Member } from "../../../src/member/contract.js";
 import { LeaseRouter } from "../../../src/member/leases/lease-router.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import type { UnaryService } from "../../../src/net/api/service.js";
-import { freshStore, put } from "../../core/mvcc/fakes.js";
 import { fakeDriver, type Parts } from "../../member/fakes.js";
-import { patientCall } from "../../support/callers.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { freshStore, put } from "../../support/fakes/mvcc.js";
 
 function list(keyBytes: number, checkKeysRead = () => {}) {
   const { store: mvcc, leases } = freshStore();

@@ -1,9 +1,14 @@
 /** Leases on real members with real clocks. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type RunningCluster, type RunningMember, startCluster, startMember } from "../../support/cluster.js";
-import { httpGet } from "../../support/http-get.js";
-import { ourBinary } from "../../support/server-binary.js";
-import { inParallel, RawClient, until } from "./raw-client.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { inParallel, RawClient, until } from "../../support/clients/raw-client.js";
+import {
+  type RunningCluster,
+  type RunningMember,
+  startCluster,
+  startMember,
+} from "../../support/processes/cluster.js";
+import { ourBinary } from "../../support/processes/server-binary.js";
 
 const binary = ourBinary();
 const missing = "missing" in binary ? binary.missing : undefined;

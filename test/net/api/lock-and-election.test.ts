@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import * as elections from "../../../src/gen/election.js";
 import * as locks from "../../../src/gen/lock.js";
-import { type RunningCluster, startCluster } from "../../support/cluster.js";
-import { ourBinary, type ServerBinary } from "../../support/server-binary.js";
-import { pinnedEtcdBinary } from "../../tools/go-tools.js";
-import { RawClient, until } from "./raw-client.js";
+import { RawClient, until } from "../../support/clients/raw-client.js";
+import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ourBinary, type ServerBinary } from "../../support/processes/server-binary.js";
+import { pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 
 const unknown = 2;
 

@@ -15,9 +15,9 @@ import type { Member } from "../../../src/member/contract.js";
 import { electionMethods } from "../../../src/net/api/locks/election.js";
 import { lockMethods } from "../../../src/net/api/locks/lock.js";
 import type { UnaryService } from "../../../src/net/api/service.js";
-import { freshStore, put, range } from "../../core/mvcc/fakes.js";
-import type { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
-import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
+import { patientCall, patientClient, sameCaller } from "../../support/fakes/callers.js";
+import { freshStore, put, range } from "../../support/fakes/mvcc.js";
+import type { StoreAtOnce } from "../../support/fakes/store-at-once.js";
 
 /** A member that refuses every request whose caller has stopped waiting, as one without a leader does. */
 class StrictMember {

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
 import type { RunningServer } from "../../../src/server/embed.js";
-import { postJson } from "../../support/http-post.js";
+import { postJson } from "../../support/clients/http-post.js";
 
 test("only root sees who overloads a member, and nobody while the member does not know the users", async () => {
   const cluster = await startCluster({ clock: "virtual" });

@@ -35,12 +35,12 @@ import {
   spareLease,
   users,
 } from "../../access/calls.js";
-import { put as putOf } from "../../core/mvcc/fakes.js";
-import { freshAccess, identificationOf, type TestAccess } from "../../support/access.js";
-import { patientCall } from "../../support/callers.js";
-import { oneCluster, openGate } from "../../support/one-cluster.js";
-import { requestStream } from "../../support/request-stream.js";
-import { testMemory } from "../../support/test-memory.js";
+import { freshAccess, identificationOf, type TestAccess } from "../../support/fakes/access.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { put as putOf } from "../../support/fakes/mvcc.js";
+import { oneCluster, openGate } from "../../support/fakes/one-cluster.js";
+import { requestStream } from "../../support/fakes/request-stream.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { everyMethod } from "./every-method.js";
 
 const callers = ["nobody", "wrong token", ...users] as const;

@@ -4,9 +4,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { LockRequest, LockResponse } from "../../../src/gen/lock.js";
-import { type RunningCluster, startCluster } from "../../support/cluster.js";
-import { ourBinary } from "../../support/server-binary.js";
-import { RawClient } from "./raw-client.js";
+import { RawClient } from "../../support/clients/raw-client.js";
+import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ourBinary } from "../../support/processes/server-binary.js";
 
 const quotaBytes = 64 * 1024;
 const valueBytes = 4 * 1024;

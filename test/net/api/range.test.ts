@@ -26,10 +26,10 @@ import { lateAnswer, longTxn, rangeInSlices, rangeStreamMethod } from "../../../
 import { ReadTimes } from "../../../src/net/api/kv/read-times.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { rangeDurations } from "../../../src/server/show-metrics.js";
-import { del, freshStore, put, range, txn } from "../../core/mvcc/fakes.js";
-import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
-import { FakeMemory } from "../../support/fake-memory.js";
-import { testMemory } from "../../support/test-memory.js";
+import { patientCall, patientClient, sameCaller } from "../../support/fakes/callers.js";
+import { FakeMemory } from "../../support/fakes/fake-memory.js";
+import { del, freshStore, put, range, txn } from "../../support/fakes/mvcc.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 afterEach(() => {
   failpoints.beforeRangeStreamChunk = undefined;

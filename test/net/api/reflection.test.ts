@@ -4,8 +4,8 @@ import { fileDescriptors } from "../../../src/gen/descriptors.js";
 import { ServerReflectionRequest, ServerReflectionResponse } from "../../../src/gen/reflection.js";
 import type { BidiMethod, RpcMethod } from "../../../src/http2/rpc.js";
 import { reflectionMethods } from "../../../src/net/api/reflection.js";
-import { patientCall } from "../../support/callers.js";
-import { requestStream } from "../../support/request-stream.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { requestStream } from "../../support/fakes/request-stream.js";
 
 type Question = ServerReflectionRequest["messageRequest"];
 type Answer = ServerReflectionResponse["messageResponse"];

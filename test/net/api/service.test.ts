@@ -33,15 +33,15 @@ import { type ServiceMethod, served, type UnaryService } from "../../../src/net/
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";
-import { freshStore, put } from "../../core/mvcc/fakes.js";
 import { GrpcJsClient } from "../../http2/grpc-js-client.js";
-import { serviceOptions, startServer } from "../../http2/support.js";
-import { freshAccess, identificationOf } from "../../support/access.js";
-import { patientCall } from "../../support/callers.js";
-import { postJson } from "../../support/http-post.js";
-import { oneCluster, openGate } from "../../support/one-cluster.js";
-import { requestStream } from "../../support/request-stream.js";
-import { testMemory } from "../../support/test-memory.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { freshAccess, identificationOf } from "../../support/fakes/access.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { freshStore, put } from "../../support/fakes/mvcc.js";
+import { oneCluster, openGate } from "../../support/fakes/one-cluster.js";
+import { requestStream } from "../../support/fakes/request-stream.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { serviceOptions, startServer } from "../../support/network/grpc-server.js";
 import { everyJsonPath } from "./every-method.js";
 import { healthyState } from "./http/fake-member.js";
 

@@ -1,5 +1,5 @@
 /** If these fail, many snapshots at once can end a member, or one that is not read stops all backups. */
-import "../../support/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { Pressure } from "../../../src/memory/gauge.js";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startServer, type TestServer } from "../../../src/embedded/testing.js";
-import { run } from "../../cli/fake-host.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 async function server(dataDir: string, forceNewCluster = false): Promise<TestServer> {

@@ -10,10 +10,10 @@ import type { BidiMethod } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { put } from "../../core/mvcc/fakes.js";
 import { WatchBench, watchCreate } from "../../core/mvcc/watch/fixture.js";
-import { patientCall, servedByVoter } from "../../support/callers.js";
-import { requestStream } from "../../support/request-stream.js";
+import { patientCall, servedByVoter } from "../../support/fakes/callers.js";
+import { put } from "../../support/fakes/mvcc.js";
+import { requestStream } from "../../support/fakes/request-stream.js";
 
 const create = (key: string, rangeEnd = ""): WatchRequest => ({
   kind: "create",

@@ -1,13 +1,14 @@
 /** Watches while members are killed, paused and restored. If this fails, caches that follow the store miss changes. */
 import * as grpc from "@grpc/grpc-js";
 import { afterEach, describe, expect, test } from "vitest";
-import { checkWatches, type RecordedWatch } from "../../../cluster-test/watch-checker.js";
-import { type RunningCluster, type RunningMember, startCluster } from "../../support/cluster.js";
-import { httpGet } from "../../support/http-get.js";
-import { postJson } from "../../support/http-post.js";
-import { requireOurBinary } from "../../support/server-binary.js";
-import { savesSnapshotAfter } from "../../support/server-log.js";
-import { facts, RawClient, recordedAnswer, type WatchSession } from "./watch-session.js";
+import { recordedAnswer } from "../../../cluster-test/checkers/recorded-answer.js";
+import { checkWatches, type RecordedWatch } from "../../../cluster-test/checkers/watch-checker.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { facts, RawClient, type WatchSession } from "../../support/clients/watch-session.js";
+import { type RunningCluster, type RunningMember, startCluster } from "../../support/processes/cluster.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { savesSnapshotAfter } from "../../support/processes/server-log.js";
 
 /** Entries that the leader keeps when it cuts its log (--snapshot-catchup-entries). */
 const keptEntries = 5;

@@ -7,8 +7,8 @@ import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import { type LongDelivery, sendFragments, sendWhole } from "../../../src/net/api/watch/watch-long.js";
-import { del, put } from "../../core/mvcc/fakes.js";
 import { WatchBench, watchCreate } from "../../core/mvcc/watch/fixture.js";
+import { del, put } from "../../support/fakes/mvcc.js";
 
 const keyCount = 1_200;
 const overtaken = "compacted or replaced while they were sent";

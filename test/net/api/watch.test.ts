@@ -4,9 +4,9 @@
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WatchResponse } from "../../../src/gen/etcdserver.js";
-import { describeTargets, hasChosenTargets, type TargetCluster } from "../../compat/targets.js";
-import { isAtLeast } from "../../support/server-binary.js";
-import { eventTexts, facts, RawClient, type WatchSession } from "./watch-session.js";
+import { describeTargets, hasChosenTargets, type TargetCluster } from "../../interop/targets.js";
+import { eventTexts, facts, RawClient, type WatchSession } from "../../support/clients/watch-session.js";
+import { isAtLeast } from "../../support/processes/server-binary.js";
 
 const noPut = 0;
 const noDelete = 1;

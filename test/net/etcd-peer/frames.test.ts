@@ -8,7 +8,7 @@ import type { Message } from "../../../src/core/raft/message.js";
 import { encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { aliveFrames, encodeFrame, FrameReader } from "../../../src/net/etcd-peer/frames.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 const ends = { from: 2n, to: 1n };
 

@@ -19,8 +19,8 @@ import { etcdPeerHandler } from "../../../src/net/etcd-peer/handler.js";
 import { type PeerStream, StreamWriter } from "../../../src/net/etcd-peer/stream-writer.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { RefusalLog } from "../../../src/net/peer/refusal-log.js";
-import { openRequest } from "../../support/open-request.js";
-import { testMemory } from "../../support/test-memory.js";
+import { openRequest } from "../../support/clients/open-request.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 const own = 1n;
 const [known, removed, stranger] = [2n, 3n, 4n];

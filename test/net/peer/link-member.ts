@@ -40,9 +40,9 @@ import { errorMapper } from "../../../src/server/error-mapper.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
 import { readSnapshotHead } from "../../../src/storage/etcd/snapshot-head.js";
-import { defaultOptions } from "../../http2/support.js";
-import { openRequest } from "../../support/open-request.js";
-import { freePorts } from "../../support/ports.js";
+import { openRequest } from "../../support/clients/open-request.js";
+import { defaultOptions } from "../../support/network/grpc-server.js";
+import { freePorts } from "../../support/network/ports.js";
 
 export const timers = { heartbeatMs: 1_000, electionTicks: 10 };
 export const clusterId = 0xc1n;

@@ -20,9 +20,9 @@ import { Refusal } from "../../../src/net/peer/caller-check.js";
 import type { ConnectPeer } from "../../../src/net/peer/lane.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
-import { openRequest } from "../../support/open-request.js";
+import { openRequest } from "../../support/clients/open-request.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 import { patienceMs } from "../../support/patience.js";
-import { testMemory } from "../../support/test-memory.js";
 import {
   asEtcd,
   clusterId,

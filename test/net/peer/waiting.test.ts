@@ -4,7 +4,7 @@ import type { WaitingProcess } from "../../../src/core/start/waiting.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import type { UnaryMethod } from "../../../src/http2/rpc.js";
 import { askProcess, waitingMethods } from "../../../src/net/peer/waiting.js";
-import { patientCall } from "../../support/callers.js";
+import { patientCall } from "../../support/fakes/callers.js";
 
 const process: WaitingProcess = {
   ...{ name: "m1", token: "", initialCluster: "", dataId: "own" },

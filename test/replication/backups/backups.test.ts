@@ -18,8 +18,8 @@ import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";
 import { Backups } from "../../../src/replication/backups/backups.js";
 import { chooseSaver } from "../../../src/replication/backups/choose-saver.js";
 import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
+import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored, startMs } from "./archived-member.js";
 
 const random = seededRandom(1);
 const hourMs = 3_600_000;

@@ -20,8 +20,8 @@ import { intactLineage } from "../../../src/server/data-dir/lineage-file.js";
 import { Archive } from "../../../src/storage/backups/archive.js";
 import type { ObjectStore } from "../../../src/storage/backups/object-store.js";
 import { openArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
+import { ArchivedMember, stateOf } from "../../support/fakes/archived-member.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, stateOf } from "./archived-member.js";
 
 export const hourMs = 3_600_000;
 const idle = { dataId: "", savedMs: 0, archivedIndex: 0, archivedUntilMs: 0 };

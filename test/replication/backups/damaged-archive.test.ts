@@ -14,9 +14,9 @@ import { anonymous } from "../../../src/core/auth/caller.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
 import { formatVersion } from "../../../src/storage/backups/segment-format.js";
-import { run } from "../../cli/fake-host.js";
+import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored } from "./archived-member.js";
 
 let directory: TempDir;
 let member: ArchivedMember;

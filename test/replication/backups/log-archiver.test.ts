@@ -5,8 +5,8 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
+import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored } from "./archived-member.js";
 
 let directory: TempDir;
 let member: ArchivedMember;

@@ -11,7 +11,7 @@ import { SeveralSeries } from "../../../src/replication/backups/choose-series.js
 import { hasBackups } from "../../../src/replication/backups/restore.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
 import { LogGone } from "../../../src/replication/standby/source.js";
-import { makeAgeKey } from "../../support/age-keys.js";
+import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { BucketCluster, hourMs, restoredMember, tempPath } from "./bucket-cluster.js";
 
 const snapshots = /\.db/;

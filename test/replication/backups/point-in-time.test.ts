@@ -16,9 +16,9 @@ import {
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
-import { runs } from "../../support/runs.js";
+import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored } from "./archived-member.js";
+import { runs } from "../../support/vitest/runs.js";
 
 type Step =
   | { readonly kind: "put" | "putTwo" | "delete"; readonly key: string; readonly lease: number }

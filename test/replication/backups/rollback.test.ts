@@ -7,7 +7,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { newestState } from "../../../src/replication/backups/bootstrap-source.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
 import { openArchive } from "../../../src/storage/backups/open-archive.js";
-import { makeAgeKey } from "../../support/age-keys.js";
+import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
 
 /** A plain backup with the revisions 2 to 4, and an encrypted one with 5 to 7. Release 0.3 archives 5 to 9 in the plain one. */

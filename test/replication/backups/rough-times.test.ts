@@ -8,7 +8,7 @@ import { PendingLog } from "../../../src/replication/backups/pending-log.js";
 import { listRestorable } from "../../../src/replication/backups/restorable-ranges.js";
 import { findRestore } from "../../../src/replication/backups/restore.js";
 import { batchesUntil, type RoughInterval } from "../../../src/replication/backups/rough-times.js";
-import { ArchivedMember } from "./archived-member.js";
+import { ArchivedMember } from "../../support/fakes/archived-member.js";
 import { BucketCluster, restoredMember, tempPath } from "./bucket-cluster.js";
 
 const ends = ({ from, to }: RoughInterval): string => `${from.revision}-${to.revision}`;

@@ -23,9 +23,9 @@ import type { StandbyStore } from "../../../src/replication/standby/followed-ser
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
-import { run } from "../../cli/fake-host.js";
+import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored, startMs } from "./archived-member.js";
 
 const hourMs = 3_600_000;
 const random = seededRandom(1);

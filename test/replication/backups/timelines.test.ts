@@ -8,8 +8,8 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { HandOver, PlaceEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
+import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { ArchivedMember, restored } from "./archived-member.js";
 
 let directory: TempDir;
 let member: ArchivedMember;

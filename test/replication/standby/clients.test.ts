@@ -7,10 +7,10 @@ import {
   HealthCheckResponse,
   HealthCheckResponse_ServingStatus,
 } from "../../../src/gen/health.js";
-import { run } from "../../cli/fake-host.js";
 import { startProxy } from "../../client/breaking-proxy.js";
-import { RawClient } from "../../net/api/watch-session.js";
-import { noDeadline, openChannel } from "../../support/open-channel.js";
+import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
+import { RawClient } from "../../support/clients/watch-session.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { DailyWork } from "./daily-work.js";
 import { caughtUp, clientOf, startSites, type TwoSites } from "./sites.js";
 

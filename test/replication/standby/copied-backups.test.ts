@@ -20,8 +20,8 @@ import type { StandbyStore } from "../../../src/replication/standby/followed-ser
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
+import { ArchivedMember } from "../../support/fakes/archived-member.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { ArchivedMember } from "../backups/archived-member.js";
 
 /** As most tools do it: under another name first. */
 async function replaceFiles(files: readonly string[], original: string, copy: string): Promise<void> {

@@ -6,7 +6,7 @@ import { LiveCopies } from "../../../src/client/live/live-copies.js";
 import type { LiveSource } from "../../../src/client/live/live-source.js";
 import { startCluster } from "../../../src/embedded/testing.js";
 import { startProxy } from "../../client/breaking-proxy.js";
-import { advised, type } from "../../support/advice.js";
+import { advised, type } from "../../support/manual/advice.js";
 import { patienceMs } from "../../support/patience.js";
 import {
   caughtUp,

@@ -8,7 +8,7 @@ import { branch, newTimeline } from "../../../src/core/replication/timelines.js"
 import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import type { ServerFlags } from "../../../src/embedded/testing.js";
 import { embedMember } from "../../../src/server/embed.js";
-import { run } from "../../cli/fake-host.js";
+import { run } from "../../support/fakes/fake-host.js";
 import {
   caughtUp,
   clientOf,

@@ -6,8 +6,8 @@ import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcd
 import { noConnection, refused } from "../../../src/net/api/routing/clients.js";
 import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { RoleMachine } from "../../../src/replication/standby/role-machine.js";
-import { postJson } from "../../support/http-post.js";
-import { openChannel } from "../../support/open-channel.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { openChannel } from "../../support/clients/open-channel.js";
 import { DailyWork } from "./daily-work.js";
 import { caughtUp, clientOf, server } from "./sites.js";
 

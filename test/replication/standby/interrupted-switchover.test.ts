@@ -1,10 +1,10 @@
 /** A switchover that stops halfway. If this fails, an operator waits for writes that never resume, or a revision gets two meanings. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { switchOver } from "../../../cluster-test/standby.js";
-import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
+import { switchOver } from "../../../cluster-test/scenarios/standby/standby.js";
+import { repeatSwitchover } from "../../../cluster-test/scenarios/standby/standby-crashes.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Switchover } from "../../../src/replication/standby/switchover.js";
-import { advised, type } from "../../support/advice.js";
+import { advised, type } from "../../support/manual/advice.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {

@@ -1,8 +1,8 @@
 /** If this fails, a new member of a standby waits for ever for a store that the others have removed. */
 import { expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { planEmbedded } from "../../support/embedded-plan.js";
-import { freePorts } from "../../support/ports.js";
+import { freePorts } from "../../support/network/ports.js";
+import { planEmbedded } from "../../support/processes/embedded-plan.js";
 import { server, typed } from "./sites.js";
 
 test("a member that joins after a full resync gets a snapshot, and does not repeat the switch", async () => {

@@ -6,7 +6,7 @@ import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../..
 import { noConnection } from "../../../src/net/api/routing/clients.js";
 import type { RoutedCall } from "../../../src/net/api/routing/policy.js";
 import { Refusals } from "../../../src/replication/standby/refusals.js";
-import { patientCall } from "../../support/callers.js";
+import { patientCall } from "../../support/fakes/callers.js";
 
 const text = "etcdserver: this cluster is a standby; the primary is http://10.1.0.1:2379";
 const refusal = new StoreError({ code: "Other", status: "FailedPrecondition", text });

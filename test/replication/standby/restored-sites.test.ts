@@ -3,8 +3,8 @@ import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
-import { run } from "../../cli/fake-host.js";
-import { advised, type } from "../../support/advice.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { advised, type } from "../../support/manual/advice.js";
 import { caughtUp, lastingSite, outcomeOfPut, replicated, roleOf, server, typed } from "./sites.js";
 
 /** A primary and its standby with the key "new", and a snapshot without it. */

@@ -2,9 +2,9 @@
 import { expect, onTestFinished } from "vitest";
 import { type ConnectOptions, connect, type QuorateClient } from "../../../src/client/index.js";
 import { type ServerFlags, startServer, type TestServer } from "../../../src/embedded/testing.js";
-import { run } from "../../cli/fake-host.js";
 import { startProxy } from "../../client/breaking-proxy.js";
-import { freePorts } from "../../support/ports.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { freePorts } from "../../support/network/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 export interface TwoSites {

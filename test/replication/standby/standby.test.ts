@@ -2,8 +2,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { GrpcCode, type QuorateClient } from "../../../src/client/index.js";
 import { startCluster, type TestServer } from "../../../src/embedded/testing.js";
-import { run } from "../../cli/fake-host.js";
-import { freePorts } from "../../support/ports.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { freePorts } from "../../support/network/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { caughtUp, replicated, server } from "./sites.js";
 

@@ -1,7 +1,7 @@
 /** Only the standby has --standby-* flags for TLS. If this fails, the old primary accepts writes beside the new one, or never again. */
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { writeTlsFiles } from "../../support/certificates.js";
+import { writeTlsFiles } from "../../support/certificates/certificates.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { lastingSite, outcomeOfPut, replicated, server, typed } from "./sites.js";
 

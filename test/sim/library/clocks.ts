@@ -1,5 +1,5 @@
 /** How fast the clocks of the members and of the programs run. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import type { World } from "../sites/world.js";
 import type { LibraryOptions } from "./options.js";
 

@@ -1,7 +1,7 @@
 /** A program far from the members that keeps a live copy, and compares it with what has really happened. */
-import { checkFreshReads } from "../../../cluster-test/mix/fresh-reads.js";
+import { checkFreshReads } from "../../../cluster-test/workloads/fresh-reads.js";
 import { type LiveCopy, type QuorateClient, QuorateClientError } from "../../../src/client/index.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { clientIn, copied, type Ground, type Programs, untilAnswered } from "./ground.js";
 import { Meter } from "./meter.js";
 

@@ -1,5 +1,5 @@
 /** The promises of the client library, by name. A run ends with the first that is broken. */
-import { Violation } from "../violation.js";
+import { Violation } from "../checks/violation.js";
 
 export const promises = {
   "every change":

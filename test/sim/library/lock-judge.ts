@@ -1,6 +1,6 @@
 /** Runs the programs with locks, and judges their locks, elections and sessions from beside the members. */
-import { checkSightings, checkSuccessors } from "../../../cluster-test/mix/elections.js";
-import { checkHolds } from "../../../cluster-test/mix/locks.js";
+import { checkSightings, checkSuccessors } from "../../../cluster-test/workloads/elections.js";
+import { checkHolds } from "../../../cluster-test/workloads/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import { type QuorateClient, WatchCanceledError, type Watcher } from "../../../src/client/index.js";
 import { Gaps } from "../../../src/core/mvcc/gaps.js";

@@ -1,6 +1,6 @@
 /** A program far from the members that takes locks, gives up requests for them, and records when it held them. */
-import type { Sighting } from "../../../cluster-test/mix/elections.js";
-import type { Hold } from "../../../cluster-test/mix/locks.js";
+import type { Sighting } from "../../../cluster-test/workloads/elections.js";
+import type { Hold } from "../../../cluster-test/workloads/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import { type QuorateClient, QuorateClientError, type TxnResponse } from "../../../src/client/index.js";
 import {
@@ -13,7 +13,7 @@ import {
   type Session,
 } from "../../../src/client/recipes/index.js";
 import { waitersOf } from "../../../src/client/recipes/waiters.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { clientIn, type Ground, untilAnswered } from "./ground.js";
 import { Meter } from "./meter.js";
 

@@ -1,5 +1,5 @@
 /** The options of a run with the client library. The seed chooses all of them, unless the caller overrides some. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { type SitesOptions, sitesOptionsOf } from "../sites/options.js";
 import type { PlantedLibraryBug } from "./planted-bugs.js";
 

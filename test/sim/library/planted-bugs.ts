@@ -11,7 +11,7 @@ import type { Waiter } from "../../../src/client/recipes/queue-key.js";
 import type { Session } from "../../../src/client/recipes/session.js";
 import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
 import { Waiters } from "../../../src/client/recipes/waiters.js";
-import { type Methods, replaceMethod, replaceValue } from "../replace-method.js";
+import { type Methods, replaceMethod, replaceValue } from "../../support/planted/replace-method.js";
 
 export const plantedLibraryBugs = [
   /** Changes that come at once count as changes that wait for a slow loop. */

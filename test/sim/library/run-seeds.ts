@@ -1,5 +1,5 @@
 /** Runs many seeds with the client library. */
-import { forEachSeed, type SeedRange } from "../each-seed.js";
+import { forEachSeed, type SeedRange } from "../workers/each-seed.js";
 import type { LibraryOverrides } from "./options.js";
 import type { LibraryJob, LibraryOutcome } from "./worker.js";
 

@@ -2,8 +2,8 @@
  * Programs far from the members that add elements to sets, each element as a key, and read the sets. No program adds an element twice,
  * so a key with a second version shows that the library has sent a write again.
  */
-import { type Addition, checkSets, type SetRead } from "../../../cluster-test/mix/sets.js";
-import { outcomeOf } from "../../../cluster-test/mix/workload.js";
+import { type Addition, checkSets, type SetRead } from "../../../cluster-test/workloads/sets.js";
+import { outcomeOf } from "../../../cluster-test/workloads/workload.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import {
   type CallOptions,
@@ -12,7 +12,7 @@ import {
   type QuorateClient,
   type TxnResponse,
 } from "../../../src/client/index.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
 import { Meter } from "./meter.js";
 

@@ -1,6 +1,7 @@
 /** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
 import { clientLimits } from "../../../src/client/limits.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
+import type { Violation } from "../checks/violation.js";
 import { outsidePromises } from "../scheduler.js";
 import { Chronicle } from "../sites/chronicle.js";
 import { startMs } from "../sites/cluster.js";
@@ -9,7 +10,6 @@ import { Operator } from "../sites/operator.js";
 import { clusterOptionsOf, type SitesOptions } from "../sites/options.js";
 import { World } from "../sites/world.js";
 import { supervised } from "../supervised.js";
-import type { Violation } from "../violation.js";
 import { driftClocks } from "./clocks.js";
 import { copyPrograms } from "./copy-program.js";
 import { broken } from "./findings.js";

@@ -14,10 +14,10 @@ import {
 import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
-import type { MemberProcess } from "../member-process.js";
+import { StreamCall, type StreamCallDeps } from "../clients/stream-call.js";
+import type { MemberProcess } from "../machine/member-process.js";
 import type { SiteName } from "../sites/link.js";
 import { type Seat, urlOf, type Wires } from "../sites/wires.js";
-import { StreamCall, type StreamCallDeps } from "../stream-call.js";
 import type { Meter } from "./meter.js";
 
 const windowBytes = 65_536;

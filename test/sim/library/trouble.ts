@@ -1,6 +1,6 @@
 /** Cuts the link to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
 import { type QuorateClient, QuorateClientError, WatchCanceledError } from "../../../src/client/index.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
 import { type TroubleKind, troubles } from "./options.js";
 

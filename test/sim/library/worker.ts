@@ -1,5 +1,5 @@
 /** A worker process for runs with the client library. */
-import { serveJobs } from "../job-worker.js";
+import { serveJobs } from "../workers/job-worker.js";
 import { type LibraryOverrides, libraryOptionsOf } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
 

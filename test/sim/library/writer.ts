@@ -1,6 +1,6 @@
 /** A program beside the members that changes some keys all the time, also while the others are cut off. */
 import { del, put, QuorateClientError, type RequestOp } from "../../../src/client/index.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { clientIn, copied, type Ground } from "./ground.js";
 
 const keys = ["a", "b", "c", "d", "e", "f"];

@@ -1,6 +1,7 @@
 /** What happens to a cluster in its life. After each accident, the operator recovers it. */
-import { Violation } from "../violation.js";
-import { printedFlags } from "./advice.js";
+
+import { printedFlags } from "../../support/manual/advised-commands.js";
+import { Violation } from "../checks/violation.js";
 import { listed } from "./copies.js";
 import type { Host } from "./host.js";
 import type { Operator } from "./operator.js";

@@ -1,7 +1,7 @@
 /** If the operator cannot read the product's advice, the runs still pass by the manual, and test much less. */
 import { expect, test } from "vitest";
 import { survivorConflict } from "../../../src/core/identity/conflicts.js";
-import { stepsFor } from "./advice.js";
+import { stepsFor } from "../../support/manual/advised-commands.js";
 
 test("the operator finds each way out of a conflict, and may repair the member that is blamed", () => {
   const members = [1n, 2n, 3n].map((id) => ({

@@ -1,7 +1,7 @@
 /** A host with a volume at /data, the shared /backups, a shell, and a supervisor that restarts its member. */
 import { ExitStatus } from "../../../src/server/process/process-life.js";
-import { Dice } from "../dice.js";
-import { Violation } from "../violation.js";
+import { Dice } from "../../support/dice.js";
+import { Violation } from "../checks/violation.js";
 import { listed } from "./copies.js";
 import { type Namespace, peerPort } from "./system/net.js";
 import { killed, Process } from "./system/process.js";

@@ -1,7 +1,7 @@
 /** An operator who types what the product advises, without a thought. Only where that does not help, they open the manual. */
 import type { Problem } from "../../../src/diagnosis/cluster-view.js";
-import { Violation } from "../violation.js";
-import { choicesIn, type Step, stepsFor, stepsIn } from "./advice.js";
+import { choicesIn, type Step, stepsFor, stepsIn } from "../../support/manual/advised-commands.js";
+import { Violation } from "../checks/violation.js";
 import { listed } from "./copies.js";
 import type { Host, Output } from "./host.js";
 import { initialCluster, type Site } from "./site.js";

@@ -1,5 +1,5 @@
 /** What a seed chooses. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 
 /** accidents.ts has what they do. */
 export const accidents = [

@@ -1,7 +1,7 @@
 /** Ends a run that would never end, in any of three ways: events without a pause, one endless event, or an endless wait. */
 import { runInNewContext } from "node:vm";
+import { Violation } from "../checks/violation.js";
 import type { Scheduler } from "../scheduler.js";
-import { Violation } from "../violation.js";
 
 /** Several times what the busiest second has. A process that only yields its turn makes 33,000 events in one. */
 const sliceEvents = 25_000;

@@ -1,5 +1,5 @@
 /** Runs seeds of the life cycle in worker processes. */
-import { forEachSeed, type SeedRange } from "../each-seed.js";
+import { forEachSeed, type SeedRange } from "../workers/each-seed.js";
 import { type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
 import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
 import type { LifecycleResult } from "./simulate-lifecycle.js";

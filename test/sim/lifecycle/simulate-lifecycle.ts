@@ -1,5 +1,5 @@
 /** One run: a cluster starts, has its accidents, and is recovered after each. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { outsidePromises } from "../scheduler.js";
 import { supervised } from "../supervised.js";
 import { Accidents } from "./accidents.js";

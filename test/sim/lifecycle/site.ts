@@ -1,6 +1,6 @@
 /** The hosts that one manifest describes, and their client. */
 import type { QuorateClient } from "../../../src/client/client.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { keyPrefix } from "./copies.js";
 import { Host } from "./host.js";
 import type { Namespace } from "./system/net.js";

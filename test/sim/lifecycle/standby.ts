@@ -1,6 +1,6 @@
 /** The second site, and the check that it drops no write without a trace. */
 import { givenUpFolder } from "../../../src/server/data-dir/diverged-writes-file.js";
-import { Violation } from "../violation.js";
+import { Violation } from "../checks/violation.js";
 import { listed } from "./copies.js";
 import { Site } from "./site.js";
 import { Folder } from "./system/volume.js";

@@ -1,5 +1,5 @@
 /** A worker process for runs of the life cycle. */
-import { serveJobs } from "../job-worker.js";
+import { serveJobs } from "../workers/job-worker.js";
 import type { SelfManagedOptions } from "./options.js";
 import { type LifecycleResult, simulateLifecycle } from "./simulate-lifecycle.js";
 import { Runtime } from "./system/runtime.js";

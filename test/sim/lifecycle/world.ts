@@ -1,8 +1,8 @@
 /** What all hosts of a run share. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
+import { type Violation, violationOf } from "../checks/violation.js";
 import { Scheduler } from "../scheduler.js";
 import { Trace } from "../trace.js";
-import { type Violation, violationOf } from "../violation.js";
 import { Copies } from "./copies.js";
 import type { SelfManagedOptions } from "./options.js";
 import type { Runtime } from "./system/runtime.js";

@@ -1,8 +1,8 @@
 /** The clients of an overloaded cluster. They record what they see, and judge nothing. */
 import { encodeLeaseGrant } from "../../../src/core/apply/lease-requests.js";
-import type { Dice } from "../dice.js";
-import type { MemberProcess } from "../member-process.js";
-import { encodePut } from "../requests.js";
+import type { Dice } from "../../support/dice.js";
+import { encodePut } from "../clients/requests.js";
+import type { MemberProcess } from "../machine/member-process.js";
 import type { Scheduler } from "../scheduler.js";
 import { Connection, type Failure } from "./connection.js";
 

@@ -1,14 +1,14 @@
 /** Three members with slow CPUs and no faults. */
 import type { MemberId } from "../../../src/base/brand.js";
-import { Coverage } from "../coverage.js";
-import { Dice } from "../dice.js";
-import { History } from "../history.js";
-import type { LogBook } from "../log-book.js";
-import { initialMembersOf, Machines } from "../machines.js";
-import type { MemberProcess } from "../member-process.js";
-import { Network } from "../network.js";
+import { Dice } from "../../support/dice.js";
+import { Coverage } from "../checks/coverage.js";
+import { History } from "../checks/history.js";
+import { RaftChecks } from "../checks/raft-checks.js";
+import type { LogBook } from "../machine/log-book.js";
+import { initialMembersOf, Machines } from "../machine/machines.js";
+import type { MemberProcess } from "../machine/member-process.js";
+import { Network } from "../machine/network.js";
 import { optionsOf } from "../options.js";
-import { RaftChecks } from "../raft-checks.js";
 import { Scheduler } from "../scheduler.js";
 import { Trace } from "../trace.js";
 import { type OverloadOptions, slowCpu } from "./options.js";

@@ -2,10 +2,10 @@
 import { isStoreError, StoreError } from "../../../src/base/etcd/errors.js";
 import { type CallContext, RpcStatus } from "../../../src/http2/rpc.js";
 import { MemoryAccount } from "../../../src/memory/budget.js";
-import { patientCall } from "../../support/callers.js";
-import { attempt } from "../clients.js";
-import type { MemberProcess } from "../member-process.js";
-import type { Running } from "../process.js";
+import { patientCall } from "../../support/fakes/callers.js";
+import { attempt } from "../clients/clients.js";
+import type { MemberProcess } from "../machine/member-process.js";
+import type { Running } from "../machine/process.js";
 import type { Scheduler } from "../scheduler.js";
 
 export type Failure = "refused" | "failed" | "late";

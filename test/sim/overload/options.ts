@@ -1,5 +1,5 @@
 /** The options of one flood. */
-import type { CpuCosts } from "../cpu.js";
+import type { CpuCosts } from "../machine/cpu.js";
 import type { Overrides } from "../options.js";
 
 export interface OverloadOptions {

@@ -4,7 +4,7 @@ import { AdmissionQueue } from "../../../src/core/admission/queue.js";
 import type { RaftNode } from "../../../src/core/raft/node.js";
 import type { Proposal } from "../../../src/member/requests/proposal.js";
 import { WritesInFlight } from "../../../src/member/requests/writes-in-flight.js";
-import { type Methods, replaceMethod } from "../replace-method.js";
+import { type Methods, replaceMethod } from "../../support/planted/replace-method.js";
 import { missesOf, simulateOverload } from "./simulate-overload.js";
 
 test("a cluster meets all targets at half its capacity", async () => {

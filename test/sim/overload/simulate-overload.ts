@@ -1,13 +1,13 @@
 /**
  * Patient writers measure the capacity of a cluster, and then an open loop offers a multiple of it. A bystander and lease holders go on
- * meanwhile. It is the flood of cluster-test/overload in virtual time, with the real limits.
+ * meanwhile. It is the flood of cluster-test/scenarios/overload in virtual time, with the real limits.
  */
 
-import { Dice } from "../dice.js";
-import { requestTimeoutMs } from "../process.js";
+import { Dice } from "../../support/dice.js";
+import { Violation } from "../checks/violation.js";
+import { requestTimeoutMs } from "../machine/process.js";
 import { outsidePromises } from "../scheduler.js";
 import { catchingAll } from "../supervised.js";
-import { Violation } from "../violation.js";
 import { connectAll, holdLease, type Write, Writer, type WriterOptions } from "./clients.js";
 import { Cluster } from "./cluster.js";
 import { type OverloadOptions, usualFlood } from "./options.js";

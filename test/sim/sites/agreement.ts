@@ -8,9 +8,9 @@ import { LongEntry } from "../../../src/core/apply/applier.js";
 import { decodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
-import type { History } from "../history.js";
-import type { ProcessDeps } from "../member-process.js";
-import type { Process } from "../process.js";
+import type { History } from "../checks/history.js";
+import type { ProcessDeps } from "../machine/member-process.js";
+import type { Process } from "../machine/process.js";
 import type { Origins } from "./origins.js";
 
 export class Agreement {

@@ -7,7 +7,7 @@ import type { QuorateClient } from "../../../src/client/client.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import { compare, del, get, put } from "../../../src/client/services/operation.js";
 import type { TxnResponse } from "../../../src/gen/etcdserver.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import type { Chronicle } from "./chronicle.js";
 import { ClientMemory, changedPrefix } from "./client-memory.js";
 import type { Findings } from "./findings.js";

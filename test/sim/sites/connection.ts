@@ -12,8 +12,8 @@ import type { EndpointCallOptions } from "../../../src/client/options.js";
 import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { type RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
-import type { MemberProcess } from "../member-process.js";
-import { StreamCall } from "../stream-call.js";
+import { StreamCall } from "../clients/stream-call.js";
+import type { MemberProcess } from "../machine/member-process.js";
 import type { Seat, Wires } from "./wires.js";
 
 /** Longest time to connect, as in clientLimits. */

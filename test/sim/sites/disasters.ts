@@ -3,7 +3,7 @@
  * direction. Each begins and ends with a primary and its standby. In between, the members suffer no other faults, so that the checks
  * (fence-checks.ts) can have time limits.
  */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import type { ProgramDeps } from "./clients.js";
 import type { Commands } from "./commands.js";
 import { unanswered } from "./connection.js";

@@ -1,7 +1,7 @@
 /** Whether all members of both clusters have the same keys, and if not, where they differ first. */
 import { utf8Text } from "../../../src/base/bytes.js";
 import { storedKeyBytes } from "../../../src/core/mvcc/key-value.js";
-import type { MemberProcess } from "../member-process.js";
+import type { MemberProcess } from "../machine/member-process.js";
 import type { World } from "./world.js";
 
 interface MemberHash {

@@ -2,8 +2,9 @@
  * The promises of a second site, by name. A run continues after one of them was broken, because the others may hold. So a run says
  * for each promise whether it held, and where it was broken first.
  */
+
+import { Violation } from "../checks/violation.js";
 import type { Trace } from "../trace.js";
-import { Violation } from "../violation.js";
 
 export const promises = {
   "one value": "no revision has two values in the eyes of one client",

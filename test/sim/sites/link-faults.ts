@@ -1,5 +1,5 @@
 /** Cuts, slows and heals the link, blocks one direction, and breaks its connections, as the seed says. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { oneWayKinds } from "./link.js";
 import { linkFaults, type SiteFault, type SitesOptions } from "./options.js";
 import type { World } from "./world.js";

@@ -22,11 +22,11 @@ import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { standbyInstance } from "../../../src/replication/standby/extension.js";
 import type { StandbyPorts } from "../../../src/replication/standby/ports.js";
 import type { MemberExtensionContext } from "../../../src/server/extension.js";
-import { testMemory } from "../../support/test-memory.js";
-import { Dice } from "../dice.js";
-import type { MemberProcess } from "../member-process.js";
-import { electionTicks, heartbeatMs } from "../process.js";
-import type { AnyStream } from "../services.js";
+import { Dice } from "../../support/dice.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import type { MemberProcess } from "../machine/member-process.js";
+import { electionTicks, heartbeatMs } from "../machine/process.js";
+import type { AnyStream } from "../machine/services.js";
 import type { Trace } from "../trace.js";
 
 export interface MemberServerDeps {

@@ -5,7 +5,7 @@ import { QuorateClientError } from "../../../src/client/errors.js";
 import type { RangeResponse } from "../../../src/gen/etcdserver.js";
 import type { StandbyStatusResponse, StoreHistory } from "../../../src/gen/quorate.js";
 import { TimelineVerdict } from "../../../src/gen/timeline.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SiteName } from "./link.js";

@@ -6,7 +6,7 @@
 
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedCluster } from "./cluster.js";
 import type { Commands, Outcome } from "./commands.js";

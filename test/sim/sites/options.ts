@@ -1,5 +1,5 @@
 /** The options of a run with two sites. The seed chooses all of them, unless the caller overrides some. They can be sent as JSON. */
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { type Fault, optionsOf, type SimOptions } from "../options.js";
 import type { SiteName } from "./link.js";
 import type { PlantedSiteBug } from "./planted-bugs.js";

@@ -5,7 +5,7 @@ import { ownServer } from "../../../src/core/auth/caller.js";
 import { revisionKey } from "../../../src/core/member/replicated-state.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
 import { writeStep } from "../../../src/replication/standby/steps.js";
-import type { MemberProcess } from "../member-process.js";
+import type { MemberProcess } from "../machine/member-process.js";
 import { fenceBugs } from "./planted-fence-bugs.js";
 
 const memberBugs = [

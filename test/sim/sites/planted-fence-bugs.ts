@@ -5,7 +5,7 @@ import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Probe } from "../../../src/replication/standby/probe.js";
 import { Replicator } from "../../../src/replication/standby/replicator.js";
 import { Risks } from "../../../src/replication/standby/risks.js";
-import { type Methods, replaceMethod, replaceValue } from "../replace-method.js";
+import { type Methods, replaceMethod, replaceValue } from "../../support/planted/replace-method.js";
 
 const hourMs = 3_600_000;
 

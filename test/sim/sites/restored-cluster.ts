@@ -9,10 +9,10 @@ import { restoreStore, startTimeline } from "../../../src/storage/etcd/restore-s
 import type { OrderedStore } from "../../../src/storage/leveldb/level/ordered-store.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
-import { deps as storeDeps, options as storeOptions } from "../../storage/leveldb/fixture.js";
-import { logMetadataOf } from "../member-process.js";
-import type { Machine } from "../process.js";
-import { SimulatedLog } from "../simulated-log.js";
+import { deps as storeDeps, options as storeOptions } from "../../support/store-fixture.js";
+import { logMetadataOf } from "../machine/member-process.js";
+import type { Machine } from "../machine/process.js";
+import { SimulatedLog } from "../machine/simulated-log.js";
 import type { SimulatedCluster } from "./cluster.js";
 import type { World } from "./world.js";
 

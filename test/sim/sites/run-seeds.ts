@@ -1,5 +1,5 @@
 /** Runs many seeds with two sites, and sums up which promises they broke. */
-import { forEachSeed, type SeedRange } from "../each-seed.js";
+import { forEachSeed, type SeedRange } from "../workers/each-seed.js";
 import type { Promised } from "./findings.js";
 import type { SitesOverrides } from "./options.js";
 import type { SitesJob, SitesOutcome } from "./worker.js";

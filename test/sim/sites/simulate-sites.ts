@@ -1,9 +1,9 @@
 /** One run with two sites, from one seed: two clusters, their link, programs that use both, and an operator. */
 
-import type { Coverage } from "../coverage.js";
+import type { Coverage } from "../checks/coverage.js";
+import type { Violation } from "../checks/violation.js";
 import { outsidePromises } from "../scheduler.js";
 import { supervised } from "../supervised.js";
-import type { Violation } from "../violation.js";
 import { Chronicle } from "./chronicle.js";
 import { Program, type ProgramDeps } from "./clients.js";
 import { SitesEnding } from "./ending.js";

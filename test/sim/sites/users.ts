@@ -1,7 +1,7 @@
 /** An administrator who enables authentication, and then adds and deletes users at the primary. Every caller has root's certificate. */
 import type { QuorateClient } from "../../../src/client/client.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import type { ProgramDeps } from "./clients.js";
 import type { Operator } from "./operator.js";
 

@@ -12,7 +12,7 @@ import { clientMethod } from "../../../src/client/connection/method.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { Event_EventType } from "../../../src/gen/kv.js";
-import { Dice } from "../dice.js";
+import { Dice } from "../../support/dice.js";
 import { ClientMemory } from "./client-memory.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedConnection } from "./connection.js";

@@ -1,9 +1,9 @@
 /** Where calls travel: within a site, or over the link. Notices that a connection is broken, at both of its ends. */
 import { utf8Bytes } from "../../../src/base/bytes.js";
-import type { MemberProcess } from "../member-process.js";
+import type { Route, StreamCall } from "../clients/stream-call.js";
+import type { MemberProcess } from "../machine/member-process.js";
+import type { AnyStream } from "../machine/services.js";
 import type { Scheduler } from "../scheduler.js";
-import type { AnyStream } from "../services.js";
-import type { Route, StreamCall } from "../stream-call.js";
 import type { Trace } from "../trace.js";
 import type { AnySite, Link, OneWay } from "./link.js";
 import type { MemberServer } from "./member-server.js";

@@ -1,5 +1,5 @@
 /** A worker process for runs with two sites. */
-import { serveJobs } from "../job-worker.js";
+import { serveJobs } from "../workers/job-worker.js";
 import type { Promised } from "./findings.js";
 import { type SitesOverrides, sitesOptionsOf } from "./options.js";
 import { simulateSites } from "./simulate-sites.js";

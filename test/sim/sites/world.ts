@@ -1,12 +1,12 @@
 /** Two clusters, A and B, the link between them, and their clients. All of it runs on one thread, in the order that a seed gives. */
 import { QuorateClient } from "../../../src/client/client.js";
-import { Coverage } from "../coverage.js";
-import { Dice } from "../dice.js";
-import { MemberProcess } from "../member-process.js";
+import { Dice } from "../../support/dice.js";
+import { Coverage } from "../checks/coverage.js";
+import { type Violation, violationOf } from "../checks/violation.js";
+import { MemberProcess } from "../machine/member-process.js";
 import type { SimOptions } from "../options.js";
 import { type Owner, Scheduler } from "../scheduler.js";
 import { Trace } from "../trace.js";
-import { type Violation, violationOf } from "../violation.js";
 import { type ClusterDeps, SimulatedCluster, startMs } from "./cluster.js";
 import { SimulatedConnection } from "./connection.js";
 import { type AnySite, Link, type SiteName } from "./link.js";

@@ -1,5 +1,5 @@
 ------------------------------ MODULE Tracequorate ------------------------------
-\* Validates traces of Quorate's simulator (test/sim/spec-trace.ts) against etcd-raft's specification, etcdraft.tla, which is
+\* Validates traces of Quorate's simulator (test/sim/tla/spec-trace.ts) against etcd-raft's specification, etcdraft.tla, which is
 \* used unchanged. Every event must be a step of that specification, with these exceptions, which are permitted differences:
 \*  - HandOut, Persist, Answer instead of Ready: entries leave before the leader's own write is durable, and several writes are
 \*    under way (asynchronous storage writes). Votes, acknowledgements and requests for votes wait for the disk; rejections do not.

@@ -9,7 +9,7 @@ import { decrypt, encrypt } from "../../../src/storage/backups/encryption/codec.
 import { BackupKeyError } from "../../../src/storage/backups/encryption/key-error.js";
 import { readIdentities, readRecipients } from "../../../src/storage/backups/encryption/key-files.js";
 import { backupThread } from "../../../src/storage/backups/thread/backup-thread.js";
-import { makeAgeKey } from "../../support/age-keys.js";
+import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 const directory = await makeTempDir("encryption");

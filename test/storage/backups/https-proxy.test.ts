@@ -9,10 +9,10 @@ import { dirname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { bypassesProxy, proxyAgent } from "../../../src/storage/backups/s3/https-proxy.js";
-import { makeAuthority } from "../../support/certificates.js";
-import { describeInOwnNetwork } from "../../support/own-network.js";
-import { type Handler, s3Error, startS3Proxy } from "../../support/s3-proxy.js";
-import { withoutSharedFiles } from "../../support/s3-servers.js";
+import { makeAuthority } from "../../support/certificates/certificates.js";
+import { describeInOwnNetwork } from "../../support/network/own-network.js";
+import { type Handler, s3Error, startS3Proxy } from "../../support/network/s3-proxy.js";
+import { withoutSharedFiles } from "../../support/network/s3-servers.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { openWith, put } from "./s3-objects.js";
 

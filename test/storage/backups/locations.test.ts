@@ -5,7 +5,7 @@ import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { isMistyped } from "../../../src/storage/backups/object-store.js";
 import { openArchive } from "../../../src/storage/backups/open-archive.js";
 import { largeDisk } from "../../../src/storage/backups/thread/large-disk.js";
-import { makeAgeKey } from "../../support/age-keys.js";
+import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 test("a mistyped URL is told from a directory", () => {

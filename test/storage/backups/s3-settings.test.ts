@@ -1,21 +1,21 @@
 /** Credentials, endpoints and CAs. STS and the metadata services are mocks on loopback, before a bucket that needs no signature. */
-import "../../support/own-modules.js";
+import "../../support/vitest/own-modules.js";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { makeCertificates } from "../../support/certificates.js";
-import { describeInOwnNetwork } from "../../support/own-network.js";
+import { makeCertificates } from "../../support/certificates/certificates.js";
+import { describeInOwnNetwork } from "../../support/network/own-network.js";
 import {
   type Handler,
   type S3Proxy,
   type SeenRequest,
   s3Error,
   startS3Proxy,
-} from "../../support/s3-proxy.js";
-import { type S3Server, s3Keys, startMinio, withoutSharedFiles } from "../../support/s3-servers.js";
+} from "../../support/network/s3-proxy.js";
+import { type S3Server, s3Keys, startMinio, withoutSharedFiles } from "../../support/network/s3-servers.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
-import { condaTool } from "../../tools/conda.js";
+import { condaTool } from "../../support/tools/conda.js";
 import { expectObject, openWith, put, threeParts } from "./s3-objects.js";
 
 let directory: TempDir;

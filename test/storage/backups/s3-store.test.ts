@@ -5,16 +5,16 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import type { ObjectStore } from "../../../src/storage/backups/object-store.js";
 import { openS3Store } from "../../../src/storage/backups/s3/s3-store.js";
 import { BackupThread } from "../../../src/storage/backups/thread/backup-thread.js";
-import { describeInOwnNetwork } from "../../support/own-network.js";
+import { describeInOwnNetwork } from "../../support/network/own-network.js";
 import {
   type Handler,
   type S3Proxy,
   type SeenRequest,
   s3Error,
   startS3Proxy,
-} from "../../support/s3-proxy.js";
-import { type S3Server, startMinio, startSeaweed } from "../../support/s3-servers.js";
-import { condaTool } from "../../tools/conda.js";
+} from "../../support/network/s3-proxy.js";
+import { type S3Server, startMinio, startSeaweed } from "../../support/network/s3-servers.js";
+import { condaTool } from "../../support/tools/conda.js";
 import { expectObject, namesIn, partBytes, put, small, threeParts } from "./s3-objects.js";
 
 let server: S3Server;

@@ -6,12 +6,12 @@ import { describe, expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { pageBytes, pageKinds } from "../../../src/storage/etcd/bbolt/format.js";
 import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
-import { leaveOut } from "../../support/leave-out.js";
 import { run } from "../../support/made-once.js";
-import { runs } from "../../support/runs.js";
-import { findProgram } from "../../support/server-binary.js";
+import { findProgram } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { goTool } from "../../tools/go-tools.js";
+import { goTool } from "../../support/tools/go-tools.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
+import { runs } from "../../support/vitest/runs.js";
 import { type Buckets, type Pairs, readDatabase, writeDatabase } from "./database-file.js";
 
 /** A long key leaves room for a few elements in a page, so that few pairs make a tree of many levels. */

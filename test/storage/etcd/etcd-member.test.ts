@@ -10,12 +10,12 @@ import { decodeMemberJson, encodeUint64 } from "../../../src/storage/etcd/etcd-s
 import { receiveEtcdSnapshot } from "../../../src/storage/etcd/receive-etcd-snapshot.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { positionOf } from "../../../src/storage/etcd/snapshot-position.js";
-import { startCluster } from "../../support/cluster.js";
-import { leaveOut } from "../../support/leave-out.js";
 import { run } from "../../support/made-once.js";
-import { findProgram } from "../../support/server-binary.js";
-import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../tools/go-tools.js";
-import { deps, openIn, withDirectory } from "../leveldb/fixture.js";
+import { startCluster } from "../../support/processes/cluster.js";
+import { findProgram } from "../../support/processes/server-binary.js";
+import { deps, openIn, withDirectory } from "../../support/store-fixture.js";
+import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../support/tools/go-tools.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 import { fileBytes, readDatabase } from "./database-file.js";
 import { addUsers, fill } from "./moved-content.js";
 

@@ -2,12 +2,12 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
-import { run } from "../../cli/fake-host.js";
-import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/cluster.js";
-import { leaveOut } from "../../support/leave-out.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { run as runProgram } from "../../support/made-once.js";
-import { etcdBinary, findProgram, requireOurBinary } from "../../support/server-binary.js";
-import { goTool, pinnedEtcdBinary } from "../../tools/go-tools.js";
+import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { etcdBinary, findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
+import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 import { addUsers, contentOf, expectUsers, fill, root } from "./moved-content.js";
 
 async function succeed(...args: readonly string[]): Promise<string> {

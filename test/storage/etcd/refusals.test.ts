@@ -8,7 +8,7 @@ import { revisionKeyMemory, writeRevisionKey } from "../../../src/core/mvcc/revi
 import { prepareDataDir } from "../../../src/server/data-dir/data-dir.js";
 import { restoreMember } from "../../../src/server/data-dir/restore-member.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
-import { run } from "../../cli/fake-host.js";
+import { run } from "../../support/fakes/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { type Buckets, writeDatabase } from "./database-file.js";
 

@@ -7,7 +7,7 @@ import { encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
 import { encodeUint64 } from "../../../src/storage/etcd/etcd-schema.js";
 import { receiveEtcdSnapshot } from "../../../src/storage/etcd/receive-etcd-snapshot.js";
-import { deps, withDirectory } from "../leveldb/fixture.js";
+import { deps, withDirectory } from "../../support/store-fixture.js";
 import { writeDatabase } from "./database-file.js";
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");

@@ -22,11 +22,11 @@ import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
 import { openSnapshot } from "../../../src/storage/etcd/snapshot.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { openOn } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { openOn } from "../leveldb/fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { runs } from "../../support/vitest/runs.js";
 import { fileBytes } from "./database-file.js";
 
 interface Write {

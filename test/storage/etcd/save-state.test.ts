@@ -6,8 +6,8 @@ import { emptyBytes } from "../../../src/base/bytes.js";
 import { authRecords } from "../../../src/core/auth/records.js";
 import { decodeLease, encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { pairOfState } from "../../../src/storage/etcd/save-state.js";
-import { projectFiles } from "../../project-files.mjs";
-import { repositoryRoot } from "../../support/server-binary.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { projectFiles } from "../../support/project-files.mjs";
 
 /** The names that sources give to state records: `export const leasePrefix = "lease/"`. */
 function declaredKeys(): readonly string[] {

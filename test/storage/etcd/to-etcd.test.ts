@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
-import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/cluster.js";
-import { leaveOut } from "../../support/leave-out.js";
 import { run } from "../../support/made-once.js";
-import { findProgram, requireOurBinary } from "../../support/server-binary.js";
-import { goTool, pinnedEtcdBinary } from "../../tools/go-tools.js";
+import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
+import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
+import { leaveOut } from "../../support/vitest/leave-out.js";
 import { addUsers, contentOf, expectUsers, fill, root } from "./moved-content.js";
 
 const title = "etcdctl saves it, etcdutl accepts and restores it, and etcd goes on from it";

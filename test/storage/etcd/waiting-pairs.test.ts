@@ -4,7 +4,7 @@ import { finish } from "../../../src/base/async/steps.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import type { BucketPair } from "../../../src/storage/etcd/save-state.js";
 import { WaitingPairs } from "../../../src/storage/etcd/waiting-pairs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
 
 const shown = ({ key, value }: BucketPair): string => [key, value].map((bytes) => `${bytes}`).join("=");
 

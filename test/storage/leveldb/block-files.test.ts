@@ -6,10 +6,10 @@ import { RefusalError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/blocks/block-directory.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { bytesOf, fill, openIn, openOn, reclaimAll, withDirectory } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { bytesOf, fill, openIn, openOn, reclaimAll, withDirectory } from "./fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 afterEach(restoreLimits);
 

@@ -7,9 +7,9 @@ import { RevisionHash } from "../../../src/core/mvcc/compaction-hash.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { bytesOf, fill, openOn } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { bytesOf, fill, openOn } from "./fixture.js";
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));

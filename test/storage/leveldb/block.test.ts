@@ -12,8 +12,8 @@ import {
 import { packBlocks, trailingBlocksToJoin } from "../../../src/storage/leveldb/blocks/block-packer.js";
 import { decodeBlockKey, encodeBlockKey } from "../../../src/storage/leveldb/keys.js";
 import { columnsOf, subMax } from "../../../src/storage/leveldb/pending/revision-columns.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const record = fc.record({
   main: fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })),

@@ -3,13 +3,13 @@ import fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { CompactionHash } from "../../../src/core/mvcc/compaction-hash.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import { del, MemoryLeases, put } from "../../core/mvcc/fakes.js";
-import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { del, MemoryLeases, put } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { openOn } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { openOn } from "./fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { runs } from "../../support/vitest/runs.js";
 
 afterEach(restoreLimits);
 

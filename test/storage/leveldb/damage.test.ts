@@ -4,10 +4,10 @@ import { describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import type { StoreOperation } from "../../../src/storage/leveldb/level/ordered-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { bytesOf, fill, openOn } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { bytesOf, fill, openOn } from "./fixture.js";
+import { runs } from "../../support/vitest/runs.js";
 
 async function filled(): Promise<MemoryOrderedStore> {
   const ordered = new MemoryOrderedStore();

@@ -14,12 +14,12 @@ import { storedKey } from "../../../src/core/mvcc/key-value.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
 import { restoreKeys } from "../../../src/member/start/restore-state.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { del, MemoryLeases, put, range } from "../../core/mvcc/fakes.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { del, MemoryLeases, put, range } from "../../support/fakes/mvcc.js";
+import { deps, openOn, reclaimAll } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { deps, openOn, reclaimAll } from "./fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
+import { runs } from "../../support/vitest/runs.js";
 
 afterEach(restoreLimits);
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { poolThreads } from "../../../src/base/async/thread-pool.js";
 import { limits } from "../../../src/base/limits.js";
 import { FileReads } from "../../../src/storage/leveldb/reads/file-reads.js";
-import { withDirectory } from "./fixture.js";
+import { withDirectory } from "../../support/store-fixture.js";
 
 const content = randomBytes(500_000);
 

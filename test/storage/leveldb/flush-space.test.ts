@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { allTombstoneBytes } from "../../../src/core/mvcc/tombstone-bytes.js";
-import { del, MemoryLeases, put } from "../../core/mvcc/fakes.js";
-import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
-import { openIn, withDirectory } from "./fixture.js";
+import { del, MemoryLeases, put } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { openIn, withDirectory } from "../../support/store-fixture.js";
 
 function fileBytes(directory: string): number {
   const files = readdirSync(directory, { recursive: true, encoding: "utf8" });

@@ -3,10 +3,10 @@ import { afterEach, expect, test, vi } from "vitest";
 import type { RevisionId } from "../../../src/core/mvcc/contract.js";
 import { ampleRoom, type DiskHeadroom } from "../../../src/core/ports/disk-headroom.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { deps, fill, options, reclaimAll } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { deps, fill, options, reclaimAll } from "./fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 const last = 1_201;
 const fileBytes = 1_000_000;

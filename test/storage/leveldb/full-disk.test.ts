@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
-import { planCluster } from "../../support/cluster.js";
-import { isLeftOut } from "../../support/leave-out.js";
-import { fillDisk, mountRefusal, SmallDisks } from "../../support/small-disks.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { planCluster } from "../../support/processes/cluster.js";
+import { fillDisk, mountRefusal, SmallDisks } from "../../support/processes/small-disks.js";
+import { isLeftOut } from "../../support/vitest/leave-out.js";
 
 const refusal = await mountRefusal();
 

@@ -6,9 +6,9 @@ import { DamageError, isStoreError, RefusalError } from "../../../src/base/etcd/
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import { openInstalledStore } from "../../../src/storage/leveldb/open-revision-store.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { bytesOf, deps, fill, openIn, options, withDirectory } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, deps, fill, openIn, options, withDirectory } from "./fixture.js";
 
 /** The files of the active database whose name ends with `ending`, in order. */
 async function databaseFiles(directory: string, ending: string): Promise<string[]> {

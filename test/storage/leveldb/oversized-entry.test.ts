@@ -4,11 +4,11 @@ import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
-import { del, freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
-import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { testMemory } from "../../support/test-memory.js";
-import { openIn, withDirectory } from "./fixture.js";
+import { del, freshStore, MemoryLeases, put } from "../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { openIn, withDirectory } from "../../support/store-fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 const kib = 1024;
 

@@ -6,8 +6,8 @@ import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { packBlocks } from "../../../src/storage/leveldb/blocks/block-packer.js";
 import { PendingUnits } from "../../../src/storage/leveldb/pending/pending-units.js";
 import { RevisionColumns } from "../../../src/storage/leveldb/pending/revision-columns.js";
-import { runs } from "../../support/runs.js";
-import { testMemory } from "../../support/test-memory.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { runs } from "../../support/vitest/runs.js";
 
 const sizes = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom(0, 1, 300, 5_000) },

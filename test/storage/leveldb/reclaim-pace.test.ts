@@ -3,9 +3,9 @@ import { afterEach, expect, test, vi } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { deps, fill, options } from "./fixture.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { deps, fill, options } from "../../support/store-fixture.js";
+import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 
 afterEach(restoreLimits);
 

@@ -10,9 +10,9 @@ import { DamageError, isStoreError, RefusalError } from "../../../src/base/etcd/
 import { openFailure, useFailure } from "../../../src/storage/leveldb/level/level-failure.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import { ContentSummary, decodeMark, encodeMark } from "../../../src/storage/leveldb/mark.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { testMemory } from "../../support/test-memory.js";
-import { fill, openIn, withDirectory } from "./fixture.js";
 
 const count = 200;
 

@@ -9,11 +9,11 @@ import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level/level-store.js";
 import type { OrderedStore } from "../../../src/storage/leveldb/level/ordered-store.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { bytesOf, openOn, reclaimAll, withDirectory } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, openOn, reclaimAll, withDirectory } from "./fixture.js";
+import { runs } from "../../support/vitest/runs.js";
 
 type Step =
   | {

@@ -5,10 +5,10 @@ import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { bytesOf, deps, fill, openOn, options, reclaimAll } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, deps, fill, openOn, options, reclaimAll } from "./fixture.js";
 
 const blockCount = (ordered: MemoryOrderedStore) => ordered.count(recordKinds.block);
 

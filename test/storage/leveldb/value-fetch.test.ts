@@ -6,9 +6,9 @@ import { limits } from "../../../src/base/limits.js";
 import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import type { Fetch, FetchPurpose } from "../../../src/core/mvcc/contract.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, fill, openOn } from "./fixture.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { bytesOf, fill, openOn } from "../../support/store-fixture.js";
 
 const usual = { ...limits };
 afterEach(() => void Object.assign(limits, usual));

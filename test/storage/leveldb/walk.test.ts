@@ -7,8 +7,8 @@ import { equalBytes } from "../../../src/base/bytes.js";
 import type { WatchedWrite } from "../../../src/core/mvcc/watch/event-batch.js";
 import { writeOf } from "../../../src/core/mvcc/watch/long-events.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { bytesOf, fill, openOn } from "./fixture.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { bytesOf, fill, openOn } from "../../support/store-fixture.js";
 
 function walked(
   store: LevelRevisionStore,

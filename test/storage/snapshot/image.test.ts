@@ -8,11 +8,11 @@ import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { PartialSnapshots } from "../../../src/storage/snapshot/partial-snapshots.js";
 import { receiveSnapshot } from "../../../src/storage/snapshot/receive-snapshot.js";
-import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
-import { runs } from "../../support/runs.js";
+import { MemoryOrderedStore } from "../../support/fakes/memory-ordered-store.js";
+import { testMemory } from "../../support/fakes/test-memory.js";
+import { bytesOf, fill, openIn, openOn, withDirectory } from "../../support/store-fixture.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, fill, openIn, openOn, withDirectory } from "../leveldb/fixture.js";
+import { runs } from "../../support/vitest/runs.js";
 
 async function imageOf(store: LevelRevisionStore): Promise<Buffer> {
   const snapshot = await store.openSnapshot();

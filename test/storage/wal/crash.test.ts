@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import type { LogAppend } from "../../../src/core/ports/durable-log.js";
 import { readFrame } from "../../../src/storage/wal/record.js";
-import { runs } from "../../support/runs.js";
+import { runs } from "../../support/vitest/runs.js";
 import { contents, entry, type Image, MemoryLog, replay } from "./memory-log.js";
 
 const sector = 512;

@@ -5,7 +5,7 @@ import type {
   RecordedEvent,
   RecordedPair,
   RecordedWatch,
-} from "../../../../cluster-test/watch-checker.js";
+} from "../../../../cluster-test/checkers/watch-checker.js";
 import type { Revision } from "../../../../src/base/brand.js";
 import { bytesToLatin1, concatBytes, latin1ToBytes } from "../../../../src/base/bytes.js";
 import type { RevisionHistory, RevisionRecord } from "../../../../src/core/mvcc/contract.js";
@@ -19,9 +19,9 @@ import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchStream } from "../../../../src/core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../../../src/gen/etcdserver.js";
 import { Event_EventType, type KeyValue } from "../../../../src/gen/kv.js";
-import { testMemory } from "../../../support/test-memory.js";
-import { MemoryLeases, MemoryLog, sliceOf } from "../fakes.js";
-import { StoreAtOnce } from "../store-at-once.js";
+import { MemoryLeases, MemoryLog, sliceOf } from "../../../support/fakes/mvcc.js";
+import { StoreAtOnce } from "../../../support/fakes/store-at-once.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
 
 /** A revision log that supports `walk`. */
 export class WalkedLog extends MemoryLog implements RevisionHistory {

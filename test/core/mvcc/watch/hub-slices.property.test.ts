@@ -2,10 +2,10 @@
  * Like hub.property.test.ts, with limits so small that every batch is cut and every step ends before its work
  * is done.
  */
-import "../../../support/own-modules.js";
+import "../../../support/vitest/own-modules.js";
 import fc from "fast-check";
 import { test, vi } from "vitest";
-import { runs } from "../../../support/runs.js";
+import { runs } from "../../../support/vitest/runs.js";
 import { watchesStayCorrect } from "./random-runs.js";
 
 vi.mock("../../../../src/base/limits.js", async (original) => {

@@ -1,7 +1,7 @@
 /** If this test fails, caches that clients build from watches differ from the store forever. */
 import fc from "fast-check";
 import { test } from "vitest";
-import { runs } from "../../../support/runs.js";
+import { runs } from "../../../support/vitest/runs.js";
 import { watchesStayCorrect } from "./random-runs.js";
 
 // Known bug (watches): Events repeated, out of order or from the past.

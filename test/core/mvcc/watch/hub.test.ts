@@ -1,13 +1,13 @@
 /** Scenarios for the watch hub. Most of them are bugs that watches of other stores have had. */
 
 import { describe, expect, test, vi } from "vitest";
-import { checkWatches } from "../../../../cluster-test/watch-checker.js";
+import { checkWatches } from "../../../../cluster-test/checkers/watch-checker.js";
 import { finish } from "../../../../src/base/async/steps.js";
 import { limits } from "../../../../src/base/limits.js";
 import { noWatchId } from "../../../../src/core/mvcc/watch/watch.js";
 import { WatchIndex } from "../../../../src/core/mvcc/watch/watch-index.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
-import { del, put, txn } from "../fakes.js";
+import { del, put, txn } from "../../../support/fakes/mvcc.js";
 import { eventText, recordedWatch, WatchBench, watchCreate } from "./fixture.js";
 
 function putAll(bench: WatchBench, ...keys: readonly string[]): void {

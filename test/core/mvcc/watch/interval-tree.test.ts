@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { IntervalTree } from "../../../../src/core/mvcc/watch/interval-tree.js";
-import { runs } from "../../../support/runs.js";
+import { runs } from "../../../support/vitest/runs.js";
 
 const text = fc.string({ unit: fc.constantFrom("a", "b", "c", "\xff"), minLength: 1, maxLength: 3 });
 const interval = fc.tuple(text, fc.option(text, { nil: undefined }));

@@ -1,8 +1,8 @@
 /** If this fails, a watch that once lags behind a busy store falls further behind for ever, or its catch-up delays the writes. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { roundsPerStepMax } from "../../../../src/core/mvcc/watch/catch-up.js";
-import { changeLimits, restoreLimits } from "../../../support/changed-limits.js";
-import { put } from "../fakes.js";
+import { put } from "../../../support/fakes/mvcc.js";
+import { changeLimits, restoreLimits } from "../../../support/vitest/changed-limits.js";
 import { WatchBench } from "./fixture.js";
 
 const sliceKeys = 4;

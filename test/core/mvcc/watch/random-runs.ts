@@ -1,11 +1,11 @@
 /** Random sequences of writes, compactions, snapshots and clients that stop reading, with the checks that must hold. */
 import fc from "fast-check";
 import { expect } from "vitest";
-import { checkWatches, type RecordedWatch } from "../../../../cluster-test/watch-checker.js";
+import { checkWatches, type RecordedWatch } from "../../../../cluster-test/checkers/watch-checker.js";
 import { finish } from "../../../../src/base/async/steps.js";
 import type { WatchCreate } from "../../../../src/core/mvcc/watch/watch.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
-import { del, put, txn } from "../fakes.js";
+import { del, put, txn } from "../../../support/fakes/mvcc.js";
 import { type FakeClient, recordedWatch, WatchBench, watchCreate } from "./fixture.js";
 
 const keys = ["a", "b", "ba", "c", "d"] as const;

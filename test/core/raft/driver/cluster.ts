@@ -14,7 +14,7 @@ import { isLocalTarget } from "../../../../src/core/raft/message.js";
 import type { RaftConfig, StepOutcome } from "../../../../src/core/raft/node.js";
 import { RaftNode } from "../../../../src/core/raft/node.js";
 import type { Entry, HardState, Snapshot } from "../../../../src/core/raft/types.js";
-import { testMemory } from "../../../support/test-memory.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
 import { etcdShares } from "../etcd-shares.js";
 import { SyncStorage, workOf } from "../storage-work.js";
 import { ScriptError } from "./confchange.js";

@@ -4,7 +4,7 @@ import type { AlarmRecord } from "../../../../src/core/apply/alarms.js";
 import type { MemberRecord } from "../../../../src/core/membership/member-record.js";
 import type { Member, MemberStatus } from "../../../../src/member/contract.js";
 import { Waiter } from "../../../../src/member/requests/waiters.js";
-import { oneCluster, openGate } from "../../../support/one-cluster.js";
+import { oneCluster, openGate } from "../../../support/fakes/one-cluster.js";
 
 /** The state that a member shows to probes. Tests change it between requests. */
 export interface MemberState {

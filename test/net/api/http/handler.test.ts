@@ -14,7 +14,7 @@ import {
   createMetricsHandler,
   type HttpOptions,
 } from "../../../../src/net/api/http/handler.js";
-import { startServer } from "../../../http2/support.js";
+import { startServer } from "../../../support/network/grpc-server.js";
 import { fakeMember, healthyState, type MemberState, timeout } from "./fake-member.js";
 
 interface Answer {

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { AssertionError } from "../../../../src/base/assert.js";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
-import { everyMetric } from "../../../support/extension-context.js";
+import { everyMetric } from "../../../support/fakes/extension-context.js";
 
 function linesOf(registry: MetricRegistry, start: string): readonly string[] {
   return registry

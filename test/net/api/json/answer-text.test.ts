@@ -7,7 +7,7 @@ import { RangeResponse } from "../../../../src/gen/etcdserver.js";
 import { KeyValue } from "../../../../src/gen/kv.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
-import { testMemory } from "../../../support/test-memory.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 import { sample } from "./sample.js";
 

@@ -1,5 +1,5 @@
 /** Long JSON requests at a member whose memory is full. If this fails, their conversion can exhaust its container. */
-import "../../../support/own-modules.js";
+import "../../../support/vitest/own-modules.js";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { Readable } from "node:stream";

@@ -22,8 +22,8 @@ import {
 } from "../../../../src/http2/rpc.js";
 import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
-import { jsonLines, openPost, postJson } from "../../../support/http-post.js";
-import { testMemory } from "../../../support/test-memory.js";
+import { jsonLines, openPost, postJson } from "../../../support/clients/http-post.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 
 const receiveBytesMax = 100;

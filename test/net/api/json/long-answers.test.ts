@@ -13,10 +13,10 @@ import { type ErrorMapper, type RpcMethod, RpcStatus, StatusCode } from "../../.
 import type { HttpResponse } from "../../../../src/http2/server/server-contract.js";
 import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { TextSender } from "../../../../src/net/api/json/text-sender.js";
-import { serviceOptions, startServer, type TestServer } from "../../../http2/support.js";
-import { httpChunks, jsonLines, openPost, postJson } from "../../../support/http-post.js";
-import { testMemory } from "../../../support/test-memory.js";
-import { TestWebSocket } from "../../../support/web-socket.js";
+import { httpChunks, jsonLines, openPost, postJson } from "../../../support/clients/http-post.js";
+import { TestWebSocket } from "../../../support/clients/web-socket.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
+import { serviceOptions, startServer, type TestServer } from "../../../support/network/grpc-server.js";
 import { everyJsonPath } from "../every-method.js";
 
 const pairCount = 20;

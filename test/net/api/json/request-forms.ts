@@ -1,6 +1,6 @@
 /**
  * How requests may be written in JSON. Go's protojson makes these rules, so etcd is their reference: the unit test and
- * test/compat/json.test.ts share this table.
+ * test/interop/json.test.ts share this table.
  */
 
 /** Each request is written in an unusual form, then in the usual one with the same meaning. */

@@ -18,8 +18,8 @@ import { finish } from "../../../../src/base/async/steps.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readMessage } from "../../../../src/net/api/json/read-message.js";
+import { testMemory } from "../../../support/fakes/test-memory.js";
 import { schema } from "../../../support/schema.js";
-import { testMemory } from "../../../support/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 import { sample } from "./sample.js";
 

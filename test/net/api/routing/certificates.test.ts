@@ -19,9 +19,9 @@ import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import { introductionMetadata } from "../../../../src/net/peer/metadata.js";
 import { embedMember, type RunningServer } from "../../../../src/server/embed.js";
 import { nodeClock } from "../../../../src/server/process/node-clock.js";
-import { makeAuthority } from "../../../support/certificates.js";
-import { openChannel } from "../../../support/open-channel.js";
-import { freePorts } from "../../../support/ports.js";
+import { makeAuthority } from "../../../support/certificates/certificates.js";
+import { openChannel } from "../../../support/clients/open-channel.js";
+import { freePorts } from "../../../support/network/ports.js";
 import { takeOverHealth } from "./degrade.js";
 
 const directory = makeTemporaryDirectory();

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../../src/base/logger.js";
 import { ClusterLink } from "../../../../src/net/api/routing/cluster-link.js";
 import { nodeClock } from "../../../../src/server/process/node-clock.js";
-import { startServer, type TestServer } from "../../../http2/support.js";
-import { openChannel } from "../../../support/open-channel.js";
+import { openChannel } from "../../../support/clients/open-channel.js";
+import { startServer, type TestServer } from "../../../support/network/grpc-server.js";
 
 let servers: readonly TestServer[];
 let link: ClusterLink;

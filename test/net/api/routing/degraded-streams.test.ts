@@ -6,9 +6,9 @@ import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import type { RunningServer } from "../../../../src/server/embed.js";
-import { postJson } from "../../../support/http-post.js";
-import { openChannel } from "../../../support/open-channel.js";
-import { RawClient, type WatchSession } from "../watch-session.js";
+import { postJson } from "../../../support/clients/http-post.js";
+import { openChannel } from "../../../support/clients/open-channel.js";
+import { RawClient, type WatchSession } from "../../../support/clients/watch-session.js";
 import { takeOverHealth } from "./degrade.js";
 
 const go = { "client-api-version": "3.7" };

@@ -13,10 +13,10 @@ import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import type { RunningServer } from "../../../../src/server/embed.js";
-import { httpGet } from "../../../support/http-get.js";
-import { postJson } from "../../../support/http-post.js";
-import { openChannel } from "../../../support/open-channel.js";
-import { RawClient } from "../watch-session.js";
+import { httpGet } from "../../../support/clients/http-get.js";
+import { postJson } from "../../../support/clients/http-post.js";
+import { openChannel } from "../../../support/clients/open-channel.js";
+import { RawClient } from "../../../support/clients/watch-session.js";
 import { takeOverHealth } from "./degrade.js";
 
 const go = { "client-api-version": "3.7" };

@@ -9,7 +9,7 @@ import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { DegradedPolicy } from "../../../../src/net/api/routing/degraded.js";
 import type { Forwarder } from "../../../../src/net/api/routing/forwarder.js";
 import type { RoutedCall } from "../../../../src/net/api/routing/policy.js";
-import { patientCall } from "../../../support/callers.js";
+import { patientCall } from "../../../support/fakes/callers.js";
 
 /** A member that is cut off. Each wait moves its time. nginx opens a connection for each attempt. */
 function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {}) {

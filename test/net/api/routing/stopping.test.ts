@@ -4,7 +4,7 @@ import { emptyBytes } from "../../../../src/base/bytes.js";
 import type { Caller } from "../../../../src/core/auth/caller.js";
 import { decide } from "../../../../src/net/api/routing/policy.js";
 import { StoppingPolicy } from "../../../../src/net/api/routing/stopping.js";
-import { patientCall, patientClient } from "../../../support/callers.js";
+import { patientCall, patientClient } from "../../../support/fakes/callers.js";
 
 test.each([
   ["client-api-version", "3.7", "redirect"],

@@ -1,8 +1,8 @@
 /** What happens to a self-managed cluster. Each accident includes the only commands that its recovery may take. */
 import { quorumOf } from "../../../../src/base/quorum.js";
-import { Violation } from "../../violation.js";
+import { stepsIn } from "../../../support/manual/advised-commands.js";
+import { Violation } from "../../checks/violation.js";
 import { noticeSeconds } from "../accidents.js";
-import { stepsIn } from "../advice.js";
 import { type AutoAccident, hasBackups } from "../options.js";
 import type { Folder } from "../system/volume.js";
 import type { World } from "../world.js";

@@ -1,5 +1,5 @@
 /** What a self-managed cluster promises, as its clients see it. */
-import { Violation } from "../../violation.js";
+import { Violation } from "../../checks/violation.js";
 import { noticeSeconds } from "../accidents.js";
 import { listed } from "../copies.js";
 import type { World } from "../world.js";

@@ -1,7 +1,8 @@
 /** An operator uses the manual commands and flags on a self-managed cluster. What does not heal by itself must heal by the advice of `why`. */
-import { Violation } from "../../violation.js";
+
+import { printedFlags } from "../../../support/manual/advised-commands.js";
+import { Violation } from "../../checks/violation.js";
 import { noticeSeconds } from "../accidents.js";
-import { printedFlags } from "../advice.js";
 import type { Output } from "../host.js";
 import { Operator } from "../operator.js";
 import type { Intervention } from "../options.js";

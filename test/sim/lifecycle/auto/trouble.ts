@@ -1,5 +1,5 @@
 /** What accompanies an accident: crashes in the middle of a step, late DNS, and a partition. None of these loses data. */
-import { Dice } from "../../dice.js";
+import { Dice } from "../../../support/dice.js";
 import type { Process } from "../system/process.js";
 import type { World } from "../world.js";
 import type { Pod } from "./pod.js";

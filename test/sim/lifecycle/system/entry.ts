@@ -1,5 +1,5 @@
 /** What a simulated process can run. product.ts bundles this file, and each process evaluates the bundle for itself. */
-import { changeLimits } from "../../../support/changed-limits.js";
+import { changeLimits } from "../../../support/vitest/changed-limits.js";
 
 // Files are in memory, and the checks search them.
 changeLimits({

@@ -1,7 +1,7 @@
 /** The file system calls of one process, with the names and arguments of `node:fs`. */
 import { constants } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { SimulatedCrash } from "../../violation.js";
+import { SimulatedCrash } from "../../checks/violation.js";
 import type { Process } from "./process.js";
 import { File, Folder, systemError } from "./volume.js";
 

@@ -1,8 +1,8 @@
 /** A process on a simulated host, as its files, sockets and timers see it. */
 import { Later } from "../../../../src/base/async/later.js";
-import type { Dice } from "../../dice.js";
+import type { Dice } from "../../../support/dice.js";
+import { SimulatedCrash } from "../../checks/violation.js";
 import type { Owner, Scheduler } from "../../scheduler.js";
-import { SimulatedCrash } from "../../violation.js";
 import type { File, Folder } from "./volume.js";
 
 export interface ProcessDeps {

@@ -8,7 +8,7 @@ import stream from "node:stream";
 import url from "node:url";
 import util from "node:util";
 import { compileFunction } from "node:vm";
-import { SimulatedCrash } from "../../violation.js";
+import { SimulatedCrash } from "../../checks/violation.js";
 import { virtualTimers } from "../../virtual-timers.js";
 import type * as entry from "./entry.js";
 import { FileCalls } from "./file-calls.js";

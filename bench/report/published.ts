@@ -1,0 +1,57 @@
+/** The figures that docs/reference/performance.md shows. */
+import type { Metric } from "../../test/support/statistics.js";
+
+/** The bottleneck of a row. The document explains each word. */
+type Limit =
+  | "client"
+  | "cores"
+  | "disk"
+  | "election"
+  | "heartbeats"
+  | "network"
+  | "runtime"
+  | "start-up"
+  | "thread"
+  | "wake-ups";
+
+export interface PublishedFigure {
+  /** Of the row (rows.ts). */
+  readonly id: string;
+  readonly metric: Metric;
+  readonly limit: Limit;
+}
+
+function figuresOf(id: string, limit: Limit, ...metrics: readonly Metric[]): readonly PublishedFigure[] {
+  return metrics.map((metric) => ({ id, metric, limit }));
+}
+
+/**
+ * The figures of the document, in its order. They come from one run (`--published`), which must be short enough to repeat for each
+ * release: about 15 minutes. A second run (`--warm`) repeats the first rows.
+ */
+export const published: readonly PublishedFigure[] = [
+  ...figuresOf("kubernetes-500n", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("kubernetes-5000n", "cores", "cpu", "p50", "p99"),
+  ...figuresOf("hosts-1000", "wake-ups", "cpu", "p50", "p99"),
+  { id: "rest-3m", metric: "cpu", limit: "heartbeats" },
+  ...figuresOf("commit-tls-3m", "wake-ups", "p50", "p99"),
+  ...figuresOf("commit-tls-5m", "wake-ups", "p50", "p99"),
+  { id: "put-tls-3m-100c", metric: "throughput", limit: "cores" },
+  { id: "get-tls-3m-100c", metric: "throughput", limit: "cores" },
+  { id: "put-1m-1c", metric: "p50", limit: "disk" },
+  { id: "put-1m-100c", metric: "throughput", limit: "thread" },
+  { id: "put-1m-100c", metric: "serverCpu", limit: "thread" },
+  { id: "get-1m-100c", metric: "throughput", limit: "client" },
+  { id: "put-4kb", metric: "throughput", limit: "disk" },
+  { id: "put-100kb", metric: "throughput", limit: "disk" },
+  { id: "get-100kb", metric: "throughput", limit: "client" },
+  { id: "watch-10x100", metric: "throughput", limit: "client" },
+  { id: "keep-alive-1000c", metric: "throughput", limit: "client" },
+  { id: "commit-2ms-follower", metric: "p50", limit: "network" },
+  { id: "commit-20ms-follower", metric: "p50", limit: "network" },
+  { id: "commit-20ms-leader", metric: "p50", limit: "network" },
+  { id: "leaderless-sigkill", metric: "leaderless", limit: "election" },
+  { id: "resident-empty", metric: "resident", limit: "runtime" },
+  { id: "resident-200k-filled", metric: "resident", limit: "runtime" },
+  { id: "restart-200k", metric: "restart", limit: "start-up" },
+];

@@ -1,0 +1,138 @@
+/** The files of bench/results: their types, reading and writing. */
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { MachineFacts } from "../../test/support/processes/proc.js";
+import { repositoryRoot } from "../../test/support/processes/server-binary.js";
+import type { Metric, Target } from "../../test/support/statistics.js";
+
+export const sides = ["ours", "etcd"] as const;
+export type Side = (typeof sides)[number];
+
+/** The values of each metric, one for each run. */
+export type Samples = Partial<Record<Metric, number[]>>;
+
+export interface RowResult {
+  readonly id: string;
+  readonly title: string;
+  readonly targets: readonly Target[];
+  /** A server that was not measured is missing. */
+  readonly samples: Partial<Record<Side, Samples>>;
+}
+
+export function newResult({ id, title, targets }: Omit<RowResult, "samples">): RowResult {
+  return { id, title, targets, samples: {} };
+}
+
+export interface TableResult {
+  readonly kind: "table";
+  readonly startedAt: string;
+  readonly client: string;
+  readonly runs: number;
+  readonly quick: boolean;
+  readonly versions: Partial<Record<Side, string>>;
+  readonly machine: MachineFacts;
+  readonly rows: RowResult[];
+}
+
+export interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+export interface Series {
+  readonly name: string;
+  readonly points: readonly Point[];
+}
+
+export interface Plot {
+  readonly name: string;
+  readonly title: string;
+  readonly xLabel: string;
+  readonly yLabel: string;
+  readonly series: readonly Series[];
+}
+
+export interface GrowthResult {
+  readonly kind: "growth";
+  readonly startedAt: string;
+  readonly client: string;
+  readonly versions: Partial<Record<Side, string>>;
+  readonly machine: MachineFacts;
+  readonly plots: readonly Plot[];
+}
+
+/** Time of the JavaScript thread in one place. `share` is the part of all its time that was not idle. */
+export interface ProfilePart {
+  readonly place: string;
+  readonly microsPerRequest: number;
+  readonly share: number;
+}
+
+export interface WorkloadProfile {
+  readonly workload: string;
+  readonly requests: number;
+  readonly idleShare: number;
+  readonly rooms: readonly ProfilePart[];
+  readonly files: readonly ProfilePart[];
+  readonly functions: readonly ProfilePart[];
+}
+
+export interface ProfileResult {
+  readonly kind: "profile";
+  readonly startedAt: string;
+  readonly client: string;
+  readonly machine: MachineFacts;
+  readonly profiles: readonly WorkloadProfile[];
+}
+
+/** How late the server's timers were, in ms, and the number of timers. */
+export interface LoopDelay {
+  readonly p50: number;
+  readonly p99: number;
+  readonly p999: number;
+  readonly max: number;
+  readonly count: number;
+  /** CPU time of the longest turn of the event loop, ms. */
+  readonly longestTurn: number;
+}
+
+export interface PausesResult {
+  readonly kind: "pauses";
+  readonly startedAt: string;
+  readonly client: string;
+  readonly machine: MachineFacts;
+  /** The loads that ran at the same time. Latencies are in ms. */
+  readonly loads: readonly {
+    readonly workload: string;
+    readonly clients: number;
+    readonly perSecond: number;
+    readonly p50: number;
+    readonly p99: number;
+  }[];
+  readonly lateMs: LoopDelay;
+}
+
+export type BenchResult = TableResult | GrowthResult | ProfileResult | PausesResult;
+
+export const resultsDirectory = join(repositoryRoot, "bench/results");
+
+export async function writeResult(path: string, result: BenchResult): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, formatResult(result));
+}
+
+/** Indented JSON with lists of numbers on one line, as the formatter of this repository needs it. */
+export function formatResult(result: BenchResult): string {
+  const text = JSON.stringify(result, roundFigures, 2);
+  return `${text.replace(/\[\s+([\d.,\s-]+?)\s+\]/g, (_, numbers: string) => `[${numbers.replaceAll(/,\s+/g, ", ")}]`)}\n`;
+}
+
+/** Measurements are kept with four digits. */
+function roundFigures(_key: string, value: unknown): unknown {
+  return typeof value === "number" && !Number.isInteger(value) ? Number(value.toPrecision(4)) : value;
+}
+
+export async function readResult(path: string): Promise<BenchResult | undefined> {
+  const text = await readFile(path, "utf8").catch(() => undefined);
+  return text === undefined ? undefined : (JSON.parse(text) as BenchResult);
+}

@@ -1,0 +1,103 @@
+/** Measures the rows of watches and leases. */
+import { setTimeout as delay } from "node:timers/promises";
+import { runLoad, startHolding } from "../harness/generator.js";
+import {
+  addFigures,
+  type Bench,
+  type Clusters,
+  fill,
+  interleave,
+  loadOf,
+  measureInTurns,
+  startClusters,
+} from "../harness/measure.js";
+import type { BenchCluster, Launches } from "../harness/servers.js";
+import { newResult, type RowResult } from "../report/results.js";
+import type { HoldRow, StreamRow } from "./stream-rows.js";
+
+const durationMs = { full: 3_000, quick: 700 } as const;
+/**
+ * At a low rate V8 needs this time to compile the code of a member. etcd is warmed for the same time. The measured time is
+ * longer too, so that the slowest hundredth has more than a few puts.
+ */
+const steadyWarmMs = { full: 40_000, quick: 2_000 } as const;
+const steadyMs = { full: 6_000, quick: 700 } as const;
+const putsMsMax = 60_000;
+const quickShare = 10;
+/** Wait before memory is measured: an idle member returns memory to the system up to nine seconds after its last request. */
+const peaceMs = 12_000;
+const holdRunsMax = 3;
+const holdStreams = 100;
+const holdConnections = 10;
+/** These keys are written first, because the first requests of a server need memory that stays in use. */
+const warmKeys = 10_000;
+const grantClients = 300;
+const grantsPerSecondMin = 500;
+
+export async function measureStreamRow(bench: Bench, clusters: Clusters, row: StreamRow): Promise<RowResult> {
+  const { quick } = bench.options;
+  const { workload, clients, connections, streams, watches, rate } = row;
+  const result = newResult(row);
+  const size = quick ? "quick" : "full";
+  const measuredMs = rate === 0 ? durationMs[size] : steadyMs[size];
+  const full = loadOf(bench.options, {
+    ...{ workload, clients, connections, streams, watches, rate },
+    requests: quick ? Math.ceil(row.requests / quickShare) : row.requests,
+    durationMs: row.requests > 0 ? putsMsMax : measuredMs,
+  });
+  const warming = rate === 0 ? full : { ...full, durationMs: steadyWarmMs[size] };
+  await measureInTurns(bench, clusters, { warming, full }, result);
+  return result;
+}
+
+/** Starts new servers for each run, because a server does not return all memory that it has used. */
+export async function measureHoldRow(bench: Bench, launches: Launches, row: HoldRow): Promise<RowResult> {
+  const result = newResult(row);
+  for (let run = 0; run < Math.min(bench.options.runs, holdRunsMax); run++) {
+    await using clusters = await startClusters(bench, launches, 1);
+    await interleave(clusters, 1, async (cluster) => {
+      result.samples[cluster.side] ??= {};
+      addFigures(result.samples[cluster.side]!, { perItem: await bytesHeld(bench, cluster, row) });
+    });
+  }
+  return result;
+}
+
+async function bytesHeld(bench: Bench, cluster: BenchCluster, row: HoldRow): Promise<number> {
+  await fill(bench, cluster, { keys: warmKeys });
+  await delay(peaceMs);
+  const before = cluster.residentBytes;
+  const hold = row.holds === "watches" ? holdWatches : holdLeases;
+  const after = await hold(bench, cluster, row);
+  return (after - before) / row.count;
+}
+
+async function holdWatches(bench: Bench, cluster: BenchCluster, { count }: HoldRow): Promise<number> {
+  const load = loadOf(bench.options, {
+    ...{ workload: "hold-watches", connections: holdConnections },
+    ...{ streams: holdStreams, watches: count / holdStreams },
+  });
+  const holding = await startHolding(bench.generator, cluster.endpoints, load);
+  try {
+    await delay(peaceMs);
+    return cluster.residentBytes;
+  } finally {
+    await holding.stop();
+  }
+}
+
+async function holdLeases(bench: Bench, cluster: BenchCluster, row: HoldRow): Promise<number> {
+  for (const workload of row.holds === "leases" ? ["grant"] : ["grant", "put-leased"]) {
+    await runLoad(
+      bench.generator,
+      cluster.endpoints,
+      loadOf(bench.options, {
+        ...{ client: "lean", workload, keys: row.count, clients: grantClients, connections: 30 },
+        // Each client sends one request before the count begins.
+        ...{ requests: row.count - grantClients, durationMs: (row.count / grantsPerSecondMin) * 1_000 },
+      }),
+    );
+  }
+  await delay(peaceMs);
+  return cluster.residentBytes;
+}

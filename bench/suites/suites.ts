@@ -1,0 +1,215 @@
+/** Measures the rows of the table: requests under load, and a store of many keys. */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { isAtLeast } from "../../test/support/processes/server-binary.js";
+import {
+  addFigures,
+  type Bench,
+  type Clusters,
+  fill,
+  interleave,
+  loadOf,
+  measureInTurns,
+  measureWarm,
+  startClusters,
+  warm,
+} from "../harness/measure.js";
+import type { Launches } from "../harness/servers.js";
+import { newResult, type RowResult } from "../report/results.js";
+import { measureHeavyRow } from "./heavy-suites.js";
+import type { LargeRow } from "./large-rows.js";
+import { measureLargeRows } from "./large-suites.js";
+import { measureOperationRow } from "./operation-suites.js";
+import { measurePhaseRows } from "./phase-suite.js";
+import type { ProductionRow } from "./production-rows.js";
+import { measureProductionRow } from "./production-suites.js";
+import type { LoadRow } from "./row.js";
+import type { OperationRow, Row, StoreRow, TokenRow } from "./rows.js";
+import { measureColdRows, measureWarmRows } from "./steady-suite.js";
+import type { StreamRow } from "./stream-rows.js";
+import { measureHoldRow, measureStreamRow } from "./stream-suites.js";
+import { measureTokens } from "./token-suite.js";
+
+/** Wait after writes: the server finishes background work and returns free memory. */
+const peaceMs = 4_000;
+const readMs = { full: 3_000, quick: 700 } as const;
+/** Long enough for the slowest request: etcd needs a third of a second for a page out of a million keys. */
+const storeReadMs = { full: 4_000, quick: 1_500 } as const;
+const writeMsMax = 40_000;
+const quickRequests = 5_000;
+/** Puts to a new cluster before its rows: V8 compiles the code of a member during its first ten seconds under load. */
+const firstRequests = 60_000;
+/** The same for large values. */
+const firstBytes = 500e6;
+const bytesPerMegabyte = 1e6;
+/** The most that etcd recommends: 50 runs of the row that writes most. */
+const quotaBytes = 8 * 2 ** 30;
+
+/** Calls `finished` after each row. */
+export async function measureRows(
+  bench: Bench,
+  launches: Launches,
+  rows: readonly Row[],
+  finished: (row: RowResult) => void,
+): Promise<void> {
+  const steady = rows.filter((row) => row.kind === "steady");
+  await (bench.options.warm ? measureWarmRows : measureColdRows)(bench, launches, steady, finished);
+  // Rows that need the same store share it.
+  const groups = new Map<string, LoadRow[]>();
+  for (const row of rows) {
+    if (row.kind !== "load") continue;
+    const { members, keys, valueBytes, security, linkDelayMs } = row;
+    const store = [members, keys, valueBytes, security, linkDelayMs].join(" ");
+    groups.set(store, [...(groups.get(store) ?? []), row]);
+  }
+  for (const group of groups.values()) await measureLoads(bench, launches, group, finished);
+  const streams = rows.filter((row): row is StreamRow => row.kind === "stream");
+  if (streams.length > 0) {
+    await using clusters = await startClusters(bench, launches, 1);
+    for (const row of streams) finished(await measureStreamRow(bench, clusters, row));
+  }
+  const tokens = rows.filter((row): row is TokenRow => row.kind === "token");
+  if (tokens.length > 0) await measureTokens(bench, launches, tokens, finished);
+  const stores = rows.filter(isKeysRow);
+  if (stores.length > 0) await measureStores(bench, launches, stores, finished);
+  const large = new Map<string, LargeRow[]>();
+  for (const row of rows) {
+    if (row.kind !== "large") continue;
+    const store = `${row.gigabytes} ${row.valueBytes}`;
+    large.set(store, [...(large.get(store) ?? []), row]);
+  }
+  for (const group of large.values()) await measureLargeRows(bench, launches, group, finished);
+  const phases = rows.filter((row) => row.kind === "phase");
+  for (const size of new Set(phases.map(({ pods }) => pods)))
+    await measurePhaseRows(
+      bench,
+      launches,
+      phases.filter(({ pods }) => pods === size),
+      finished,
+    );
+  for (const row of rows) {
+    if (row.kind === "heavy") finished(await measureHeavyRow(bench, launches, row));
+    if (row.kind === "hold") finished(await measureHoldRow(bench, launches, row));
+    if (isProductionRow(row)) finished(await measureProductionRow(bench, launches, row));
+  }
+}
+
+function isProductionRow(row: Row): row is ProductionRow {
+  return ["mix", "leaderless", "ordinary"].includes(row.kind);
+}
+
+/** Rows on a store of many keys. */
+type KeysRow = StoreRow | OperationRow;
+
+function isKeysRow(row: Row): row is KeysRow {
+  return ["read", "restart", "resident", "operation"].includes(row.kind);
+}
+
+async function measureLoads(
+  bench: Bench,
+  launches: Launches,
+  rows: readonly LoadRow[],
+  finished: (row: RowResult) => void,
+): Promise<void> {
+  const { members, keys, valueBytes, linkDelayMs } = rows[0]!;
+  // Nothing is compacted, and each run adds to the history.
+  const extraArgs = ["--quota-backend-bytes", String(quotaBytes)];
+  await using clusters = await startClusters(bench, launches, members, { ...rows[0]!, extraArgs });
+  if (!bench.options.quick) {
+    const requests = Math.min(firstRequests, Math.ceil(firstBytes / valueBytes));
+    // Over a delayed link, few clients would spend the warm-up waiting.
+    const clients = linkDelayMs === undefined ? 50 : 300;
+    const first = { keys, valueBytes, requests, clients, connections: 5, durationMs: writeMsMax };
+    await warm(bench, clusters, loadOf(bench.options, first));
+  }
+  for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys, valueBytes });
+  for (const row of rows) finished(await measureLoadRow(bench, clusters, row));
+}
+
+async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): Promise<RowResult> {
+  const { quick } = bench.options;
+  const result = newResult(row);
+  const { rate = 0, reconnect = false, atFollower = false } = row;
+  // The lean client cannot send at a steady rate.
+  const client = rate === 0 ? bench.options.client : "grpc-go";
+  const full = loadOf(bench.options, {
+    ...{ client, reconnect, atFollower, rate: rate === "half" ? 0 : rate },
+    ...{ workload: row.workload, clients: row.clients, connections: row.connections, limit: row.limit },
+    ...{ keys: row.keys, valueBytes: row.valueBytes },
+    requests: quick ? Math.min(row.requests, quickRequests) : row.requests,
+    durationMs: row.requests > 0 ? writeMsMax : quick ? readMs.quick : readMs.full,
+  });
+  // Servers usually run for days, so they are measured warm.
+  const warming = { ...full, requests: Math.ceil(full.requests / 2), durationMs: full.durationMs / 2 };
+  const perSecond = await warm(bench, clusters, warming);
+  await measureWarm(
+    bench,
+    clusters,
+    rate === "half" ? { ...full, rate: Math.floor(perSecond / 2) } : full,
+    result,
+  );
+  return result;
+}
+
+async function measureStores(
+  bench: Bench,
+  launches: Launches,
+  rows: readonly KeysRow[],
+  finished: (row: RowResult) => void,
+): Promise<void> {
+  await using clusters = await startClusters(bench, launches, 1);
+  let filled = 0;
+  for (const keys of [0, 200_000, 1_000_000] as const) {
+    const chosen = rows.filter((row) => row.keys === keys);
+    if (chosen.length === 0) continue;
+    for (const cluster of Object.values(clusters)) {
+      if (keys === 0) break;
+      bench.say(`putting keys up to ${keys} into ${cluster.side}`);
+      await fill(bench, cluster, { keys, from: filled });
+    }
+    filled = keys;
+    await delay(peaceMs);
+    for (const row of chosen) {
+      if (row.kind === "operation") finished(await measureOperationRow(bench, clusters, row));
+      else finished(await measureStoreRow(bench, clusters, row));
+    }
+  }
+}
+
+async function measureStoreRow(bench: Bench, clusters: Clusters, row: StoreRow): Promise<RowResult> {
+  const result = newResult(row);
+  const able = Object.fromEntries(
+    Object.entries(clusters).filter(([, cluster]) => isAtLeast(cluster.version, row.since[0], row.since[1])),
+  ) as Clusters;
+  for (const cluster of Object.values(able)) result.samples[cluster.side] = {};
+  switch (row.kind) {
+    case "resident":
+      await delay(peaceMs);
+      for (const cluster of Object.values(able))
+        addFigures(result.samples[cluster.side]!, { resident: cluster.residentBytes / bytesPerMegabyte });
+      return result;
+    case "restart":
+      await interleave(able, bench.options.runs, async (cluster) => {
+        addFigures(result.samples[cluster.side]!, { restart: await cluster.restart(bench.generator) });
+        await delay(peaceMs / 4);
+      });
+      return result;
+    case "read":
+      await measureStoreRead(bench, able, row, result);
+      return result;
+  }
+}
+
+async function measureStoreRead(
+  bench: Bench,
+  clusters: Clusters,
+  row: StoreRow,
+  result: RowResult,
+): Promise<void> {
+  const { keys, workload, clients, limit, backgroundPuts } = row;
+  const durationMs = bench.options.quick ? storeReadMs.quick : storeReadMs.full;
+  const full = loadOf(bench.options, {
+    ...{ keys, workload, clients, connections: Math.min(clients, 4), limit, backgroundPuts, durationMs },
+  });
+  await measureInTurns(bench, clusters, { warming: { ...full, durationMs: durationMs / 2 }, full }, result);
+}

@@ -1,0 +1,32 @@
+/** How clients reach a cluster: its addresses, and the certificates and the user that they show to it. */
+import type { ConnectOptions } from "../../src/client/index.js";
+
+export type Access = Pick<ConnectOptions, "endpoints" | "tls" | "auth">;
+
+/** True without TLS and users. */
+export function isPlain({ tls, auth }: Access): boolean {
+  return tls === undefined && auth === undefined;
+}
+
+/** What a client shows to the cluster at this moment, for clients that are not ours. "" stands for none. */
+export interface Credentials {
+  readonly caPem: string;
+  readonly certPem: string;
+  readonly keyPem: string;
+  readonly user: string;
+  readonly password: string;
+}
+
+export function credentialsOf({ tls, auth }: Access): Credentials {
+  const { caPem, certPem, keyPem } = (typeof tls === "function" ? tls() : tls) ?? {};
+  const { user, password } = auth !== undefined && "user" in auth ? auth : { user: "", password: "" };
+  const text = (pem: Uint8Array | undefined): string =>
+    pem === undefined ? "" : Buffer.from(pem).toString();
+  return {
+    caPem: text(caPem),
+    certPem: text(certPem),
+    keyPem: text(keyPem),
+    user,
+    password: typeof password === "function" ? password() : password,
+  };
+}

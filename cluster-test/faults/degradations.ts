@@ -1,0 +1,74 @@
+/** Ways to degrade a running member, whichever program it runs. Each returns the function that heals it. */
+import { spawnSync } from "node:child_process";
+import { setTimeout as delay } from "node:timers/promises";
+import { TestProcess } from "../../test/support/processes/child-process.js";
+import type { Victims } from "../cluster/victims.js";
+import type { Route } from "./network/links.js";
+
+export type Heal = () => Promise<void> | void;
+
+/** Longer than any fault lasts. */
+export const stalledSyncMs = 600_000;
+
+/** Why `delaySyncs` cannot work on this machine; undefined if it can. */
+export function straceRefusal(): string | undefined {
+  // Attaching needs more privileges than tracing a child does.
+  const script = "sleep 1 & strace -qq -e trace=none -p $!";
+  const works = spawnSync("sh", ["-c", script]).status === 0;
+  return works ? undefined : "disk faults need strace, and the permission to attach it to a process";
+}
+
+/** Delays each `fsync` and `fdatasync` of a member. Unlike a preloaded library, strace also works for programs in Go. */
+export async function delaySyncs(victims: Victims, at: number, delayMs: number): Promise<Heal> {
+  const syncs = "fsync,fdatasync";
+  const tracer = new TestProcess("strace", [
+    ...["--follow-forks", "--output=/dev/null", `--attach=${victims.process(at).pid}`],
+    ...[`--trace=${syncs}`, `--inject=${syncs}:delay_enter=${1_000 * delayMs}`],
+  ]);
+  await tracer.stderr.waitFor("that it has attached", (line) => line.includes("attached"));
+  // The kernel resumes the delayed calls when the tracer is gone.
+  return async () => void (await tracer.kill());
+}
+
+export function freeze(victims: Victims, at: number): Heal {
+  victims.signal(at, "SIGSTOP");
+  return () => victims.signal(at, "SIGCONT");
+}
+
+/** Lets a member run for 10 ms in every 100 ms, like a container that has used up a CPU limit of a tenth of a core. */
+export function starve(victims: Victims, at: number): Heal {
+  return intermittently(() => freeze(victims, at), { onMs: 90, offMs: 10 });
+}
+
+/** Both directions between a member and each of its peers. */
+export function routesOf(victims: Victims, at: number): readonly Route[] {
+  return victims.others(at).flatMap((other): Route[] => [
+    [at, other],
+    [other, at],
+  ]);
+}
+
+export interface Rhythm {
+  readonly onMs: number;
+  readonly offMs: number;
+}
+
+/** Starts and heals a fault again and again. */
+export function intermittently(begin: () => Promise<Heal> | Heal, { onMs, offMs }: Rhythm): Heal {
+  const over = new AbortController();
+  const wait = (ms: number) => delay(ms, undefined, { signal: over.signal }).catch(() => undefined);
+  const loop = (async () => {
+    while (!over.signal.aborted) {
+      const heal = await begin();
+      await wait(onMs);
+      await heal();
+      await wait(offMs);
+    }
+  })();
+  // Healing reports the error.
+  loop.catch(() => undefined);
+  return () => {
+    over.abort();
+    return loop;
+  };
+}

@@ -1,0 +1,47 @@
+/** Members that still accept connections, but cannot serve in time. */
+import type { Dice } from "../../../test/support/dice.js";
+import { type Heal, intermittently, type Rhythm, routesOf, starve } from "../degradations.js";
+import { anyMember, type FaultKind, type Field, freeMember, type OfMember } from "./kind.js";
+
+interface Degraded extends OfMember {
+  /** Undefined: the fault lasts without a break. */
+  readonly rhythm?: Rhythm;
+}
+
+function drawRhythm(dice: Dice): Pick<Degraded, "rhythm"> {
+  if (dice.chance(0.7)) return {};
+  return { rhythm: { onMs: 300 + dice.below(1_200), offMs: 1_000 + dice.below(2_000) } };
+}
+
+function degrading(
+  name: string,
+  drawMember: typeof freeMember,
+  begin: (member: number, field: Field) => Promise<Heal> | Heal,
+): FaultKind<Degraded> {
+  return {
+    name,
+    degrades: true,
+    withEtcd: true,
+    draw(dice, field) {
+      const hit = drawMember(dice, field);
+      return hit && { ...hit, ...drawRhythm(dice) };
+    },
+    describe: ({ rhythm }) => (rhythm ? `for ${rhythm.onMs} ms with breaks of ${rhythm.offMs} ms` : ""),
+    begin: async ({ member, rhythm }, field) =>
+      rhythm ? intermittently(() => begin(member, field), rhythm) : begin(member, field),
+  };
+}
+
+/** No sync returns. A power failure meanwhile shows whether the member has relied on one. No effect on a member of etcd. */
+export const stalledDisk = degrading("stalled-disk", anyMember, async (member, { victims, ground }) => {
+  await ground.faultyDisks?.stall(victims.member(member), true);
+  return () => ground.faultyDisks?.stall(victims.member(member), false);
+});
+
+/** Needs a free member, because it would end the pause of another fault. */
+export const starved = degrading("starved", freeMember, (member, { victims }) => starve(victims, member));
+
+/** From all peers, but not from clients. */
+export const cutOff = degrading("cut-off", anyMember, (member, { victims, ground }) =>
+  ground.links.cut(routesOf(victims, member)),
+);

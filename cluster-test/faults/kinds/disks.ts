@@ -1,0 +1,102 @@
+/** Disks that are slow or full, fail, or lose what was not synced. */
+import { Dice } from "../../../test/support/dice.js";
+import type { Failure } from "../disks/faulty-disks.js";
+import { allMembers, anyMember, type FaultKind, freeMember, type OfMember, whileDown } from "./kind.js";
+
+interface SlowDisk extends OfMember {
+  /** Each write to the Raft log takes this much longer. */
+  readonly delayMs: number;
+}
+
+export const slowDisk: FaultKind<SlowDisk> = {
+  name: "slow-disk",
+  degrades: true,
+  withEtcd: true,
+  draw: (dice, field) => ({ ...anyMember(dice, field), delayMs: 5 + dice.below(150) }),
+  describe: ({ delayMs }) => `${delayMs} ms`,
+  async begin({ member, delayMs }, { victims, ground }) {
+    await ground.slowDisk(victims.member(member), delayMs);
+    return () => ground.slowDisk(victims.member(member), 0);
+  },
+};
+
+export const fullDisk: FaultKind<OfMember> = {
+  name: "full-disk",
+  endsMembers: true,
+  draw: anyMember,
+  begin({ member }, { victims, ground }) {
+    return ground.fillDisk(victims.member(member));
+  },
+};
+
+/** Writes or syncs fail with EIO. The member ends itself then, and what it could not sync is lost in part. */
+export const failedWrites: FaultKind<OfMember & Lost & { readonly failure: Failure }> = {
+  name: "failed-writes",
+  endsMembers: true,
+  draw(dice, field) {
+    const hit = freeMember(dice, field);
+    return hit && { ...hit, ...drawLost(dice), failure: dice.pick(["writes", "syncs", "both"] as const) };
+  },
+  describe: ({ failure }) => failure,
+  async begin({ member, failure, lost }, field) {
+    const { victims, ground } = field;
+    if (ground.faultyDisks === undefined) return undefined;
+    const plan = victims.member(member);
+    await ground.faultyDisks.fail(plan, failure);
+    return async () => {
+      await whileDown(field, [member], async () => {
+        await ground.losePower(plan, new Dice(lost));
+        await ground.faultyDisks?.fail(plan, "nothing");
+      });
+      victims.restart(member);
+    };
+  },
+};
+
+interface Lost {
+  /** Decides what of the unsynced data is lost. */
+  readonly lost: number;
+}
+
+function drawLost(dice: Dice): Lost {
+  return { lost: dice.below(2 ** 31) };
+}
+
+export const powerLoss: FaultKind<OfMember & Lost> = {
+  name: "power-loss",
+  draw(dice, field) {
+    const hit = freeMember(dice, field);
+    return hit && { ...hit, ...drawLost(dice) };
+  },
+  async begin({ member, lost }, field) {
+    const { victims, ground } = field;
+    await whileDown(field, [member], () => ground.losePower(victims.member(member), new Dice(lost)));
+    return () => victims.restart(member);
+  },
+};
+
+/** For a standby, which then does a full resync. A member of the primary needs `replace`. */
+export const emptyDisk: FaultKind<OfMember> = {
+  name: "empty-disk",
+  draw: freeMember,
+  async begin({ member }, field) {
+    const { victims, ground } = field;
+    await whileDown(field, [member], () => ground.loseData(victims.member(member)));
+    return () => victims.restart(member);
+  },
+};
+
+export const powerLossAll: FaultKind<Lost> = {
+  name: "power-loss-all",
+  draw: (dice, field) => allMembers(dice, field) && drawLost(dice),
+  async begin({ lost }, field) {
+    const { victims, ground } = field;
+    const all = Array.from({ length: victims.count }, (_, at) => at);
+    await whileDown(field, all, () =>
+      Promise.all(all.map((at) => ground.losePower(victims.member(at), Dice.of(lost, `${at}`)))),
+    );
+    return () => {
+      for (const at of all) victims.restart(at);
+    };
+  },
+};

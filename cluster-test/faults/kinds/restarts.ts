@@ -1,0 +1,26 @@
+/** Members that are stopped and started one after the other, as an operator does it. */
+import type { Victims } from "../../cluster/victims.js";
+import { type FaultKind, freeMember, type OfMember } from "./kind.js";
+
+/** Other faults may keep a member from coming back. Then the next one is restarted without it. */
+const patienceMs = 10_000;
+
+/** Restarts a member with the release under test. Later upgrades of the same member are plain restarts. */
+export const upgrade: FaultKind<OfMember> = {
+  name: "upgrade",
+  needs: "upgrades",
+  draw: freeMember,
+  async begin({ member }, { victims, binary }) {
+    victims.replaceBinary(member, binary);
+    await restartOneByOne(victims, [member]);
+    return undefined;
+  },
+};
+
+export async function restartOneByOne(victims: Victims, members: readonly number[]): Promise<void> {
+  for (const at of members) {
+    await victims.stop(at);
+    victims.restart(at);
+    await victims.healthy(at, patienceMs).catch(() => undefined);
+  }
+}

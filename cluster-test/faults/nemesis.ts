@@ -1,0 +1,107 @@
+/** Carries out the faults of a plan on real members. */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { patienceMs } from "../../test/support/patience.js";
+import { kindNamed } from "./kinds/all.js";
+import { unlessRefused } from "./kinds/calls.js";
+import type { Field } from "./kinds/kind.js";
+import { describeFault, type TimedFault } from "./plan.js";
+
+/** A fault as it happened. Times are those of performance.now. */
+export interface FaultSpan {
+  readonly what: string;
+  readonly startedMs: number;
+  endedMs: number;
+}
+
+const retryMs = 200;
+/** After the time of the last fault, the members that it has stopped are started again within this time. */
+const lateMsMax = 5_000;
+
+export class Nemesis {
+  readonly spans: FaultSpan[] = [];
+
+  constructor(private readonly field: Field) {}
+
+  /** Resolves when all faults of the bout have ended. The members may still be starting. */
+  async bout(faults: readonly TimedFault[]): Promise<void> {
+    const endMs = Math.max(0, ...faults.map(({ startMs, lastsMs }) => startMs + lastsMs));
+    const deadline = performance.now() + endMs + lateMsMax;
+    // Some faults last until the cluster is healthy. For that they need the members that other faults have ended.
+    const timer = setInterval(() => {
+      if (performance.now() > deadline) this.startEnded(faults);
+    }, retryMs);
+    try {
+      await Promise.all(faults.map((timed) => this.run(timed)));
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  /** Resolves when all members are up and vote. Throws if a member has ended by itself, or one does not come back. */
+  async recover(faults: readonly TimedFault[]): Promise<void> {
+    const { victims, ground } = this.field;
+    await Promise.all(
+      victims.endpoints.map(async (_, at) => {
+        // The end of a fault does not reach a member that was down or paused.
+        await ground.slowDisk(victims.member(at), 0);
+        await this.comeBack(at, faults);
+      }),
+    );
+    await this.allVote();
+    await victims.certificates?.verify();
+  }
+
+  private startEnded(faults: readonly TimedFault[]): void {
+    const { victims, keptDown } = this.field;
+    for (const at of victims.endpoints.keys())
+      if (!victims.process(at).running && !keptDown.has(at) && mayEnd(at, faults)) victims.restart(at);
+  }
+
+  /** Resolves when the member is healthy. Starts it again if a fault may have ended it. */
+  private async comeBack(at: number, faults: readonly TimedFault[]): Promise<void> {
+    const { victims } = this.field;
+    const deadline = performance.now() + patienceMs;
+    while (true) {
+      try {
+        return await victims.healthy(at, patienceMs);
+      } catch (error) {
+        if (victims.process(at).running || !mayEnd(at, faults) || performance.now() > deadline) throw error;
+      }
+      victims.restart(at);
+    }
+  }
+
+  private async run({ fault, startMs, lastsMs }: TimedFault): Promise<void> {
+    await delay(startMs);
+    const startedMs = performance.now();
+    const span: FaultSpan = { what: describeFault(fault), startedMs, endedMs: Number.POSITIVE_INFINITY };
+    this.spans.push(span);
+    const undo = await kindNamed(fault.kind).begin(fault, this.field);
+    if (undo !== undefined) {
+      await delay(Math.max(0, startedMs + lastsMs - performance.now()));
+      await undo();
+    }
+    span.endedMs = performance.now();
+  }
+
+  private async allVote(): Promise<void> {
+    await using client = this.field.victims.connect();
+    const deadline = performance.now() + patienceMs;
+    while (true) {
+      // A member without a vote refuses this call.
+      const members = (await unlessRefused(() => client.cluster.memberList()))?.members ?? [];
+      if (members.length === this.field.victims.count && members.every(({ isLearner }) => !isLearner)) return;
+      if (performance.now() > deadline) {
+        const voters = members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
+        throw new Error(`only these members vote: ${voters.join()}`);
+      }
+      await delay(retryMs);
+    }
+  }
+}
+
+/** True if a fault of the bout can make member `at` end by itself. */
+function mayEnd(at: number, faults: readonly TimedFault[]): boolean {
+  return faults.some(({ fault: { kind, member = at } }) => member === at && kindNamed(kind).endsMembers);
+}

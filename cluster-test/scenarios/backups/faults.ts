@@ -1,0 +1,76 @@
+/** The faults of a cluster and of its bucket. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Random } from "../../../src/base/prng.js";
+import { parseObjectName, type Span } from "../../../src/storage/backups/object-names.js";
+import type { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
+import { s3Error } from "../../../test/support/network/s3-proxy.js";
+import { patienceMs } from "../../../test/support/patience.js";
+import type { RelayedCluster } from "../../cluster/relayed-cluster.js";
+import type { Route } from "../../faults/network/links.js";
+
+export interface Site extends RelayedCluster {
+  readonly bucket: MemoryBucket;
+}
+
+/** `at`: a member. Killed members are restarted by the caller. */
+type Fault = (site: Site, at: number, forMs: number) => Promise<void>;
+
+async function outage(
+  { bucket }: Site,
+  handler: MemoryBucket["handler"],
+  during: () => Promise<void>,
+): Promise<void> {
+  bucket.handler = handler;
+  await during();
+  bucket.handler = undefined;
+}
+
+const unavailable = () => s3Error(503, "ServiceUnavailable");
+
+export const faults: Readonly<Record<string, Fault>> = {
+  kill: ({ victims }, at, forMs) => victims.kill(at).then(() => delay(forMs)),
+  "kill-all": ({ victims }, _, forMs) => victims.killAll().then(() => delay(forMs)),
+  async partition({ victims, links }, at, forMs) {
+    const routes = victims.others(at).flatMap((other): Route[] => [
+      [at, other],
+      [other, at],
+    ]);
+    await delay(forMs).then(links.cut(routes));
+  },
+  outage: (site, _, forMs) => outage(site, unavailable, () => delay(forMs)),
+  "lost-replies": (site, _, forMs) =>
+    outage(
+      site,
+      (_, forward) => forward().then(() => "reset" as const),
+      () => delay(forMs),
+    ),
+  // No member knows any longer when the writes of the outage were applied.
+  "outage-and-kill-all": (site, _, forMs) =>
+    outage(site, unavailable, () => delay(forMs).then(() => site.victims.killAll())),
+};
+
+/** The member that archives, or in a third of the cases any. */
+export async function drawVictim({ victims, bucket }: Site, random: Random): Promise<number> {
+  const [isAny, any] = [random.below(3) === 0, random.below(victims.count)];
+  if (isAny) return any;
+  await using client = victims.connect();
+  const { members } = await client.cluster.memberList();
+  const saver = members.find(({ ID }) => ID.toString(16) === lastSegmentIn(bucket)?.writer);
+  return victims.others(any).find((at) => victims.member(at).name === saver?.name) ?? any;
+}
+
+/** Resolves when the bucket has a snapshot, and the log up to `revision`. */
+export async function archived(bucket: MemoryBucket, revision: number): Promise<void> {
+  for (const endMs = Date.now() + patienceMs; Date.now() < endMs; await delay(100)) {
+    const hasSnapshot = [...bucket.objects.keys()].some((name) => parseObjectName(name)?.kind === "snapshot");
+    if (hasSnapshot && (lastSegmentIn(bucket)?.summary.revision ?? 0) >= revision) return;
+  }
+  throw new Error(`revision ${revision} was not archived`);
+}
+
+function lastSegmentIn({ objects }: MemoryBucket): Span | undefined {
+  return [...objects.keys()]
+    .map(parseObjectName)
+    .flatMap((name) => (name?.kind === "segment" ? name.span : []))
+    .at(-1);
+}

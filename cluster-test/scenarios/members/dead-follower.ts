@@ -1,0 +1,119 @@
+/**
+ * One member is down for a long time: the others must keep their throughput, and their memory must not grow. Then the leader dies, and
+ * writes must soon be possible again.
+ */
+import { readFile } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { verifyCluster } from "../../checkers/verify.js";
+import { loopback, Victims } from "../../cluster/victims.js";
+import { Writers } from "../../workloads/writers.js";
+
+export interface DeadFollowerOptions {
+  /** Each round measures once with all members and once with one member down. */
+  readonly rounds: number;
+  readonly measureMs: number;
+  /** Least ratio of puts per second with one member down to those with all members. */
+  readonly throughputRatioMin: number;
+  /** Growth of a running member's resident memory in MiB over the whole run. */
+  readonly growthMibMax: number;
+  /** The longest time without an acknowledged put after the leader was killed. */
+  readonly writesBackMsMax: number;
+  readonly log: (line: string) => void;
+}
+
+export interface DeadFollowerReport {
+  readonly putsPerSecondAllUp: number;
+  readonly putsPerSecondOneDead: number;
+  readonly ratio: number;
+  readonly growthMib: number;
+  readonly writesBackMs: number;
+}
+
+const warmUpPuts = 3_000;
+const putsBeforeDeath = 300;
+
+export async function runDeadFollower(
+  binary: ServerBinary,
+  options: DeadFollowerOptions,
+): Promise<DeadFollowerReport> {
+  const { rounds, measureMs } = options;
+  const victims = await Victims.start(binary, { count: 3, extraArgs: [], ground: loopback });
+  let writers: Writers | undefined;
+  try {
+    const leader = await victims.leader();
+    const [dead, alive] = victims.others(leader);
+    // All writers use the leader, so that they need not reconnect when the follower is killed.
+    writers = new Writers({ endpoints: [victims.endpoint(leader)] }, { count: 32, valueBytes: 256 });
+    await writers.acknowledge(warmUpPuts);
+    const allUp: number[] = [];
+    const oneDead: number[] = [];
+    let memoryBefore = 0;
+    for (let round = 1; round <= rounds; round++) {
+      allUp.push(await putsPerSecond(writers, measureMs));
+      await victims.kill(dead!);
+      oneDead.push(await putsPerSecond(writers, measureMs));
+      const memory = await residentMib(victims.process(alive!).pid);
+      if (round === 1) memoryBefore = memory;
+      options.log(`round ${round}: ${allUp.at(-1)} puts/s, one dead ${oneDead.at(-1)} puts/s, ${memory} MiB`);
+      victims.restart(dead!);
+      await victims.healthy(dead!);
+    }
+    const growthMib = (await residentMib(victims.process(alive!).pid)) - memoryBefore;
+    await writers.stop();
+    await verifyCluster(victims, writers, 0);
+    const ratio = middle(oneDead) / middle(allUp);
+    const report = {
+      putsPerSecondAllUp: middle(allUp),
+      putsPerSecondOneDead: middle(oneDead),
+      ratio,
+      growthMib,
+      writesBackMs: await writesBackMs(victims),
+    };
+    if (ratio < options.throughputRatioMin)
+      throw new Error(`a dead follower costs throughput: ${JSON.stringify(report)}`);
+    if (growthMib > options.growthMibMax) throw new Error(`memory grows: ${JSON.stringify(report)}`);
+    if (report.writesBackMs > options.writesBackMsMax)
+      throw new Error(`writes were back late: ${JSON.stringify(report)}`);
+    return report;
+  } finally {
+    await writers?.stop();
+    await victims.destroy();
+  }
+}
+
+/** The time from the death of the leader to the next acknowledged put. */
+async function writesBackMs(victims: Victims): Promise<number> {
+  const writers = new Writers(victims.access, { count: 8, valueBytes: 256 });
+  try {
+    await writers.acknowledge(putsBeforeDeath);
+    const leader = await victims.leader();
+    await victims.kill(leader);
+    const killedMs = performance.now();
+    await writers.acknowledge(1);
+    const backMs = Math.round(performance.now() - killedMs);
+    victims.restart(leader);
+    await victims.healthy(leader);
+    await writers.stop();
+    await verifyCluster(victims, writers, 0);
+    return backMs;
+  } finally {
+    await writers.stop();
+  }
+}
+
+async function putsPerSecond(writers: Writers, measureMs: number): Promise<number> {
+  const before = writers.acknowledged.length;
+  const startedMs = performance.now();
+  await delay(measureMs);
+  return Math.round((1_000 * (writers.acknowledged.length - before)) / (performance.now() - startedMs));
+}
+
+function middle(values: readonly number[]): number {
+  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]!;
+}
+
+async function residentMib(pid: number): Promise<number> {
+  const status = await readFile(`/proc/${pid}/status`, "latin1");
+  return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)![1]) / 1024);
+}

@@ -1,0 +1,65 @@
+/**
+ * The certificates of all members and clients, their authority and the key of the tokens are replaced while nothing else is wrong.
+ * No client may notice: no call fails, no put is applied twice, no watch loses an event and no lease ends.
+ */
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { type CleanRestartOptions, restartCleanly } from "../../cluster/clean-restart.js";
+import { loopback, Victims } from "../../cluster/victims.js";
+import { type LoadReport, OwnClientLoad, type OwnLoadOptions } from "../../workloads/steady-load.js";
+import { Users } from "../../workloads/users.js";
+
+export interface RenewalOptions extends CleanRestartOptions, OwnLoadOptions {
+  readonly rounds: number;
+  /** Limit in ms for the longest put. */
+  readonly putMsMax: number;
+}
+
+/** Between the steps in which an authority is replaced. Tokens expire meanwhile. */
+const stepMs = 1_500;
+
+export async function runRenewal(binary: ServerBinary, options: RenewalOptions): Promise<LoadReport> {
+  const users = await Users.prepare("signed");
+  try {
+    const { args: extraArgs } = users;
+    const victims = await Victims.start(binary, { count: 3, withTls: true, extraArgs, ground: loopback });
+    try {
+      await users.add(victims, ["own"]);
+      return await renewUnderLoad(victims, users, options);
+    } finally {
+      await victims.destroy();
+    }
+  } finally {
+    await users.remove();
+  }
+}
+
+async function renewUnderLoad(victims: Victims, users: Users, options: RenewalOptions): Promise<LoadReport> {
+  const load = new OwnClientLoad(users.accessOf("own", victims.access), options);
+  try {
+    for (let round = 1; round <= options.rounds; round++) {
+      options.log(`round ${round}`);
+      await renewAll(victims, users, options);
+    }
+  } catch (error) {
+    await load.end().catch(() => {});
+    throw error;
+  }
+  const report = await load.end();
+  const { errors, longestMs } = report;
+  if (errors.length > 0) throw new Error(`${errors.length} errors: ${errors.slice(0, 5).join("; ")}`);
+  if (longestMs > options.putMsMax) throw new Error(`a put took ${longestMs} ms`);
+  return report;
+}
+
+async function renewAll(victims: Victims, users: Users, options: RenewalOptions): Promise<void> {
+  const certificates = victims.certificates!;
+  for (const member of certificates.members) await certificates.renew(member);
+  await certificates.verify();
+  options.log("all members have new certificates");
+  await certificates.replaceAuthority(stepMs);
+  await certificates.verify();
+  options.log("the old authority is trusted no longer");
+  // All connections begin again, with the new certificates, and each member signs with the new key.
+  await users.exchangeKey();
+  for (const at of victims.endpoints.keys()) await restartCleanly(victims, at, options);
+}

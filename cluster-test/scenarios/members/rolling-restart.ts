@@ -1,0 +1,85 @@
+/**
+ * Stops every member with SIGTERM and starts it again, one after the other and the leader first. No client may notice:
+ * no call fails, no put is applied twice, no watch loses an event and no lease ends.
+ */
+import type { QuorateClient } from "../../../src/client/index.js";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { verifyHashes, verifyRevision } from "../../checkers/verify.js";
+import { type CleanRestartOptions, restartCleanly } from "../../cluster/clean-restart.js";
+import { loopback, Victims } from "../../cluster/victims.js";
+import { type LoadReport, loadKey, type SteadyLoad } from "../../workloads/steady-load.js";
+
+export interface RollingRestartOptions extends CleanRestartOptions {
+  readonly rounds: number;
+  /** Starts the clients. */
+  readonly loads: (endpoints: readonly string[]) => Promise<readonly SteadyLoad[]>;
+  /** Limit in ms for the longest put. */
+  readonly putMsMax: number;
+}
+
+export interface RollingRestartReport {
+  readonly exitMs: readonly number[];
+  /** By the prefix of their keys. */
+  readonly clients: Readonly<Record<string, LoadReport>>;
+}
+
+export async function runRollingRestart(
+  binary: ServerBinary,
+  options: RollingRestartOptions,
+): Promise<RollingRestartReport> {
+  const victims = await Victims.start(binary, { count: 3, extraArgs: [], ground: loopback });
+  const exitMs: number[] = [];
+  const clients: Record<string, LoadReport> = {};
+  try {
+    const loads = await options.loads(victims.endpoints);
+    // All of them end, also after a failure: a client in a process of its own would go on for ever.
+    const endLoads = () => Promise.all(loads.map((load) => load.end()));
+    try {
+      for (let round = 0; round < options.rounds; round++) {
+        const leader = await victims.leader();
+        for (const at of [leader, ...victims.others(leader)])
+          exitMs.push(await restartCleanly(victims, at, options));
+      }
+    } catch (error) {
+      await endLoads().catch(() => {});
+      throw error;
+    }
+    const reports = await endLoads();
+    await using client = victims.connect();
+    for (const [at, load] of loads.entries()) {
+      const report = reports[at]!;
+      checkReport(load, report, options);
+      await checkKeys(client, load, report);
+      clients[load.prefix] = report;
+    }
+    const revision = await verifyRevision(client, 0);
+    await verifyHashes(client, victims.endpoints, revision);
+    const errors = victims.errorLines();
+    if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
+    return { exitMs, clients };
+  } finally {
+    await victims.destroy();
+  }
+}
+
+function checkReport({ prefix }: SteadyLoad, report: LoadReport, { putMsMax }: RollingRestartOptions): void {
+  const { errors, longestMs } = report;
+  if (errors.length > 0)
+    throw new Error(`${errors.length} errors of ${prefix} ${errors.slice(0, 5).join("; ")}`);
+  if (longestMs > putMsMax) throw new Error(`a put of ${prefix} took ${longestMs} ms`);
+}
+
+/** Each key must be there with its value, and must have been written once. */
+async function checkKeys(client: QuorateClient, { prefix }: SteadyLoad, { puts }: LoadReport): Promise<void> {
+  let number = 0;
+  for await (const { kvs } of client.kv.rangeStream(loadKey(prefix, 0), { rangeEnd: `${prefix}:` })) {
+    for (const { key, value, version } of kvs) {
+      const expected = loadKey(prefix, number++);
+      const found = [key, value].map((bytes) => Buffer.from(bytes).toString());
+      if (found[0] !== expected) throw new Error(`${expected} is lost`);
+      if (found[1] !== expected) throw new Error(`${expected} has the value ${found[1]}`);
+      if (version !== 1n) throw new Error(`${expected} was written ${version} times`);
+    }
+  }
+  if (number !== puts) throw new Error(`${number} keys of ${puts} puts under ${prefix}`);
+}

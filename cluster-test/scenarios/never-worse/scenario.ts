@@ -1,0 +1,88 @@
+/** `npm run cluster-test -- never-worse`: in no fault do clients lose what they keep without the mitigation, or with etcd. */
+import { alignedLines } from "../../../src/cli/printers/rows.js";
+import { findProgram, type ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { etcdOf } from "../../../test/support/tools/go-tools.js";
+import { ours, serverOf } from "../../cluster/programs.js";
+import { straceRefusal } from "../../faults/degradations.js";
+import type { Scenario, ScenarioContext } from "../scenario.js";
+import { type Login, logins } from "./cluster.js";
+import { type Comparison, compare } from "./compare.js";
+import { type Disturbance, describeDisturbance, drawDisturbance, faultsNamed } from "./disturbances.js";
+import { controls } from "./judge.js";
+import { clientTable, describeDifference, totalsOf } from "./report.js";
+
+export type Plan = ReadonlyMap<Login, readonly Disturbance[]>;
+
+export const neverWorse: Scenario = {
+  name: "never-worse",
+  about:
+    "the same faults hit quorate, quorate without mitigation, and etcd: no client loses what it keeps in a control",
+  run: async (context) => {
+    const { seed = 1 + Math.floor(Math.random() * 1e6), programs = [ours], linkDelayMs = 0, log } = context;
+    if (programs.length !== 1 || programs[0] === "etcd")
+      throw new Error("--programs must name one build of quorate: a commit, or the path of its bin/etcd");
+    const plan = drawPlan(seed, context);
+    const needsStrace = [...plan.values()].flat().some(({ fault }) => fault.needsStrace);
+    const refusal = comparisonRefusal() ?? (needsStrace ? straceRefusal() : undefined);
+    if (refusal !== undefined) return refusal;
+    const server = await serverOf(programs[0]!, context.binary);
+    if ("missing" in server) return server.missing;
+    try {
+      log(`seed ${seed}`);
+      return { seed, ...(await runNeverWorse(server.binary, plan, { linkDelayMs, args: [], log })) };
+    } finally {
+      await server.remove();
+    }
+  },
+};
+
+/** Why the comparison cannot run on this machine; undefined if it can. */
+export function comparisonRefusal(): string | undefined {
+  if (process.platform !== "linux") return "only Linux tells which member of etcd has opened a connection";
+  const missing = ["go", "python3", "nginx"].find((program) => findProgram(program) === undefined);
+  return missing && `${missing} is not in PATH`;
+}
+
+function drawPlan(seed: number, { rounds = 1, faults = [""], seconds, login }: ScenarioContext): Plan {
+  const chosen = logins.filter((one) => login === undefined || one === login);
+  if (chosen.length === 0) throw new Error(`--login must be ${logins.join(" or ")}, not ${login}`);
+  const drawRound = (round: string): readonly Disturbance[] =>
+    faultsNamed(faults).map((fault) => ({
+      ...drawDisturbance(fault, seed, round),
+      ...(seconds !== undefined && { lastsMs: 1_000 * seconds }),
+    }));
+  const draw = (one: Login) => Array.from({ length: rounds }, (_, at) => drawRound(`${one} ${at}`)).flat();
+  return new Map(chosen.map((one) => [one, draw(one)]));
+}
+
+/** Prints the table. Throws with all differences that counted. */
+export async function runNeverWorse(
+  binary: ServerBinary,
+  plan: Plan,
+  options: Pick<Comparison, "linkDelayMs" | "args" | "log">,
+): Promise<{ readonly disturbances: number }> {
+  const etcd = await etcdOf("3.7");
+  if ("missing" in etcd) throw new Error(etcd.missing);
+  const { log } = options;
+  const rows: string[][] = [];
+  const found: string[] = [];
+  for (const [login, disturbances] of plan) {
+    const verdicts = compare(disturbances, { ...options, binary, etcd, login });
+    for await (const { disturbance, runs, differences } of verdicts) {
+      const [title, last] = [describeDisturbance(disturbance), runs.at(-1)!];
+      const totals = totalsOf(runs[0]!);
+      const verdict = differences.length === 0 ? "ok" : "WORSE";
+      rows.push([title, login, ...totals, String(runs.length), verdict]);
+      log(`${title}, ${login}: ${verdict} (${totals.join("; ")})`);
+      if (differences.length === 0) continue;
+      const lines = differences.map((difference) => `  ${describeDifference(difference)}`);
+      for (const line of [...clientTable(last), ...lines]) log(line);
+      found.push(`${title}, ${login}:`, ...lines);
+    }
+  }
+  log("failed calls / lost watches, leases, locks and logins, in the first run of each disturbance:");
+  const header = ["disturbance", "login", "quorate", ...controls, "runs", "verdict"];
+  for (const line of alignedLines({ header, rows })) log(line);
+  if (found.length > 0) throw new Error(`clients did better in a control:\n${found.join("\n")}`);
+  return { disturbances: rows.length };
+}

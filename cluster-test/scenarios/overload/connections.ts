@@ -1,0 +1,90 @@
+/** Connections that add nothing to a call: no retry, no back-off and no failover. */
+import { Agent, request } from "node:https";
+import { text } from "node:stream/consumers";
+import type { SecureContext } from "node:tls";
+import type { MethodPath } from "../../../src/gen/descriptors.js";
+import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
+import { patienceMs } from "../../../test/support/patience.js";
+
+const host = "127.0.0.1";
+/** As in etcd's client for Go by default, no pings are sent. */
+const neverMs = 24 * 3_600_000;
+
+export interface Target {
+  readonly port: number;
+  readonly secureContext: SecureContext;
+}
+
+/** Connects again when it is used after the server has closed it. */
+export class PlainConnection {
+  private channel: GrpcChannel | undefined;
+  private connecting: Promise<GrpcChannel> | undefined;
+  private replaced = 0;
+  private isClosed = false;
+
+  constructor(readonly target: Target) {}
+
+  /** How often the server has closed it. */
+  get losses(): number {
+    return this.replaced + (this.channel?.closed ? 1 : 0);
+  }
+
+  async open(): Promise<GrpcChannel> {
+    if (this.channel?.closed === false) return this.channel;
+    if (this.isClosed) throw new Error("the connection was closed by the client");
+    this.connecting ??= this.connect().finally(() => {
+      this.connecting = undefined;
+    });
+    return this.connecting;
+  }
+
+  async call(
+    path: MethodPath,
+    message: Uint8Array | readonly Uint8Array[],
+    timeoutMs: number | undefined,
+  ): Promise<Uint8Array> {
+    return (await this.open()).unary(path, message, { timeoutMs, metadata: {} });
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.channel?.close();
+  }
+
+  private async connect(): Promise<GrpcChannel> {
+    const { port, secureContext } = this.target;
+    const channel = await connectGrpc({
+      ...{ host, port, tls: { secureContext }, receiveBytesMax: 2 ** 30 },
+      ...{ connectTimeoutMs: patienceMs, keepaliveIntervalMs: neverMs, keepaliveTimeoutMs: neverMs },
+    });
+    this.replaced = this.losses;
+    this.channel = channel;
+    if (this.isClosed) channel.close();
+    return channel;
+  }
+}
+
+/** HTTP/1.1 needs a connection for each running call, and closes it to cancel the call. */
+export class JsonPool {
+  private readonly agent = new Agent({ keepAlive: true, maxSockets: 1_000, maxFreeSockets: 1_000 });
+
+  /** Rejects with the server's message. */
+  post(target: Target, path: string, body: string, timeoutMs: number | undefined): Promise<void> {
+    const signal = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
+    return new Promise((resolve, reject) => {
+      request({ host, ...target, path, method: "POST", agent: this.agent, signal }, (response) => {
+        const check = (answer: string): void => {
+          if (response.statusCode !== 200)
+            throw new Error(/"message":\s*"([^"]*)"/.exec(answer)?.[1] ?? answer);
+        };
+        text(response).then(check).then(resolve, reject);
+      })
+        .on("error", reject)
+        .end(body);
+    });
+  }
+
+  close(): void {
+    this.agent.destroy();
+  }
+}

@@ -1,0 +1,141 @@
+/** Measures one flood: the capacity, the flood itself, and the recovery. */
+import { monitorEventLoopDelay } from "node:perf_hooks";
+import { setTimeout as delay } from "node:timers/promises";
+import { cpuSeconds } from "../../../test/support/processes/proc.js";
+import { percentile } from "../../../test/support/statistics.js";
+import { delaySyncs, type Heal } from "../../faults/degradations.js";
+import type { Cluster } from "./cluster.js";
+import { PlainConnection } from "./connections.js";
+import type { Figures } from "./figures.js";
+import { Flooder } from "./flooder.js";
+import { LightClient } from "./light-client.js";
+import { deadlineMs, type Load } from "./loads.js";
+import { sendPut } from "./requests.js";
+
+export interface Flood {
+  readonly load: Load;
+  /** The rate, as a multiple of the capacity. */
+  readonly times: number;
+  readonly seconds: number;
+  /** Calls a second, if an earlier flood has measured it. */
+  readonly capacity: number | undefined;
+}
+
+/** V8 compiles the request path meanwhile, without the CPU limit. */
+const warmUpMs = { first: 8_000, later: 1_500 };
+const capacityMs = 4_000;
+/** The cluster has recovered when it has served light clients well for so long. */
+const calmMs = 2_000;
+const recoveryMsMax = 20_000;
+/** Over slow links, it takes more callers to keep a cluster busy. */
+const distantScale = 5;
+
+/** `isReusable`: the cluster is as it was before. */
+export async function measure(cluster: Cluster, flood: Flood): Promise<Figures & { isReusable: boolean }> {
+  const { load } = flood;
+  const { victims, limits, setup } = cluster;
+  const requests = await load.kind(cluster.operator, Buffer.alloc(load.valueBytes, "v"));
+  const flooder = new Flooder(load, requests, await connectionsOf(cluster, load));
+  const bystanders = cluster.targets.map((target) => new PlainConnection(target));
+  const connections = [...flooder.connections, ...bystanders];
+  const losses = (): number =>
+    [...connections, ...cluster.hosts.connections].reduce((sum, one) => sum + one.losses, 0);
+  const heals: Heal[] = [];
+  try {
+    for (const connection of connections) await connection.open();
+    const scale = setup.linkDelayMs === undefined ? 1 : distantScale;
+    for (const target of cluster.targets) await requests.open?.(target, scale * load.patientCallers);
+    await flooder.patiently(cluster.isWarm ? warmUpMs.later : warmUpMs.first, scale);
+    flooder.errors.clear();
+    cluster.isWarm = true;
+    if (load.syncDelayMs > 0)
+      for (const at of cluster.targets.keys()) heals.push(await delaySyncs(victims, at, load.syncDelayMs));
+    const [termBefore, lossesBefore] = [await cluster.term(), losses()];
+    cluster.logged = { lines: 0, degraded: 0 };
+    await limits.set(setup.cpuPercent);
+    const patient = await flooder.patiently(capacityMs, scale);
+    const capacity = flood.capacity ?? patient.perSecond;
+    if (capacity === 0)
+      throw new Error(`no patient call succeeded: ${[...flooder.errors.keys()].join("; ")}`);
+    const felt = await floodAndRecover(
+      cluster,
+      flooder,
+      bystanders,
+      flood.times * capacity,
+      1_000 * flood.seconds,
+    );
+    const figures = {
+      ...{ ...felt, ...cluster.logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
+      ...{ leasesLost: cluster.hosts.leasesLost, closedConnections: losses() - lossesBefore },
+    };
+    await limits.set(undefined);
+    const elections = (await cluster.term()) - termBefore;
+    const refusedEffects = felt.hasRecovered ? await flooder.checkEffects() : "not checked";
+    const isReusable = felt.hasRecovered && cluster.hosts.leasesLost === 0 && requests.undo !== undefined;
+    if (isReusable) await requests.undo?.();
+    return { ...figures, elections, refusedEffects, isReusable };
+  } finally {
+    requests.close?.();
+    for (const connection of connections) connection.close();
+    for (const heal of heals) await heal();
+  }
+}
+
+async function connectionsOf({ victims, targets }: Cluster, load: Load): Promise<readonly PlainConnection[]> {
+  const leader = await victims.leader();
+  const followers = victims.others(leader);
+  const members = { all: [...followers, leader], follower: followers.slice(0, 1), leader: [leader] }[
+    load.only ?? "all"
+  ];
+  return Array.from(
+    { length: load.connections },
+    (_, at) => new PlainConnection(targets[members[at % members.length]!]!),
+  );
+}
+
+async function floodAndRecover(
+  { hosts, pids, setup }: Cluster,
+  flooder: Flooder,
+  bystanders: readonly PlainConnection[],
+  perSecond: number,
+  lastsMs: number,
+) {
+  // A write at a follower takes two round trips, and can wait for two syncs at two members.
+  const travelMs = 4 * (setup.linkDelayMs ?? 0) + 4 * flooder.load.syncDelayMs;
+  hosts.eventDelaysMs = [];
+  using bystander = new LightClient(bystanders, travelMs, (connection, number) =>
+    hosts.announce(connection, number),
+  );
+  const processes = [process.pid, ...pids];
+  const cpuBefore = processes.map(cpuSeconds);
+  const lag = monitorEventLoopDelay({ resolution: 5 });
+  lag.enable();
+  const rates = await flooder.flood(perSecond, lastsMs);
+  const endedMs = performance.now();
+  lag.disable();
+  const cores = processes.map((pid, at) => (1_000 * (cpuSeconds(pid) - cpuBefore[at]!)) / lastsMs);
+
+  // The heavy client must be served again too.
+  using calmed = new LightClient(flooder.connections, travelMs, (connection) =>
+    sendPut(connection, "/calmed", "", deadlineMs),
+  );
+  const troubledUntilMs = (): number => Math.max(endedMs, bystander.troubledUntilMs, calmed.troubledUntilMs);
+  const hasRecovered = (): boolean => flooder.running === 0 && performance.now() - troubledUntilMs() > calmMs;
+  while (!hasRecovered() && performance.now() - endedMs < recoveryMsMax) await delay(100);
+  for (const error of bystander.errors) flooder.errors.add("bystander", error);
+  return {
+    ...{ ...rates, wanted: perSecond, travelMs, generatorLagMs: lag.percentile(99) / 1e6 },
+    ...{ generatorCores: cores[0]!, memberCores: cores.slice(1) },
+    ...{ bystanderFailed: bystander.errors.length, bystanderP99Ms: p99(bystander.tookMs) },
+    eventP99Ms: p99(hosts.eventDelaysMs),
+    hasRecovered: hasRecovered(),
+    outageMs: hasRecovered() ? troubledUntilMs() - endedMs : recoveryMsMax,
+  };
+}
+
+function p99(values: readonly number[]): number {
+  return percentile(
+    [...values].sort((a, b) => a - b).map((value) => [value, 1]),
+    0.99,
+  );
+}

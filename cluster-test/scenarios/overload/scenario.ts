@@ -1,0 +1,148 @@
+/** `npm run cluster-test -- overload`: one client offers more than the cluster can do. */
+import { writeFile } from "node:fs/promises";
+import { alignedLines } from "../../../src/cli/printers/rows.js";
+import type { OldRelease } from "../../../test/support/processes/old-release.js";
+import { ours, serverOf } from "../../cluster/programs.js";
+import { straceRefusal } from "../../faults/degradations.js";
+import type { Scenario, ScenarioContext } from "../scenario.js";
+import { Cluster, type Setup } from "./cluster.js";
+import { cpuLimitRefusal } from "./cpu-limits.js";
+import { type Figures, judge, noisyHost, quietHost, type Targets } from "./figures.js";
+import { type Load, loadsNamed } from "./loads.js";
+import { measure } from "./measure.js";
+import { plot } from "./plot.js";
+
+const sweep = "0.5,0.75,1,1.5,2,3,5";
+
+interface Plan {
+  readonly loads: readonly Load[];
+  readonly multiples: readonly number[];
+  readonly seconds: number;
+  readonly targets: Targets;
+  /** How often a flood runs before a missed target counts. */
+  readonly tries: number;
+}
+
+interface Result {
+  readonly load: Load;
+  readonly figures: Figures;
+  readonly misses: readonly string[];
+}
+
+export const overload: Scenario = {
+  name: "overload",
+  about: "a client offers twice the capacity: goodput holds, and other clients keep their writes and leases",
+  async run(context) {
+    const { overload: options, log } = context;
+    const { programs = options.short ? [ours] : [ours, "etcd"] } = context;
+    const plan = planOf(context);
+    const refusal = plan.loads.some(({ syncDelayMs }) => syncDelayMs > 0) ? straceRefusal() : undefined;
+    if (refusal !== undefined) return refusal;
+    const common = await setupOf(context, plan);
+    const servers = new Map<string, OldRelease>();
+    const lines = new Map<string, readonly Figures[]>();
+    const misses: string[] = [];
+    try {
+      for (const program of new Set([...programs, options.beside ?? programs[0]!])) {
+        const server = await serverOf(program, context.binary);
+        if ("missing" in server) return server.missing;
+        servers.set(program, server);
+      }
+      const beside = options.beside === undefined ? undefined : servers.get(options.beside)!.binary;
+      for (const program of programs) {
+        const { binary } = servers.get(program)!;
+        const flags = binary.ours ? (options["server-flags"]?.split(" ") ?? []) : [];
+        for await (const result of runFloods(program, { ...common, binary, beside, flags }, plan, log)) {
+          const name = plan.loads.length === 1 ? program : `${program}, ${result.load.name}`;
+          lines.set(name, [...(lines.get(name) ?? []), result.figures]);
+          if (options.plot !== undefined) await writeFile(options.plot, plot(lines));
+          if (program === ours) misses.push(...result.misses);
+        }
+      }
+    } finally {
+      await Promise.all([...servers.values()].map(({ remove }) => remove()));
+    }
+    if (misses.length > 0) throw new Error(`targets were missed:\n${misses.join("\n")}`);
+    return {
+      floods: [...lines.values()].flat().length,
+      seconds: plan.seconds,
+      cpuPercent: common.cpuPercent ?? "no limit",
+    };
+  },
+};
+
+function planOf({ overload: options, seconds }: ScenarioContext): Plan {
+  const { short, loads = "put", times = options.plot !== undefined ? sweep : "2" } = options;
+  return {
+    loads: loadsNamed(loads.split(",")),
+    multiples: times.split(",").map((text) => aboveZero("--times", text)),
+    seconds: seconds ?? 20,
+    targets: short ? noisyHost : quietHost,
+    tries: short ? 3 : 1,
+  };
+}
+
+async function setupOf({ overload: options, linkDelayMs, log }: ScenarioContext, { seconds }: Plan) {
+  const { hosts = "300", "cpu-percent": percent = "25", logs } = options;
+  const refusal = percent === "0" ? "--cpu-percent is 0" : await cpuLimitRefusal();
+  if (refusal !== undefined)
+    log(`the members have no CPU limit, so the generator may not overload them: ${refusal}`);
+  return {
+    ...{ linkDelayMs, logs, hosts: aboveZero("--hosts", hosts) },
+    cpuPercent: refusal === undefined ? aboveZero("--cpu-percent", percent) : undefined,
+    // A lease that outlasts the flood would prove nothing.
+    ttlSeconds: seconds >= 15 ? 10 : 5,
+  };
+}
+
+function aboveZero(option: string, text: string): number {
+  if (Number(text) > 0) return Number(text);
+  throw new Error(`${option} must be a positive number, not ${text}`);
+}
+
+/** Floods share a cluster, until one leaves it changed. All multiples of a load refer to the capacity before the first. */
+async function* runFloods(
+  program: string,
+  setup: Setup,
+  plan: Plan,
+  log: ScenarioContext["log"],
+): AsyncGenerator<Result> {
+  let cluster: Cluster | undefined;
+  const run = async (load: Load, times: number, capacity: number | undefined): Promise<Result> => {
+    cluster ??= await Cluster.start(setup);
+    const figures = await measure(cluster, { load, times, capacity, seconds: plan.seconds });
+    const title = `${program}, ${load.name}, ${times} times`;
+    const verdicts = judge(figures, load, plan.targets);
+    const rows = verdicts.map(({ figure, value, target = "", isMissed }) => [
+      `  ${figure}`,
+      value,
+      isMissed ? `${target} MISSED` : target,
+    ]);
+    for (const line of alignedLines({ header: [title, "measured", "target"], rows })) log(line);
+    for (const [kind, count] of figures.errors) log(`  ${count} errors, ${kind}`);
+    if (!figures.isReusable) {
+      await cluster.destroy();
+      cluster = undefined;
+    }
+    const missed = verdicts.filter(({ isMissed }) => isMissed);
+    return { load, figures, misses: missed.map(({ figure, value }) => `${title}: ${figure}: ${value}`) };
+  };
+  // Each call creates errors, whose stack traces would be the generator's largest cost.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    for (const load of plan.loads) {
+      let capacity: number | undefined;
+      for (const times of plan.multiples) {
+        let result = await run(load, times, capacity);
+        for (let tried = 1; tried < plan.tries && result.misses.length > 0; tried++)
+          result = await run(load, times, capacity);
+        capacity = result.figures.capacity;
+        yield result;
+      }
+    }
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+    await cluster?.destroy();
+  }
+}

@@ -1,0 +1,31 @@
+/**
+ * Grants of permissions while members of two releases work together. Ranges with the same first key are merged, and the result must be
+ * the same at all of them. Otherwise a user may write a key at one member and not at the next.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { Victims } from "../cluster/victims.js";
+
+const role = "shared";
+
+/** Through each member, grants ranges that are there already, and compares the role in the state of every member. */
+export async function verifyEqualRoles(victims: Victims): Promise<void> {
+  const clients = victims.endpoints.map((_, at) => victims.connectTo(at));
+  try {
+    const { roles } = await clients[0]!.auth.roleList();
+    if (!roles.includes(role)) await clients[0]!.auth.roleAdd(role);
+    for (const { auth } of clients) {
+      for (const type of ["read", "write"] as const) {
+        for (const rangeEnd of ["a1", "a2", "a3"])
+          await auth.roleGrantPermission(role, type, "a", { rangeEnd });
+      }
+    }
+    const held = await Promise.all(clients.map(({ auth }) => auth.roleGet(role)));
+    const [first, ...others] = held.map(({ perm }) => perm);
+    for (const [at, perm] of others.entries()) {
+      if (!isDeepStrictEqual(perm, first))
+        throw new Error(`${victims.member(at + 1).name} has other permissions than the first member`);
+    }
+  } finally {
+    for (const client of clients) await client.close();
+  }
+}

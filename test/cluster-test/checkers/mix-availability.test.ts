@@ -1,0 +1,52 @@
+/** The availability check of `mix`: when it applies, what it finds, and that it does not blame a member for a slow machine. */
+import { expect, test } from "vitest";
+import { checkAvailability, windowOf } from "../../../cluster-test/checkers/availability.js";
+import { drawPlan } from "../../../cluster-test/faults/plan.js";
+import { missesOf, summarize } from "../../../cluster-test/scenarios/degraded/figures.js";
+import type { Sample } from "../../../cluster-test/scenarios/degraded/open-loop.js";
+
+const put = (startedMs: number, tookMs: number, failed = false): Sample => ({
+  ...{ client: "clientv3", request: "put", failed },
+  ...{ startedMs, endedMs: startedMs + tookMs },
+});
+const ping = (startedMs: number, tookMs: number) => ({
+  client: "m1",
+  startedMs,
+  endedMs: startedMs + tookMs,
+});
+const requests = [put(10_000, 5), put(10_100, 4_500), put(10_200, 5, true), put(10_300, 5_000, true)];
+const lostLeases = [{ client: "clientv3", startedMs: 7_000, endedMs: 15_000 }];
+
+test("failed and late requests and lost leases are breaches", () => {
+  const { breaches } = checkAvailability({ requests, lostLeases, pings: [ping(0, 900), ping(10_000, 20)] });
+  expect(breaches.map(({ what }) => what)).toEqual([
+    "3 of 4 requests of clientv3 failed or took over 4000 ms, although a majority was healthy",
+    "clientv3 lost a lease, although a majority was healthy",
+  ]);
+});
+
+test("nothing is judged soon after a healthy member was slow", () => {
+  const pings = [ping(6_000, 900)];
+  expect(checkAvailability({ requests, lostLeases, pings })).toEqual({ judged: [], breaches: [] });
+});
+
+test.each([3, 5])(
+  "some bouts of %i members degrade only a minority, and only those are checked",
+  (members) => {
+    const options = { seed: 1, members, bouts: 100, boutMs: 15_000 };
+    const plan = drawPlan(options);
+    const windows = plan.bouts.flatMap((bout) => windowOf(bout, plan) ?? []);
+    expect(windows.length).toBeGreaterThan(10);
+    expect(windows.length).toBeLessThan(40);
+    expect(Math.max(...windows.map(({ degraded }) => degraded.size))).toBe((members - 1) / 2);
+    const mixed = drawPlan({ ...options, etcd: 1 });
+    expect(mixed.bouts.flatMap((bout) => windowOf(bout, mixed) ?? [])).toEqual([]);
+  },
+);
+
+test("a row of the degraded scenario misses its target only by what the fault adds", () => {
+  const seen = summarize([put(0, 5), put(100, 60), put(200, 5, true), put(900, 5)]);
+  expect(seen).toEqual({ felt: 50, failed: 25, writeGapMs: 740 });
+  const figures = { ...seen, feltBefore: 45, elections: 1, leasesLost: 1 };
+  expect(missesOf(figures, { felt: 5, failed: 1 })).toEqual(["failed 25 > 1", "leasesLost 1 > 0"]);
+});

@@ -1,0 +1,32 @@
+/** Short forms of the fault scenarios of cluster-test/. */
+import { describe, expect, test } from "vitest";
+import { runRepairs } from "../../../cluster-test/scenarios/members/repair.js";
+import { runDamages } from "../../../cluster-test/scenarios/storage/damage.js";
+import { runFailpointLoop } from "../../../cluster-test/scenarios/storage/failpoint-loop.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
+
+const log = (): void => {};
+
+describe("a cluster of real processes", () => {
+  test("a member with a damaged disk refuses to start or has lost nothing", async () => {
+    const report = await runDamages(requireOurBinary(), { rounds: 2, log });
+    expect(report.refused + report.recovered).toBe(2);
+  });
+
+  test("a member with damaged files is rebuilt by the command that its log names", async () => {
+    const report = await runRepairs(requireOurBinary(), {
+      members: 3,
+      ailments: ["damaged files"],
+      putsBetween: 50,
+      valueBytes: 256,
+      log,
+    });
+    expect(report.acknowledged).toBeGreaterThan(90);
+  });
+
+  test("a member that dies during a write to its log, a compaction or the start on a new store has lost nothing", async () => {
+    const names = ["walBeforeSync", "compactAfterCommitBatch", "raftBeforeApplySnap"] as const;
+    const report = await runFailpointLoop(requireOurBinary(), { names, log });
+    expect(report.died).toEqual(names);
+  });
+});

@@ -1,0 +1,65 @@
+/**
+ * Users named by the certificates of clients (--client-cert-auth). If this fails, a client acts under another name: JSON callers
+ * once got that of the gateway's certificate (CVE-2018-16886).
+ */
+import { readFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
+import { Etcd3 } from "etcd3";
+import { expect } from "vitest";
+import { openPost } from "../../support/clients/http-post.js";
+import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { describeBinaries } from "./binaries.js";
+
+const rootPassword = "root's password";
+
+/** With the certificate of "alice"; a password comes before that. */
+function connect({ members: [member], tls }: RunningCluster, username?: string): Etcd3 {
+  const [rootCertificate, certChain, privateKey] = [tls!.ca, tls!.client.cert, tls!.client.key].map((path) =>
+    readFileSync(path),
+  );
+  return new Etcd3({
+    hosts: member!.url(""),
+    credentials: { rootCertificate: rootCertificate!, certChain: certChain!, privateKey: privateKey! },
+    ...(username === undefined ? {} : { auth: { username, password: rootPassword } }),
+  });
+}
+
+async function addUsers(client: Etcd3): Promise<void> {
+  const team = client.role("team");
+  await team.create();
+  await team.grant({ permission: "Readwrite", range: client.range({ prefix: "team/" }) });
+  await client.user("alice").create("a password that she does not need");
+  await client.user("alice").addRole("team");
+  await client.user("root").create(rootPassword);
+  await client.role("root").create();
+  await client.user("root").addRole("root");
+  await client.auth.authEnable();
+}
+
+// Known bug (access): JSON callers acted under the name in the gateway's certificate (CVE-2018-16886).
+describeBinaries([
+  {
+    title: "the name in a client's certificate is its user, except for JSON callers",
+    run: async (binary) => {
+      const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: true });
+      const alice = connect(cluster);
+      const root = connect(cluster, "root");
+      try {
+        await addUsers(alice);
+        await alice.put("team/a").value("1");
+        expect(await alice.get("team/a").string()).toBe("1");
+        await expect(alice.put("other/a").value("1")).rejects.toThrow("permission denied");
+        await expect(alice.get("other/a")).rejects.toThrow("permission denied");
+        await root.put("other/a").value("1");
+        const url = cluster.members[0]!.url("/v3/kv/range");
+        const answer = await openPost(url, JSON.stringify({ key: "dGVhbS9h" }), { tls: cluster.tls });
+        expect(answer.statusCode).toBe(400);
+        expect(await text(answer)).toContain("CommonName of client sending a request against gateway");
+      } finally {
+        alice.close();
+        root.close();
+        await cluster.destroy();
+      }
+    },
+  },
+]);

@@ -1,0 +1,33 @@
+/** Changes of the members that a client makes too early. If these fail, a script that adds members hangs where etcd tells it to wait. */
+import { expect } from "vitest";
+import { connect } from "../../../src/client/index.js";
+import { freePorts } from "../../support/network/ports.js";
+import { startCluster } from "../../support/processes/cluster.js";
+import { describeBinaries, type ProcessCase } from "./binaries.js";
+
+const tooFewStarted = "re-configuration failed due to not enough started members";
+
+const cases: readonly ProcessCase[] = [
+  {
+    title: "a lone member that has just added one refuses the next change, and does not wait for a quorum",
+    run: async (binary) => {
+      const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+      const client = connect({ endpoints: cluster.endpoints });
+      try {
+        const [first, second] = (await freePorts(2)).map((port) => [`http://127.0.0.1:${port}`]);
+        const { member, members } = await client.cluster.memberAdd(first!);
+        const lone = members.find(({ ID }) => ID !== member!.ID)!;
+        await expect(client.cluster.memberAdd(second!)).rejects.toThrow(tooFewStarted);
+        await expect(client.cluster.memberAdd(second!, { learner: true })).rejects.toThrow(
+          "unhealthy cluster",
+        );
+        await expect(client.cluster.memberRemove(lone.ID)).rejects.toThrow(tooFewStarted);
+      } finally {
+        await client.close();
+        await cluster.destroy();
+      }
+    },
+  },
+];
+
+describeBinaries(cases);

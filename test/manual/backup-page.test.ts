@@ -1,0 +1,145 @@
+/**
+ * Types the commands of docs/recover/backup.md on a cluster of three. If this fails, an operator who follows that page has no backup, or cannot
+ * restore it.
+ */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { connect } from "../../src/client/index.js";
+import { nameResolutionMs } from "../../src/storage/backups/backup-files.js";
+import { commandsOf, onPlan, type PageCommand } from "../support/manual/page-commands.js";
+import { patienceMs } from "../support/patience.js";
+import { runToEnd, TestProcess } from "../support/processes/child-process.js";
+import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
+import { logMessage } from "../support/processes/server-log.js";
+
+const page = "recover/backup.md";
+const hosts = [1, 2, 3];
+const ready = "ready to serve client requests";
+/** Each attempt starts a process. */
+const patiently = { interval: 500, timeout: patienceMs };
+
+/** Three members, and the scratch member. */
+let plan: ClusterPlan;
+const running: TestProcess[] = [];
+/** Examples on the page, and their values in this test. */
+const examples = new Map<string, string>();
+
+const inDirectory = (name: string): string => join(plan.directory.path, name);
+const connectToCluster = () => connect({ endpoints: [clientEndpoint(plan.members[0]!)] });
+
+beforeAll(async () => {
+  plan = await planCluster(4);
+  const scratch = plan.members[3]!;
+  examples
+    .set("backup.db", inDirectory("backup.db"))
+    .set("/mnt/backups", inDirectory("backups"))
+    .set("/tmp/scratch", scratch.dataDir)
+    .set("127.0.0.1:3379", clientEndpoint(scratch))
+    .set("127.0.0.1:3380", `127.0.0.1:${scratch.peerPort}`);
+});
+afterAll(async () => {
+  await stopAll();
+  await plan.directory.remove();
+});
+
+async function startCluster(): Promise<void> {
+  const members = plan.members.slice(0, hosts.length);
+  const extraArgs = ["--backup-dir", inDirectory("backups")];
+  const started = members.map((member) => startMember(requireOurBinary(), member, { members, extraArgs }));
+  running.push(...started.map(({ process }) => process));
+  await Promise.all(started.map((member) => member.healthy()));
+}
+
+async function stopAll(): Promise<void> {
+  await Promise.all(running.splice(0).map((process) => process.kill()));
+}
+
+async function type(commands: readonly PageCommand[]): Promise<string> {
+  let output = "";
+  for (const { machine, text: typed } of commands) {
+    let text = typed;
+    for (const [example, value] of examples) text = text.replaceAll(example, value);
+    text = onPlan({ machine, text }, plan);
+    if (typed.startsWith("bin/etcd ")) {
+      const member = new TestProcess("bash", ["-c", `exec ${text}`]);
+      running.push(member);
+      await member.stderr.waitFor(ready, (line) => logMessage(line) === ready);
+      continue;
+    }
+    const { code, stdout, stderr } = await runToEnd("bash", ["-c", text]);
+    if (code !== 0) throw new Error(`${typed}\n${stdout}${stderr}`);
+    output += stdout + stderr;
+  }
+  return output;
+}
+
+/** The page shows the commands for the first host, and says which two flags differ on the others. */
+function onHost(host: number, { text }: PageCommand): PageCommand {
+  const machine = `10.0.0.${host}`;
+  const own = text
+    .replace("--name m1", `--name m${host}`)
+    .replace(
+      "--initial-advertise-peer-urls http://10.0.0.1",
+      `--initial-advertise-peer-urls http://${machine}`,
+    );
+  return { machine, text: own };
+}
+
+/** Follows the three steps of a restore, with the commands of this section in the second. */
+async function restore(heading: string): Promise<void> {
+  await stopAll();
+  const commands = commandsOf(page, heading).filter(({ machine }) => machine !== undefined);
+  for (const host of hosts) await type(commands.map((command) => onHost(host, command)));
+  await startCluster();
+  const check = commandsOf(page, "Restore a cluster").filter(({ machine }) => machine === undefined);
+  expect((await type(check)).match(/is healthy/g)).toHaveLength(hosts.length);
+  for (const host of hosts) await rm(`${plan.members[host - 1]!.dataDir}.old`, { recursive: true });
+}
+
+async function expectRestored(value: string, revisionSeen: bigint): Promise<void> {
+  await using client = connectToCluster();
+  const { kvs, header } = await client.kv.get("app/config");
+  expect(kvs[0]?.value.toString()).toBe(value);
+  expect(header!.revision).toBeGreaterThan(revisionSeen);
+}
+
+/** Resolves when the archive has the state that this flag of `snapshot restore` names. */
+async function archived(flag: string): Promise<void> {
+  const probe = inDirectory("probe");
+  const text = `bin/etcdutl snapshot restore /mnt/backups ${flag} --data-dir ${probe}`;
+  await expect.poll(() => type([{ machine: undefined, text }]), patiently).toContain("restored snapshot");
+  await rm(probe, { recursive: true });
+}
+
+test("the page restores a snapshot, recovers a deleted key, and recovers a point in time", async () => {
+  await startCluster();
+  await using before = connectToCluster();
+  await before.kv.put("app/config", "in the snapshot");
+  await type(commandsOf(page, "Save a snapshot"));
+  const lost = await before.kv.put("app/config", "after the snapshot");
+  await expect
+    .poll(() => type(commandsOf(page, "Continuous backups")), patiently)
+    .toMatch(/^quorate_backup_age_seconds \d/m);
+  await restore("Restore a cluster");
+  await expectRestored("in the snapshot", lost.header!.revision);
+  expect(await type(commandsOf(page, "Timelines"))).toContain("DIVERGED");
+
+  // The restored cluster has kept its backup directory. Its first snapshot there lacks the next write.
+  await using client = connectToCluster();
+  await archived(`--to-revision ${(await client.kv.get("app/config")).header!.revision}`);
+  const good = await client.kv.put("app/config", "only in the log");
+  const toRevision = `--to-revision ${good.header!.revision}`;
+  await archived(toRevision);
+  // The time of that snapshot is rounded up, and nothing earlier can be restored on its timeline.
+  const time = new Date(Date.now() + nameResolutionMs).toISOString();
+  await archived(`--to-time ${time}`);
+  const mistake = await client.kv.delete("app/config");
+  await archived(`--to-revision ${mistake.header!.revision}`);
+
+  examples.set("--to-revision 1000", toRevision).set("2026-12-19T18:04:05Z", time);
+  expect(await type(commandsOf(page, "Recover keys without downtime"))).toContain("only in the log");
+  await restore("Point-in-time recovery");
+  await expectRestored("only in the log", mistake.header!.revision);
+});

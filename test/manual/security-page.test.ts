@@ -1,0 +1,60 @@
+/** Runs the commands of docs/operate/security.md. If this fails, a reader cannot close the cluster. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { expect, test } from "vitest";
+import type { ProgramName } from "../../src/cli/host.js";
+import { run } from "../support/fakes/fake-host.js";
+import { freePorts } from "../support/network/ports.js";
+import { TestProcess } from "../support/processes/child-process.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { makeTempDir } from "../support/temp-dir.js";
+
+const page = readFileSync(join(repositoryRoot, "docs/operate/security.md"), "utf8");
+
+/** The blocks of shell commands on the page. The first makes certificates. */
+const [makeCertificates, ...otherBlocks] = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(
+  ([, block]) => block!,
+);
+
+/** The commands of the other blocks, each as its words. */
+function commandsWith(replaced: (text: string) => string): readonly (readonly string[])[] {
+  const lines = otherBlocks.flatMap((block) => replaced(block).replaceAll("\\\n", " ").trim().split("\n"));
+  return lines.map((line) => line.split(/ +/));
+}
+
+test("each command of the page works, and the audit log then tells who did what", async () => {
+  const folder = await makeTempDir("security");
+  execFileSync("sh", ["-ec", makeCertificates!], { cwd: folder.path, stdio: "ignore" });
+  const [client, peer] = await freePorts(2);
+  const [[program, ...flags] = [], ...commands] = commandsWith((text) =>
+    text
+      .replaceAll(":2379", `:${client}`)
+      .replaceAll(":2380", `:${peer}`)
+      .replaceAll(/\b(?:(?:ca|server|client)\.(?:crt|key)|audit\.log)\b/g, (name) => join(folder.path, name)),
+  );
+  const options = { cwd: folder.path };
+  const server = new TestProcess(join(repositoryRoot, program!), flags, options);
+  const environment: Record<string, string> = {};
+  // The input answers the questions for a password. Starting a process for each command would take much longer.
+  const outputOf = async ([path, ...args]: readonly string[]): Promise<string> => {
+    const name = basename(path!) as ProgramName;
+    const outcome = await run(args, { program: name, environment, stdin: "password\npassword\n" });
+    expect(outcome, args.join(" ")).toMatchObject({ exitCode: 0 });
+    return String(outcome.out);
+  };
+  try {
+    await server.stderr.waitFor("a ready member", (line) => line.includes("ready to serve client requests"));
+    expect(server.stderr.text).not.toContain("the peer port admits clients");
+    expect(commands.length).toBeGreaterThan(15);
+    for (const [name, ...rest] of commands) {
+      if (name === "export") for (const pair of rest) environment[pair.split("=")[0]!] = pair.split("=")[1]!;
+      else expect(await outputOf([name!, ...rest]), rest.join(" ")).not.toBe("");
+    }
+    const whoChanged = ["quorate", "audit", "--audit-log", join(folder.path, "audit.log"), "app/config"];
+    await expect.poll(() => outputOf(whoChanged)).toMatch(/\talice\t.*\tKV\/Put\tapp\/config\t/);
+  } finally {
+    await server.kill();
+    await folder.remove();
+  }
+});

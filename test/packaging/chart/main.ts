@@ -1,0 +1,43 @@
+/**
+ * `npm run chart-test`: installs the chart with Helm on the five nodes of rig/cluster.sh. Needs root.
+ *
+ * `--short` runs the tests with "[short]" in their titles, as CI does. `--shell` runs a shell with kubectl and Helm instead.
+ * Other arguments are Vitest's: `-- -t "two volumes"` runs one test. QUORATE_PACKAGES names a folder that has the image and the chart already.
+ */
+import { spawnSync } from "node:child_process";
+import { join, resolve } from "node:path";
+import { buildPackages } from "../../support/processes/old-release.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+import { kernelRefusal, setupRefusal } from "./rig/host.mjs";
+import { collectParts, lastReleasePackages } from "./rig/parts.js";
+
+const refusal = kernelRefusal() ?? setupRefusal();
+if (refusal !== undefined) {
+  console.error(`The chart cannot be tested on this host: ${refusal}`);
+  process.exit(1);
+}
+
+const args = process.argv.slice(2);
+const isShort = args.includes("--short");
+const tests = [
+  ...[join(repositoryRoot, "node_modules/.bin/vitest"), "run", "-c", "test/runner/chart.config.ts"],
+  ...args.map((arg) => (arg === "--short" ? "--testNamePattern=\\[short\\]" : arg)),
+];
+const directory = await makeTempDir("chart-parts");
+try {
+  const given = process.env.QUORATE_PACKAGES;
+  const current = resolve(given ?? join(directory.path, "packages"));
+  if (given === undefined) await buildPackages(repositoryRoot, current, "image", "chart");
+  const builds = isShort ? { current } : { current, previous: await lastReleasePackages() };
+  const env = {
+    ...process.env,
+    ...(await collectParts(directory.path, builds)),
+    QUORATE_SHORT: `${isShort}`,
+  };
+  const cluster = join(import.meta.dirname, "rig/cluster.sh");
+  const command = args.includes("--shell") ? ["bash"] : tests;
+  process.exitCode = spawnSync(cluster, command, { env, stdio: "inherit" }).status ?? 1;
+} finally {
+  await directory.remove();
+}

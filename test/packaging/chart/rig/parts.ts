@@ -1,0 +1,115 @@
+/** Fetches and builds what the nodes run, because nothing can be fetched inside. Installs nothing. */
+import { createHash } from "node:crypto";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { cacheDirectory, makeOnce, run } from "../../../support/made-once.js";
+import {
+  buildPackages,
+  findCommit,
+  installSources,
+  lastReleaseCommit,
+} from "../../../support/processes/old-release.js";
+import { condaTool } from "../../../support/tools/conda.js";
+import { controllers } from "./host.mjs";
+
+const condaPrograms = [
+  ...["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"],
+  ...["coredns", "kubectl", "helm", "minio"],
+] as const;
+
+/** Fills `directory`, and returns the variables for cluster.sh. `builds` names folders that have an image and a chart. */
+export async function collectParts(
+  directory: string,
+  builds: Readonly<Record<string, string>>,
+): Promise<NodeJS.ProcessEnv> {
+  const folder = (name: string): string => {
+    mkdirSync(join(directory, name));
+    return join(directory, name);
+  };
+  const [bin, images, charts] = [folder("bin"), folder("images"), folder("charts")];
+  for (const name of condaPrograms) symlinkSync(await condaTool(name), join(bin, name));
+  for (const [name, packages] of Object.entries(builds)) {
+    const file = (ending: string) =>
+      join(packages, readdirSync(packages).find((name) => name.endsWith(ending))!);
+    symlinkSync(file("-image.tar"), join(images, name));
+    symlinkSync(file("-chart.tgz"), join(charts, `${name}.tgz`));
+  }
+  await buildPauseImage(folder("pause"), join(images, "pause"));
+  const runtime = await containerRuntime();
+  return {
+    PATH: [bin, join(runtime, "usr/bin"), process.env.PATH].join(":"),
+    CONTROLLERS: controllers.join(" "),
+    CNI_PLUGINS: join(runtime, "usr/lib/cni"),
+    IMAGES: images,
+    QUORATE_CHARTS: charts,
+  };
+}
+
+/** The folder with the image and the chart of the last release. */
+export function lastReleasePackages(): Promise<string> {
+  return cached(`chart-${lastReleaseCommit}`, async (work, output) => {
+    const commit = findCommit(lastReleaseCommit);
+    if ("missing" in commit) throw new Error(commit.missing);
+    await buildPackages(await installSources(commit.hash, work), output, "image", "chart");
+  });
+}
+
+/** Debian's packages are only unpacked: an installation would start containerd on the host, or replace Docker's. */
+function containerRuntime(): Promise<string> {
+  return cached("containerd", async (work, output) => {
+    mkdirSync(join(work, "lists/partial"), { recursive: true });
+    const own = ["-qq", "-o", `Dir::State::Lists=${work}/lists`, "-o", `Dir::Cache=${work}`];
+    await run("apt-get", [...own, "update"], work);
+    await run("apt-get", [...own, "download", "containerd", "containernetworking-plugins"], work);
+    for (const name of readdirSync(work).filter((name) => name.endsWith(".deb")))
+      await run("dpkg", ["--extract", name, output], work);
+  });
+}
+
+async function cached(name: string, make: (work: string, output: string) => Promise<void>): Promise<string> {
+  const folder = join(cacheDirectory, `${name}-${process.arch}`);
+  await makeOnce(folder, async () => {
+    const work = `${folder}.new`;
+    rmSync(work, { recursive: true, force: true });
+    mkdirSync(work);
+    await make(work, join(work, "output"));
+    renameSync(join(work, "output"), folder);
+    rmSync(work, { recursive: true });
+  });
+  return folder;
+}
+
+/** The process that holds the namespaces of a pod. */
+const pauseSource = `#include <signal.h>
+#include <unistd.h>
+int main(void) { signal(SIGTERM, _exit); for (;;) pause(); }
+`;
+
+async function buildPauseImage(work: string, file: string): Promise<void> {
+  writeFileSync(join(work, "pause.c"), pauseSource);
+  await run("cc", ["-static", "-Os", "-o", "pause", "pause.c"], work);
+  await run("tar", ["--mode=755", "-cf", "layer.tar", "pause"], work);
+  const digest = createHash("sha256")
+    .update(readFileSync(join(work, "layer.tar")))
+    .digest("hex");
+  const documents = {
+    "config.json": {
+      architecture: process.arch === "x64" ? "amd64" : process.arch,
+      os: "linux",
+      config: { Entrypoint: ["/pause"], User: "65535" },
+      rootfs: { type: "layers", diff_ids: [`sha256:${digest}`] },
+    },
+    "manifest.json": [{ Config: "config.json", Layers: ["layer.tar"] }],
+  };
+  for (const [name, value] of Object.entries(documents))
+    writeFileSync(join(work, name), JSON.stringify(value));
+  await run("tar", ["-cf", file, "layer.tar", ...Object.keys(documents)], work);
+}

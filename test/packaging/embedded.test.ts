@@ -1,0 +1,78 @@
+/** Members inside other people's programs and tests: the packed package, in a project outside the checkout. */
+import { cpSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startServer } from "../../src/embedded/testing.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { packPackage, quiet, succeed } from "./project.js";
+
+let directory: TempDir;
+let project: string;
+
+beforeAll(async () => {
+  directory = await makeTempDir("embedded");
+  project = join(directory.path, "project");
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), '{ "type": "module", "private": true }');
+  writeFileSync(join(project, "vite.config.js"), "export default { ssr: { noExternal: true } };");
+  const { path } = await packPackage(directory.path);
+  await succeed(project, "npm", "install", "--ignore-scripts", ...quiet, path, "jest@30");
+  symlinkSync(join(repositoryRoot, "node_modules/vitest"), join(project, "node_modules/vitest"));
+  cpSync(join(import.meta.dirname, "embedded"), project, { recursive: true });
+});
+afterAll(() => directory.remove());
+
+/** Both runners allow a test 5 s by default. */
+const patience = "--testTimeout=60000";
+
+test("node:test, in a worker thread too", async () => {
+  expect(await succeed(project, "node", "--test", "--test-reporter=tap", "node.test.mjs")).toContain(
+    "# pass 1\n# fail 0",
+  );
+});
+
+test("jest, with CommonJS", async () => {
+  const output = await succeed(
+    project,
+    join(project, "node_modules/.bin/jest"),
+    "--testMatch=**/jest.test.cjs",
+    patience,
+  );
+  expect(output).toContain("2 passed, 2 total");
+});
+
+test("vitest", async () => {
+  const vitest = join(repositoryRoot, "node_modules/vitest/vitest.mjs");
+  expect(await succeed(project, "node", vitest, "run", patience, "vitest.test.js")).toContain("1 passed");
+});
+
+test.each([
+  [
+    "esbuild",
+    ["esbuild/bin/esbuild", "--bundle", "--format=esm", "--platform=node", "--outfile=out/client-program.js"],
+  ],
+  ["vite, which uses rollup", ["vite/bin/vite.js", "build", "--outDir=out", "--ssr"]],
+] as const)(
+  "a program with the client, bundled as an ES module by %s",
+  async (_name, [bundler, ...flags]) => {
+    await using server = await startServer();
+    await succeed(project, join(repositoryRoot, "node_modules", bundler), ...flags, "client-program.mjs");
+    // Without node_modules beside it.
+    const bundle = join(directory.path, "bundle.mjs");
+    renameSync(join(project, "out/client-program.js"), bundle);
+    expect(await succeed(directory.path, "node", bundle, server.endpoint)).toBe(
+      "true etcdserver: mvcc: required revision is a future revision",
+    );
+  },
+);
+
+test("`quorate/server` keeps its data, holds the process until it is stopped, and reports alarms", async () => {
+  const output = await succeed(project, "node", "production.mjs", join(directory.path, "data"));
+  const [leads, value, ...refusal] = output.trim().split("\n");
+  expect([leads, value, refusal.sort()]).toEqual([
+    "true 1",
+    "1",
+    ["NOSPACE", "etcdserver: mvcc: database space exceeded"],
+  ]);
+});

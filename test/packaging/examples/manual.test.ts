@@ -1,0 +1,123 @@
+/** The TypeScript examples of the manual, as a reader copies them. Only addresses and directories are replaced. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { startCluster, startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+
+let directory: TempDir;
+let server: TestServer;
+beforeAll(async () => {
+  directory = await makeTempDir("manual");
+  server = await startServer();
+});
+beforeEach(() => server.reset());
+afterAll(async () => {
+  await server.stop();
+  await directory.remove();
+});
+
+type Names = Readonly<Record<string, unknown>>;
+type Replacement = readonly [from: string | RegExp, to: string];
+
+let examples = 0;
+
+/**
+ * Runs the example with the words `start`, and resolves with what it declares. `known` has what a reader knows from the text
+ * before it.
+ */
+async function run(page: string, start: string, known: Names, ...replaced: Replacement[]): Promise<Names> {
+  const text = readFileSync(join(repositoryRoot, "docs", page), "utf8");
+  const found = [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code]) => code!);
+  let code = found.find((example) => example.includes(start))!;
+  for (const [from, to] of replaced) {
+    expect(code).toMatch(from);
+    code = code.replace(from, to);
+  }
+  const importLine = /^import .*\n/gm;
+  const declared = [...code.matchAll(/^const (?:\{ (.*?) \}|(\w+)) =/gm)].map(([, many, one]) => many ?? one);
+  const file = join(directory.path, `example${++examples}.ts`);
+  const body = `${code.replace(importLine, "")}\nreturn { ${declared.join()} };`;
+  // The source, so that the example and this test share one server.
+  const imports = (code.match(importLine) ?? [])
+    .join("")
+    .replace(/quorate\/(server|testing)/, (_, name) => join(repositoryRoot, `src/embedded/${name}.ts`));
+  writeFileSync(file, `${imports}export async function run({ ${Object.keys(known).join()} }) {\n${body}\n}`);
+  return (await import(/* @vite-ignore */ file)).run(known);
+}
+
+test("client.md: reads, writes, transactions", async () => {
+  const own: Replacement = [/\["http:.*\]/, `["${server.endpoint}"]`];
+  const { succeeded, kvs } = await run("develop/client.md", "compare(", {}, own);
+  expect([succeeded, kvs]).toMatchObject([true, [{ version: 1n }]]);
+});
+
+test("client.md: a live copy", async () => {
+  const client = server.client();
+  await client.kv.put("app/config/limits", "5");
+  const logged = vi.spyOn(console, "log").mockReturnValue();
+  const copying = run("develop/client.md", "client.live(", { client });
+  await expect.poll(() => logged.mock.calls).toEqual([["limits", 5]]);
+  await client.kv.put("app/config/limits", "6");
+  await expect.poll(() => logged.mock.calls.at(-1)).toEqual(["limits", 5, 6]);
+  await client.close();
+  await expect(copying).rejects.toThrow("the client is closed");
+  logged.mockRestore();
+});
+
+test("client.md: users, watches, leases, locks", async () => {
+  const { connect } = await import("../../../src/client/index.js");
+  const known = { connect, endpoints: [server.endpoint] };
+  const client = (await run("develop/client.md", "roleAdd", known)).client as QuorateClient;
+  expect((await client.auth.userList()).users).toEqual(["alice"]);
+  await run("develop/client.md", "leases.keep(10)", { client });
+  expect((await client.leases.list()).leases).toEqual([]);
+  await run("develop/client.md", "new Mutex", { client });
+  const logged = vi.spyOn(console, "log").mockReturnValue();
+  const watching = run("develop/client.md", "client.watch(", { client });
+  const put = async (): Promise<number> => {
+    await client.kv.put("config/a", "1");
+    return logged.mock.calls.length;
+  };
+  await expect.poll(put).toBeGreaterThan(0);
+  await client.close();
+  await expect(watching).rejects.toThrow("the client is closed");
+  expect(logged.mock.calls[0]).toEqual(["put", expect.any(BigInt)]);
+  logged.mockRestore();
+});
+
+test("testing.md: a server in a test, and a cluster that fails", async () => {
+  const tests: Promise<void>[] = [];
+  const known = { expect, test: (_name: string, body: () => Promise<void>) => tests.push(body()) };
+  await run("develop/testing.md", "remembers the greeting", known, [/.*"vitest".*\n/, ""]);
+  expect(tests).toHaveLength(1);
+  await Promise.all(tests);
+  await run("develop/testing.md", "cluster.partition", {});
+  await using cluster = await startCluster({ clock: "virtual" });
+  await run("develop/testing.md", "cluster.advance", { cluster });
+});
+
+test("testing.md: a member in a program", async () => {
+  const dataDir = JSON.stringify(join(directory.path, "store"));
+  // Others may use the usual ports.
+  const peer = `${dataDir}, listenPeerUrls: "http://127.0.0.1:0"`;
+  const log = vi.spyOn(console, "log");
+  await run("develop/testing.md", "quorate/server", {}, [/"\/var.*?"/, peer], [":2379", ":0"]);
+  expect(log).toHaveBeenCalledWith("leader", expect.any(BigInt));
+  log.mockRestore();
+});
+
+test("discovery.md: a service that is registered and found", async () => {
+  const found = new Promise<unknown>((resolve) => {
+    const database = { ping: async () => {} };
+    const own: Replacement = ["127.0.0.1:2379", server.endpoint];
+    // The example watches for ever.
+    void run("develop/service-discovery.md", "services.register", { database, resolve }, own, [
+      /console.log\((.*)\);/,
+      "return resolve($1);",
+    ]);
+  });
+  expect(await found).toEqual(["10.0.0.7:8080"]);
+});

@@ -1,0 +1,122 @@
+/** quorate as people install it: from a packed file and from a git URL, each into a project outside the checkout. */
+import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { startCluster } from "../support/processes/cluster.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { copySources } from "../support/project-files.mjs";
+import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { type PackedPackage, packPackage, quiet, succeed } from "./project.js";
+
+let directory: TempDir;
+beforeAll(async () => {
+  directory = await makeTempDir("package");
+});
+afterAll(() => directory.remove());
+
+/** Development packages that a build uses. The others have 200 MB, which npm would check and unpack. */
+const forBuilds =
+  /^(?:@(?:aws-sdk|scure|smithy|types)\/.*|age-encryption|diff|esbuild|https-proxy-agent|preact|typescript)$/;
+
+function keepPackagesForBuilds(source: string): void {
+  for (const name of ["package.json", "package-lock.json"]) {
+    const path = join(source, name);
+    const content = JSON.parse(readFileSync(path, "utf8"));
+    const { devDependencies } = content.packages?.[""] ?? content;
+    for (const used of Object.keys(devDependencies)) if (!forBuilds.test(used)) delete devDependencies[used];
+    writeFileSync(path, JSON.stringify(content, null, 2));
+  }
+}
+
+async function gitUrl(): Promise<string> {
+  const source = copySources(join(directory.path, "repository"));
+  keepPackagesForBuilds(source);
+  const author = ["-c", "user.name=test", "-c", "user.email=test@localhost"];
+  await succeed(source, "git", "init", "--quiet");
+  await succeed(source, "git", "add", ".");
+  await succeed(source, "git", ...author, "commit", "--quiet", "--no-gpg-sign", "--message=sources");
+  return `git+file://${source}`;
+}
+
+let packed: PackedPackage;
+
+async function packedFile(): Promise<string> {
+  packed = await packPackage(directory.path);
+  return packed.path;
+}
+
+describe.each([
+  {
+    way: "a packed file, without install scripts",
+    source: packedFile,
+    flags: ["--ignore-scripts"],
+    sources: () => repositoryRoot,
+  },
+  {
+    way: "a git URL",
+    source: gitUrl,
+    flags: [],
+    sources: () => join(directory.path, "repository"),
+  },
+])("installed from $way", ({ way, source, flags, sources }) => {
+  let project: string;
+  const installed = (name: string): string => join(project, "node_modules", name);
+
+  beforeAll(async () => {
+    project = join(directory.path, way.replaceAll(/\W+/g, "-"));
+    mkdirSync(project);
+    writeFileSync(join(project, "package.json"), '{ "type": "module", "private": true }');
+    await succeed(project, "npm", "install", ...quiet, ...flags, await source());
+  });
+
+  test("a member starts, the commands write and read, and a typed program uses client and recipes", async () => {
+    const binary = { path: installed("quorate/bin/etcd"), version: "3.7.1", ours: true };
+    const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+    try {
+      const endpoint = cluster.endpoints[0]!;
+      const quorate = (...args: readonly string[]): Promise<string> =>
+        succeed(project, installed(".bin/quorate"), `--endpoints=${endpoint}`, ...args);
+      expect(await quorate("put", "greeting", "hello")).toBe("OK");
+      expect(await quorate("get", "greeting")).toBe("greeting\nhello");
+      expect(await quorate("user", "add", "alice:secret")).toBe("User alice created");
+
+      cpSync(join(import.meta.dirname, "user-program.ts"), join(project, "program.ts"));
+      const compiler = join(repositoryRoot, "node_modules/.bin/tsc");
+      const options = ["--strict", "--skipLibCheck", "false", "--module", "nodenext", "--target", "es2022"];
+      await succeed(project, compiler, ...options, "program.ts");
+      expect(await succeed(project, "node", "program.js", endpoint)).toBe(
+        "true made-by-program=yes 10.0.0.7:80",
+      );
+    } finally {
+      await cluster.destroy();
+    }
+  });
+
+  test("`quorate server` is the server and knows its commit, and etcdctl and etcdutl are in bin/", async () => {
+    expect(await succeed(project, installed(".bin/quorate"), "server", "--version")).toMatch(/^etcd Version/);
+    if (existsSync(join(sources(), ".git"))) {
+      const commit = await succeed(sources(), "git", "rev-parse", "--short=12", "HEAD");
+      expect(await succeed(project, installed(".bin/quorate"), "version")).toContain(`(${commit.trim()}`);
+    }
+    expect(await succeed(project, installed("quorate/bin/etcdctl"), "version")).toMatch(/^etcdctl version/);
+    expect(await succeed(project, installed("quorate/bin/etcdutl"), "version")).toMatch(/^etcdutl version/);
+  });
+});
+
+test("the package has what runs and its types, no tests, source maps or modules of the bundled server", () => {
+  const paths = packed.files.map(({ path }) => path);
+  expect(paths).toContain("dist/client/index.d.ts");
+  expect(paths).toContain("dist/bundle/server/backups/backup-worker.js");
+  expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
+  // The size of V8's code cache depends on the version of Node.js.
+  const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
+  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(9.5e6);
+  expect(packed.files.length).toBeLessThan(490);
+});
+
+test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {
+  const bundle = join(repositoryRoot, "dist/bundle/server/program.js");
+  const builtMs = statSync(bundle).mtimeMs;
+  await succeed(repositoryRoot, "npm", "run", "build");
+  expect(statSync(bundle).mtimeMs).toBe(builtMs);
+});

@@ -1,0 +1,38 @@
+/** A cluster rolls from the archive of an earlier release to the one of this checkout. */
+
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
+import {
+  findCommit,
+  packageRelease,
+  packageServer,
+  upgradableCommits,
+} from "../../support/processes/old-release.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+
+let directory: TempDir;
+beforeEach(async () => {
+  directory = await makeTempDir("releases");
+});
+afterEach(() => directory.remove());
+
+test.each(upgradableCommits)(
+  "operators replace the archive of %s member by member, and lose nothing",
+  async (commit) => {
+    const found = findCommit(commit);
+    if ("missing" in found) throw new Error(found.missing);
+    const old = await packageRelease(found.hash, directory.path);
+    const current = await packageServer(repositoryRoot, join(directory.path, "current"));
+    const report = await runUpgrade(current, {
+      old,
+      leader: "last",
+      writesBetween: 10,
+      cutLogs: false,
+      callMsMax: 30_000,
+      log: () => {},
+    });
+    expect(report.operations).toBeGreaterThan(100);
+  },
+);

@@ -1,0 +1,281 @@
+/** What `npm run package` makes, as an operator uses it on a machine without Node.js. */
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { quorateRelease } from "../../src/base/etcd/release.js";
+import { httpGet } from "../support/clients/http-get.js";
+import { freePorts } from "../support/network/ports.js";
+import { type ProcessExit, runToEnd, TestProcess } from "../support/processes/child-process.js";
+import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
+import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { leaveOut } from "../support/vitest/leave-out.js";
+import { startContainer, unpackImage } from "./container.js";
+import { type Inside, inRoot, makeDebianRoot, rootRefusal } from "./debian-root.js";
+import { succeed } from "./project.js";
+
+const nativeModules = ["@node-rs/crc32", "bcrypt", "ffi-rs"];
+
+let directory: TempDir;
+let packages: string;
+
+/** Builds all packages, or those in `kinds`. */
+async function buildPackages(name: string, umask: string, ...kinds: readonly string[]): Promise<string> {
+  const output = join(directory.path, name);
+  const program = join(repositoryRoot, "packaging/main.mjs");
+  const command = 'umask "$1"; shift; exec "$@"';
+  const build = [process.execPath, program, "--large", `--output=${output}`, ...kinds];
+  await succeed(directory.path, "sh", "-c", command, "sh", umask, ...build);
+  return output;
+}
+
+/** The only file whose name ends like this. */
+const packageFile = (end: string): string =>
+  join(packages, readdirSync(packages).find((name) => name.endsWith(end))!);
+
+/** Runs a command in another root to its end, and returns its output. */
+async function runIn(root: string, command: readonly string[], env = {}): Promise<string> {
+  const { code, stdout, stderr } = await runToEnd("unshare", inRoot(root, command), { env });
+  if (code !== 0) throw new Error(`${command.join(" ")} failed:\n${stdout}\n${stderr}`);
+  return stdout;
+}
+
+interface Started {
+  readonly url: string;
+  stop(): Promise<ProcessExit>;
+}
+
+/** Starts a member in another root. Resolves when it serves clients. */
+async function startIn(
+  root: string,
+  command: readonly string[],
+  env: Readonly<Record<string, string>>,
+  inside: Inside,
+): Promise<Started> {
+  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const urls = {
+    ETCD_LISTEN_CLIENT_URLS: client!,
+    ETCD_ADVERTISE_CLIENT_URLS: client!,
+    ETCD_LISTEN_PEER_URLS: peer!,
+  };
+  const first = {
+    ETCD_NAME: "m1",
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: peer!,
+    ETCD_INITIAL_CLUSTER: `m1=${peer}`,
+  };
+  const member = new TestProcess("unshare", inRoot(root, command, inside), {
+    env: { ...env, ...urls, ...first },
+  });
+  expect(await resourcesOf(member)).toMatchObject({ "native-modules": nativeModules });
+  const stop = (): Promise<ProcessExit> => {
+    member.signal("SIGTERM");
+    return member.exited;
+  };
+  return { url: client!, stop };
+}
+
+beforeAll(async () => {
+  directory = await makeTempDir("packages");
+  packages = await buildPackages("packages", "022");
+});
+afterAll(() => directory.remove());
+
+test("a second build gives the same bytes, so that anybody can check a release; none is there before it is whole", async () => {
+  const second = join(directory.path, "again");
+  const firstBytes = new Map<string, number | undefined>();
+  const sizes = () =>
+    existsSync(second)
+      ? readdirSync(second).map(
+          (name) => [name, statSync(join(second, name), { throwIfNoEntry: false })?.size] as const,
+        )
+      : [];
+  const look = setInterval(() => {
+    for (const [name, bytes] of sizes()) if (!firstBytes.has(name)) firstBytes.set(name, bytes);
+  }, 5);
+  await buildPackages("again", "077", "image");
+  clearInterval(look);
+  for (const [name, bytes] of sizes()) expect([name, firstBytes.get(name) ?? bytes]).toEqual([name, bytes]);
+  const checksum = readFileSync(join(second, "SHA256SUMS"), "utf8");
+  expect(checksum).toMatch(/^[0-9a-f]{64} {2}quorate-.*-image\.tar\n$/);
+  expect(readFileSync(join(packages, "SHA256SUMS"), "utf8")).toContain(checksum);
+});
+
+test("a build on a slow machine writes the same code of V8 into the archive", () => {
+  const program = join(repositoryRoot, "dist/bundle/cli/program.js");
+  const again = join(directory.path, "again.code");
+  const write = join(repositoryRoot, "build/bundle-used-code.mjs");
+  execFileSync(process.execPath, ["--random-seed=1", write, program, again], {
+    env: {},
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  const built = program.replace(".js", `-${process.version}-${process.arch}.code`);
+  expect(readFileSync(again).equals(readFileSync(built))).toBe(true);
+});
+
+const titles = {
+  archive: "the archive runs on a system without Node.js",
+  deb: "the Debian package is installed beside etcd, upgraded and removed without a loss of data, and purged",
+};
+
+const refusal = await rootRefusal();
+if (refusal !== undefined) leaveOut(Object.values(titles), refusal);
+else {
+  describe("on a Debian without Node.js", () => {
+    let root: string;
+    beforeAll(async () => {
+      root = join(directory.path, "debian");
+      await makeDebianRoot(root, ["libstdc++6", "passwd"]);
+    });
+
+    test(titles.archive, async () => {
+      expect(existsSync(join(root, "usr/bin/node"))).toBe(false);
+      await succeed(root, "tar", "-xf", packageFile(".tar.gz"));
+      const bin = `/${readdirSync(root).find((name) => name.startsWith("quorate-"))}/bin`;
+      expect(await runIn(root, [`${bin}/etcd`, "--version"])).toContain("etcd Version: ");
+      expect(await runIn(root, [`${bin}/quorate`, "version"])).toContain(quorateRelease());
+      const member = await startIn(root, [`${bin}/etcd`, "--data-dir=/archive"], {}, {});
+      const etcdctl = (...args: readonly string[]): Promise<string> =>
+        runIn(root, [`${bin}/etcdctl`, `--endpoints=${member.url}`, ...args]);
+      expect(await etcdctl("put", "a", "1")).toBe("OK");
+      // Hashes of passwords come from the second native module.
+      expect(await etcdctl("user", "add", "root:secret")).toBe("User root created");
+      expect(await member.stop()).toEqual({ code: null, signal: "SIGTERM" });
+      for (const file of ["quorate.service", "docs/operate/running.md", "examples/kubernetes/quorate.yaml"])
+        expect(existsSync(join(root, dirname(bin), file)), file).toBe(true);
+    });
+
+    test(titles.deb, async () => {
+      const dpkg = (...args: readonly string[]): Promise<string> =>
+        runIn(root, ["dpkg", ...args], { DEBIAN_FRONTEND: "noninteractive" });
+      const file = packageFile(".deb");
+      await succeed(root, "cp", file, join(root, "quorate.deb"));
+      mkdirSync(join(root, "var/lib/etcd"));
+      writeFileSync(join(root, "var/lib/etcd/file"), "of etcd");
+      await dpkg("--install", "/quorate.deb");
+      for (const name of ["etcd", "etcdctl", "etcdutl"])
+        expect(existsSync(join(root, "usr/bin", name))).toBe(false);
+
+      const retention = (): string | undefined => serviceIn(root)[1].ETCD_AUTO_COMPACTION_RETENTION;
+      expect(retention()).toBe("1h");
+      // Without this file, the installation is one of 0.1.0: unedited settings, and no data yet.
+      rmSync(join(root, "etc/default/quorate-compaction"));
+      await dpkg("--install", "/quorate.deb");
+      expect(retention(), "after an upgrade").toBeUndefined();
+
+      const start = (): Promise<Started> => startIn(root, ...serviceIn(root));
+      const first = await start();
+      await runIn(root, ["quorate", `--endpoints=${first.url}`, "put", "a", "1"]);
+
+      const settings = join(root, "etc/default/quorate");
+      const calls = pretendSystemd(root);
+      writeFileSync(settings, "ETCD_LOG_LEVEL=info\n");
+      expect(await dpkg("--install", "--force-confold", "/quorate.deb")).toContain(
+        "systemctl restart quorate",
+      );
+      expect(calls()).not.toContain("restart quorate");
+      expect((await httpGet(`${first.url}/health`)).status).toBe(200);
+      await first.stop();
+      writeFileSync(settings, "ETCD_LOG_LEVEL=info\nRESTART_ON_UPGRADE=yes\n");
+      await runIn(root, ["/var/lib/dpkg/info/quorate.postinst", "configure", "0.0.1"]);
+      expect(calls()).toContain("restart quorate");
+
+      expect(gunzipSync(readFileSync(join(root, "usr/share/man/man1/quorate.1.gz"))).toString()).toContain(
+        "make\\-mirror Copies keys",
+      );
+      await dpkg("--remove", "quorate");
+      expect(calls()).toContain("stop quorate");
+      expect(existsSync(join(root, "usr/lib/quorate"))).toBe(false);
+      await dpkg("--install", "/quorate.deb");
+      expect(readFileSync(settings, "utf8")).toContain("ETCD_LOG_LEVEL=info\n");
+      expect(retention(), "after a removal and a new installation").toBeUndefined();
+      await runIn(root, ["/var/lib/dpkg/info/quorate.postinst", "configure"]);
+      expect(retention(), "after a first installation that finds data").toBeUndefined();
+      const second = await start();
+      expect(await runIn(root, ["quorate", `--endpoints=${second.url}`, "get", "a"])).toBe("a\n1");
+      await second.stop();
+
+      await dpkg("--purge", "quorate");
+      expect(readdirSync(join(root, "var/lib"))).not.toContain("quorate");
+      expect(readFileSync(join(root, "etc/passwd"), "utf8")).not.toContain("quorate");
+      expect(readFileSync(join(root, "var/lib/etcd/file"), "utf8")).toBe("of etcd");
+    });
+  });
+}
+
+const imageTitles = {
+  whole: "the image runs under runc with its own settings, sees its limits, and needs no fallback",
+  fallbacks: "an image with few tasks and a missing native module runs too, and says what it lacks",
+};
+
+const runcRefusal = refusal ?? (findProgram("runc") === undefined ? "runc is not in PATH" : undefined);
+if (runcRefusal !== undefined) leaveOut(Object.values(imageTitles), runcRefusal);
+else {
+  test(imageTitles.whole, async () => {
+    const image = await unpackImage(packageFile("-image.tar"), join(directory.path, "image"));
+    expect(image.config.User).toBe("65532:65532");
+    const container = await startContainer(image, { memoryMib: 500, tasks: 512 });
+    expect(await resourcesOf(container.process)).toMatchObject({
+      level: "info",
+      "memory-limit-mib": 500,
+      "heap-limit-mib": 300,
+      "thread-pool-size": 88,
+      "native-modules": nativeModules,
+      fallbacks: [],
+    });
+    await container.exec(...image.config.Healthcheck.Test.slice(1));
+    expect(await container.exec("etcdctl", "put", "a", "1")).toContain("OK");
+    expect(await container.exec("quorate", "why")).not.toMatch(/thread pool|native module/);
+    expect(await container.stop()).toEqual({ code: 0, signal: null });
+    expect(readdirSync(container.volume)).toEqual(["default.etcd"]);
+  });
+
+  test(imageTitles.fallbacks, async () => {
+    const image = await unpackImage(packageFile("-image.tar"), join(directory.path, "damaged"));
+    rmSync(join(image.root, "usr/local/lib/quorate/node_modules/@yuuang"), { recursive: true });
+    const container = await startContainer(image, { memoryMib: 500, tasks: 67 });
+    expect(await resourcesOf(container.process)).toMatchObject({
+      level: "warn",
+      "thread-pool-size": 16,
+      "native-modules": ["@node-rs/crc32", "bcrypt"],
+    });
+    const why = await container.exec("quorate", "why");
+    expect(why).toMatch(/^- The native module ffi-rs is not loaded \(Cannot find module .*\) at default$/m);
+    expect(why).toContain("- The size of the thread pool is only 16 at default");
+  });
+}
+
+/** Waits until the member serves clients, and returns the line of its log about its process. */
+async function resourcesOf({ stderr }: TestProcess): Promise<unknown> {
+  await stderr.waitFor("a line that it is ready", (line) => line.includes("ready to serve client requests"));
+  const lines = stderr.text.split("\n").filter((line) => line.includes('"process resources"'));
+  expect(lines).toHaveLength(1);
+  return JSON.parse(lines[0]!);
+}
+
+/** Puts a `systemctl` into the root for which the member waits. Returns a function that reads its calls. */
+function pretendSystemd(root: string): () => readonly string[] {
+  mkdirSync(join(root, "run/systemd/system"), { recursive: true });
+  const program = join(root, "usr/bin/systemctl");
+  writeFileSync(
+    program,
+    '#!/bin/sh\necho "$*" >>/systemctl-calls\n[ "$1" != is-active ] || echo activating\n',
+    { mode: 0o755 },
+  );
+  return () => readFileSync(join(root, "systemctl-calls"), "utf8").split("\n");
+}
+
+/** The command, environment and user of the installed unit. */
+function serviceIn(root: string): [readonly string[], Readonly<Record<string, string>>, Inside] {
+  const unit = readFileSync(join(root, "usr/lib/systemd/system/quorate.service"), "utf8");
+  const valuesOf = (name: string): readonly string[] =>
+    [...unit.matchAll(new RegExp(`^${name}=(.*)$`, "gm"))].map(([, value]) => value!);
+  const user = valuesOf("User")[0]!;
+  const [program] = valuesOf("ExecStart")[0]!.split(" ");
+  const fromFiles = valuesOf("EnvironmentFile")
+    .map((path) => join(root, path.replace(/^-/, "")))
+    .filter((file) => existsSync(file))
+    .flatMap((file) => readFileSync(file, "utf8").match(/^\w+=.*$/gm) ?? []);
+  const environment = [...valuesOf("Environment"), ...fromFiles].map((entry) => entry.split("="));
+  return [[program!], Object.fromEntries(environment), { user: `${user}:${user}` }];
+}

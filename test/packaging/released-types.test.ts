@@ -1,0 +1,86 @@
+/** If these fail, a TypeScript program that compiles with an earlier release does not compile with this one. */
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { API } from "typescript/unstable/sync";
+import { beforeEach, expect, test } from "vitest";
+import { findCommit, unpackSources, upgradableCommits } from "../support/processes/old-release.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { makeTempDir } from "../support/temp-dir.js";
+import { leaveOut } from "../support/vitest/leave-out.js";
+import { TypeBreaks } from "./type-breaks.js";
+
+/** 0.3.0 lacks `fallbacks` and 0.4.0 requires it, so no type fits both. The exported type follows 0.3.0, and the call's result 0.4.0. */
+const unavoidable: Readonly<Record<string, readonly string[]>> = {
+  e078aa20: ["./client.MemberLoadResponse.fallbacks became optional"],
+};
+
+let directory: string;
+beforeEach(async () => {
+  const { path, remove } = await makeTempDir("released-types");
+  directory = path;
+  symlinkSync(join(repositoryRoot, "node_modules"), join(path, "node_modules"));
+  return remove;
+});
+
+/** Source files by the names of their entry points. */
+type Entries = Readonly<Record<string, string>>;
+
+function entriesOf(root: string): Entries {
+  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const sourceOf = (name: string) =>
+    exports[name].import.types.replace("dist", "src").replace(".d.ts", ".ts");
+  return Object.fromEntries(Object.keys(exports).map((name) => [name, join(root, sourceOf(name))]));
+}
+
+function saved(name: string, text: string): string {
+  writeFileSync(join(directory, name), text);
+  return join(directory, name);
+}
+
+function breaksBetween(old: Entries, now: Entries): readonly string[] {
+  expect(Object.keys(now)).toEqual(expect.arrayContaining(Object.keys(old)));
+  const files = [old, now].flatMap(Object.values);
+  const config = { extends: join(repositoryRoot, "tsconfig.json"), include: [], files };
+  const api = new API({ cwd: directory });
+  try {
+    const openProjects = [saved("tsconfig.json", JSON.stringify(config))];
+    const { checker, program } = api.updateSnapshot({ openProjects }).getProjects()[0]!;
+    const moduleOf = (file: string) => checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
+    return new TypeBreaks(checker).between(
+      Object.keys(old).map((name) => [name, moduleOf(old[name]!), moduleOf(now[name]!)]),
+    );
+  } finally {
+    api.close();
+  }
+}
+
+for (const commit of upgradableCommits) {
+  const title = `programs can read and build all that ${commit} exports`;
+  const found = findCommit(commit);
+  if ("missing" in found) leaveOut([title], found.missing);
+  else
+    test(title, async () => {
+      const old = entriesOf(await unpackSources(found.hash, directory));
+      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual(unavoidable[commit] ?? []);
+    });
+}
+
+test("the comparison finds each kind of break, and accepts additions", () => {
+  const changes = [
+    ["type A = { a: 1 }", "type A = { a: 1; b: 1; c?: 1 }", "A.b is new and required"],
+    ["type B = Promise<{ a?: 1 }[]>", "type B = Promise<{}[]>", "B<><>.a was removed"],
+    ["type C = 1", "type NewC = 1", "C was removed"],
+    ["const D = 1", "const NewD = 1", "D was removed"],
+    ["type E = { a?: 1 }", "type E = { a: 1 }", "E.a became required"],
+    ["type F = () => string", "type F = (a?: 1) => string | null", "F() can now be null"],
+    ["class G { a(b: 1 | 2) {} }", "class G { a(b: 1 | 3) {}; c = 1 }", "G.a(b) can no longer be 2"],
+    ["class H { a = 1; private b = 1 }", "class H { private a = 1 }", "H.a was removed"],
+    ["function I() {}", "function I(a: 1) {}", "I() needs more arguments"],
+    ["type J = { a: 1 }", "type J = { readonly a: 1 }", "J.a became read-only"],
+    ["{ K }; class K {}", "type { K }; class K {}", "K was removed"],
+  ];
+  const version = (at: number) => ({
+    m: saved(`${at}.mts`, changes.map((row) => `export ${row[at]};`).join("\n")),
+  });
+  expect(breaksBetween(version(0), version(1))).toEqual(changes.map((row) => `m.${row[2]}`));
+});

@@ -1,0 +1,91 @@
+/** The types of the package, as its users' compilers find them: old and new ones, for CommonJS and for ES modules. */
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { startServer } from "../../src/embedded/testing.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { packPackage, quiet, succeed } from "./project.js";
+
+let directory: TempDir;
+let project: string;
+let packed: string;
+
+beforeAll(async () => {
+  directory = await makeTempDir("types");
+  project = join(directory.path, "project");
+  mkdirSync(project);
+  packed = (await packPackage(directory.path)).path;
+  await succeed(project, "npm", "init", "-y");
+  const tools = ["typescript-5@npm:typescript@5", "@arethetypeswrong/cli", "publint"];
+  await succeed(project, "npm", "install", "--ignore-scripts", ...quiet, packed, ...tools);
+});
+afterAll(() => directory.remove());
+
+const compilers = {
+  "TypeScript 5": () => join(project, "node_modules/typescript-5/bin/tsc"),
+  "TypeScript 7": () => join(repositoryRoot, "node_modules/typescript/bin/tsc"),
+};
+type Compiler = keyof typeof compilers;
+
+/** Runs what the compiler has made, as the kind of module that it is. */
+async function runOutput(output: string, ...args: readonly string[]): Promise<string> {
+  const [name] = readdirSync(output).filter((file) => /\.[cm]?js$/.test(file));
+  let file = join(output, name!);
+  if (/^import /m.test(readFileSync(file, "utf8")) && file.endsWith(".js")) {
+    renameSync(file, file.replace(/js$/, "mjs"));
+    file = file.replace(/js$/, "mjs");
+  }
+  return succeed(project, "node", "--no-warnings", file, ...args);
+}
+
+test.each<[Compiler, file: string, module: string, resolution: string]>([
+  ["TypeScript 5", "program.ts", "commonjs", "node10"],
+  ["TypeScript 5", "program.ts", "esnext", "node10"],
+  ["TypeScript 5", "program.ts", "esnext", "bundler"],
+  ["TypeScript 5", "program.ts", "node16", "node16"],
+  ["TypeScript 5", "program.mts", "node16", "node16"],
+  ["TypeScript 7", "program.ts", "commonjs", "bundler"],
+  ["TypeScript 7", "program.ts", "esnext", "bundler"],
+  ["TypeScript 7", "program.ts", "nodenext", "nodenext"],
+  ["TypeScript 7", "program.mts", "nodenext", "nodenext"],
+])("%s compiles %s with module %s and moduleResolution %s", async (compiler, file, module, resolution) => {
+  cpSync(join(import.meta.dirname, "typed-program.ts"), join(project, file));
+  rmSync(join(project, "out"), { recursive: true, force: true });
+  const options = ["--strict", "--skipLibCheck", "false", "--target", "es2022", "--outDir", "out"];
+  const how = ["--module", module, "--moduleResolution", resolution];
+  await succeed(project, "node", compilers[compiler](), ...options, ...how, file);
+  expect(await runOutput(join(project, "out"))).toBe("true bigint 14 function function");
+});
+
+describe("the first example of the client's page works as pasted into a new project", () => {
+  const page = readFileSync(join(repositoryRoot, "docs/develop/client.md"), "utf8");
+  const [, example] = /```ts\n(.*?)```/s.exec(page)!;
+
+  test.each<[string, Compiler | undefined, file: string]>([
+    ["`tsc --init` of TypeScript 5", "TypeScript 5", "first.ts"],
+    ["`tsc --init` of TypeScript 7", "TypeScript 7", "first.ts"],
+    ["`tsc --init` of TypeScript 7, as an ES module", "TypeScript 7", "first.mts"],
+    ["no compiler", undefined, "first.js"],
+  ])("with %s", async (_title, compiler, file) => {
+    await using server = await startServer();
+    const folder = join(project, "first");
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder);
+    await succeed(folder, "npm", "init", "-y");
+    writeFileSync(join(folder, file), example!.replace("127.0.0.1:2379", server.endpoint));
+    if (compiler !== undefined) {
+      await succeed(folder, "node", compilers[compiler](), "--init");
+      await succeed(folder, "node", compilers[compiler]());
+      rmSync(join(folder, file));
+    }
+    const [made] = readdirSync(folder).filter((name) => /^first\.m?js$/.test(name));
+    expect(await succeed(folder, "node", made!)).toBe("hello");
+  });
+});
+
+test("`attw` and `publint` find nothing wrong", async () => {
+  const program = (name: string): string => join(project, "node_modules/.bin", name);
+  expect(await succeed(project, program("attw"), packed)).not.toContain("❌");
+  expect(await succeed(project, program("publint"), "--strict", packed)).toContain("All good");
+});

@@ -1,0 +1,52 @@
+/** If one of these tests fails, `npm test` may pass here and fail on a new host, or a test may run at neither level. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { projectFiles } from "../support/project-files.mjs";
+import { makeTempDir } from "../support/temp-dir.js";
+// @ts-expect-error: it runs before the compiler is installed, and has no types.
+import { bareEnvironment } from "./bare-environment.mjs";
+// @ts-expect-error: it runs before the compiler is installed, and has no types.
+import { Tally } from "./tally.mjs";
+
+function reportOf(file: string, tests: Readonly<Record<string, string>>, status = "passed") {
+  const assertionResults = Object.entries(tests).map(([fullName, status]) => ({
+    fullName,
+    status,
+    failureMessages: ["wrong"],
+  }));
+  return { name: join(import.meta.dirname, "../..", file), status, message: "broken", assertionResults };
+}
+
+test("the first level gets no file, compiler or variable of its caller", async () => {
+  const { path, remove } = await makeTempDir("bare");
+  onTestFinished(remove);
+  const { HOME, TMPDIR, PATH, VITEST } = bareEnvironment(path);
+  expect([readdirSync(HOME), readdirSync(TMPDIR), VITEST]).toEqual([[], [], undefined]);
+  expect(readdirSync(PATH).sort()).toEqual(["env", "mkfifo", "node", "readlink", "sh"]);
+});
+
+test("the sources include nothing that git, an install or a build has left", () => {
+  expect(projectFiles(".git", ".git/*", "node_modules/*", "dist/*")).toEqual([]);
+  expect(projectFiles(".gitignore", "src/*/assert.ts")).toEqual([".gitignore", "src/base/assert.ts"]);
+});
+
+test("the second level gets what the first has left out, and each test counts once", () => {
+  const tally = new Tally();
+  const files = ["whole", "part", "other"];
+  tally.addFile(reportOf("whole", { a: "passed" }));
+  tally.addFile(reportOf("part", { a: "passed", "all others (left out)": "skipped" }));
+  expect(tally.leftOut(files)).toEqual(["part", "other"]);
+  tally.addFile(reportOf("part", { a: "passed", b: "passed", c: "passed" }));
+  tally.addFile(reportOf("other", { a: "passed" }));
+  expect([tally.passed, tally.skipped(), tally.leftOut(files)]).toEqual([5, [], []]);
+});
+
+test("a failure of the first level remains if the second passes", () => {
+  const tally = new Tally();
+  tally.addFile(reportOf("part", { a: "failed", b: "skipped" }, "failed"));
+  tally.addFile(reportOf("unloaded", {}, "failed"));
+  tally.addFile(reportOf("part", { a: "passed", b: "passed" }));
+  tally.addFile(reportOf("unloaded", { a: "passed" }));
+  expect(tally.failures).toEqual(["part > a: wrong", "unloaded: broken"]);
+});

@@ -1,0 +1,8 @@
+/** `npm run package-test`: what takes too long for `npm run test:all`, and the tests of the packages that are in it. */
+import { defineConfig } from "vitest/config";
+import all from "../../vitest.config.js";
+
+export default defineConfig({
+  ...all,
+  test: { ...all.test, include: ["test/packaging/packages.test.ts", "test/packaging/long/*.check.ts"] },
+});

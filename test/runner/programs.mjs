@@ -1,0 +1,46 @@
+/** The foreign programs that tests need, and the packages of Debian with them. */
+import { spawnSync } from "node:child_process";
+
+/** `test` is a shell command that succeeds if the program is there; by default, it only has to be in PATH. */
+const programs = [
+  { name: "etcd", packages: "etcd-server" },
+  { name: "etcdctl", packages: "etcd-client" },
+  { name: "chromium", packages: "chromium" },
+  { name: "openssl", packages: "openssl" },
+  { name: "python3", packages: "python3 python3-venv", test: "python3 -c 'import ensurepip, venv'" },
+  { name: "nginx", packages: "nginx" },
+  { name: "strace", packages: "strace" },
+  { name: "fish", packages: "fish" },
+  { name: "zsh", packages: "zsh" },
+  { name: "cc", packages: "gcc libc6-dev" },
+  { name: "ip", packages: "iproute2" },
+  { name: "runc", packages: "runc" },
+  { name: "nft", packages: "nftables" },
+  { name: "age", packages: "age" },
+];
+
+/** Debian lacks these, or has them too old. They fetch the programs of test/support/tools. */
+const fetchers = [
+  { name: "go", way: "Go from https://go.dev/dl" },
+  { name: "micromamba", way: "micromamba from https://mamba.readthedocs.io" },
+];
+
+const isThere = ({ name, test = `command -v ${name}` }) =>
+  spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
+
+/** The arguments of `apt-get install` for the missing programs that Debian has. */
+export function missingPackages() {
+  return programs.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
+}
+
+/** One line that names the missing programs and says how to install them. Undefined if none is missing. */
+export function missingPrograms() {
+  const missing = programs.filter((program) => !isThere(program));
+  const names = missing.map(({ name }) => name);
+  const ways = missing.length === 0 ? [] : [`apt-get install ${missingPackages()}`];
+  for (const { name, way } of fetchers.filter((fetcher) => !isThere(fetcher))) {
+    names.push(name);
+    ways.push(way);
+  }
+  return names.length === 0 ? undefined : `missing programs: ${names.join(", ")} (${ways.join("; ")})`;
+}

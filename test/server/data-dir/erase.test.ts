@@ -1,0 +1,58 @@
+/** A compaction leaves dead values in dense files. If this fails, a backup or a defragmented store still has a deleted secret. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { loopback, Victims } from "../../../cluster-test/cluster/victims.js";
+import { keysAndHash, leaveDeadSecret, secret } from "../../support/dead-secret.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
+
+function hasSecret(directory: string): boolean {
+  return readdirSync(directory, { recursive: true, withFileTypes: true }).some(
+    (entry) => entry.isFile() && readFileSync(join(entry.parentPath, entry.name)).includes(secret),
+  );
+}
+
+test.each(["running", "stopped"])(
+  "a dead value is in no backup, and `defrag` of a %s member erases it",
+  async (kind) => {
+    const victims = await Victims.start(requireOurBinary(), { count: 1, extraArgs: [], ground: loopback });
+    onTestFinished(() => victims.destroy());
+    const { dataDir } = victims.member(0);
+    const store = join(dataDir, "member", "store");
+    const restart = async () => {
+      victims.restart(0);
+      await victims.healthy(0);
+      return victims.connectTo(0);
+    };
+    await using first = victims.connectTo(0);
+    await leaveDeadSecret(first);
+    const expected = await keysAndHash(first);
+    await victims.kill(0);
+    expect(hasSecret(store)).toBe(true);
+
+    await using second = await restart();
+    const backup: Uint8Array[] = [];
+    for await (const { blob } of second.maintenance.snapshot()) backup.push(Buffer.from(blob));
+    expect(["key/59", secret].map((text) => Buffer.concat(backup).includes(text))).toEqual([true, false]);
+    if (kind === "running") await second.maintenance.defragment();
+    await victims.stop(0);
+    if (kind === "stopped") await run(["defrag", "--data-dir", dataDir], { program: "etcdutl" });
+    expect(hasSecret(store)).toBe(false);
+
+    await using third = await restart();
+    expect(await keysAndHash(third)).toEqual(expected);
+  },
+);
+
+test("`defrag` erases a short value that LevelDB has only in its log so far", () =>
+  withDirectory(async (directory) => {
+    const store = await openIn(directory);
+    store.append(2, 0, false, Buffer.from(secret));
+    await fill(store, 3, 5);
+    await store.compact(5, ({ main }) => main > 2);
+    await store.defragment();
+    await store.close();
+    expect(hasSecret(directory)).toBe(false);
+  }));

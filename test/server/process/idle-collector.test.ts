@@ -1,0 +1,189 @@
+/**
+ * If these fail, an idle member keeps the garbage of a busy time in memory, or a busy member pauses its clients to collect
+ * garbage.
+ */
+import "../../support/vitest/own-modules.js";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import v8 from "node:v8";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { startIdleCollector } from "../../../src/server/process/idle-collector.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
+
+const mib = 1024 * 1024;
+
+describe("the idle collector", () => {
+  let cpuMs = 0;
+  let bytes = 0;
+  let cachedBytes = 0;
+  let collections = 0;
+  let stop: () => void;
+
+  beforeEach(() => {
+    cpuMs = 0;
+    bytes = 30 * mib;
+    cachedBytes = 0;
+    collections = 0;
+    vi.useFakeTimers();
+    vi.spyOn(process, "cpuUsage").mockImplementation((before) => ({
+      user: cpuMs * 1_000 - (before?.user ?? 0),
+      system: 0,
+    }));
+    vi.spyOn(v8, "getHeapStatistics").mockImplementation(
+      () => ({ used_heap_size: bytes, external_memory: 0 }) as v8.HeapInfo,
+    );
+    stop = startIdleCollector(
+      () => {
+        collections++;
+        bytes = 20 * mib + cachedBytes;
+      },
+      () => cachedBytes,
+    );
+  });
+
+  afterEach(() => {
+    stop();
+    vi.useRealTimers();
+    vi.restoreAllMocks();
+  });
+
+  function pass(seconds: number, cpuShare: number): void {
+    for (let half = 0; half < 2 * seconds; half++) {
+      cpuMs += 500 * cpuShare;
+      vi.advanceTimersByTime(500);
+    }
+  }
+
+  it("does not collect while the member is busy, collects when it is idle, and once more when it was idle for long", () => {
+    pass(10, 0.5);
+    expect(collections).toBe(0);
+    pass(2, 0.01);
+    expect(collections).toBe(1);
+    pass(60, 0.01);
+    expect(collections).toBe(2);
+  });
+
+  it("collects again after much new garbage, or after less if the member was idle for long", () => {
+    pass(60, 0.01);
+    bytes += 1 * mib;
+    pass(60, 0.01);
+    expect(collections).toBe(2);
+    bytes += 3 * mib;
+    pass(5, 0.5);
+    pass(5, 0.01);
+    expect(collections).toBe(2);
+    pass(3, 0.01);
+    expect(collections).toBe(3);
+    bytes += 10 * mib;
+    pass(1, 0.5);
+    pass(2, 0.01);
+    expect(collections).toBe(4);
+  });
+
+  it("collects what a cache has dropped, although V8 reports no new memory", () => {
+    pass(10, 0.5);
+    cachedBytes = 200 * mib;
+    bytes += 200 * mib;
+    pass(60, 0.01);
+    expect(collections).toBe(2);
+    cachedBytes = 0;
+    pass(1, 0.01);
+    expect(collections).toBe(3);
+    expect(bytes).toBe(20 * mib);
+  });
+
+  it("does not collect a large heap, because the pause would be long", () => {
+    bytes = 600 * mib;
+    pass(10, 0.01);
+    expect(collections).toBe(0);
+  });
+});
+
+const collectorModule = JSON.stringify(join(repositoryRoot, "dist/base/runtime/garbage-collector.js"));
+
+/**
+ * Collects garbage in a program that has compiled code for a class but no objects of it any more. Returns V8's output.
+ * Background marking is off: with it, V8 could finish a collection before it knows that the class is still in use.
+ */
+function collectInProcess(collect: string): string {
+  const script = `
+    import { PerformanceObserver, constants } from "node:perf_hooks";
+    import { runInNewContext } from "node:vm";
+    import { garbageCollector } from ${collectorModule};
+    class Request { constructor(id) { this.id = id; this.next = id + 1; } }
+    let last;
+    const serve = (requests) => { let sum = 0; for (let id = 0; id < requests; id++) { last = new Request(id); sum += last.next; } return sum; };
+    const lasting = Array.from({ length: 500_000 }, (_, index) => ({ index }));
+    for (let turn = 0; turn < 5_000; turn++) serve(100);
+    last = undefined;
+    lasting.length = 400_000;
+    const collect = garbageCollector();
+    new PerformanceObserver((list) => {
+      const whole = list.getEntries().find((entry) => entry.detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR);
+      if (whole === undefined) return;
+      console.log("collected, used before", before > process.memoryUsage().heapUsed);
+      process.exit();
+    }).observe({ entryTypes: ["gc"] });
+    const before = process.memoryUsage().heapUsed;
+    ${collect};
+    setInterval(() => {}, 1_000);`;
+  return execFileSync(
+    process.execPath,
+    [
+      ...["--no-memory-reducer", "--no-concurrent-marking", "--trace-deopt", "--input-type=module", "-e"],
+      script,
+    ],
+    { encoding: "utf8" },
+  );
+}
+
+describe("a collection", () => {
+  it("frees memory, and before Node.js 24 keeps the code of classes without objects", () => {
+    const output = collectInProcess("collect()");
+    expect(output).toContain("collected, used before true");
+    // V8 of Node.js 24 discards it in any collection, so a member compiles it again after a rest.
+    if (Number.parseInt(process.versions.node, 10) < 24) expect(output).not.toContain("weak objects");
+  });
+
+  it("frees what a cache has dropped, although memory has not grown since the last collection", () => {
+    const script = `
+      import { runInNewContext } from "node:vm";
+      import { garbageCollector } from ${collectorModule};
+      const collect = garbageCollector();
+      let cache = Array.from({ length: 100 }, () => Buffer.allocUnsafeSlow(1024 * 1024));
+      globalThis.registry = new FinalizationRegistry(() => {
+        console.log("freed");
+        process.exit();
+      });
+      registry.register(cache[0], undefined);
+      runInNewContext("gc")();
+      // In a later turn, the stack no longer refers to the buffers.
+      setImmediate(() => {
+        cache = undefined;
+        setImmediate(collect);
+      });
+      setTimeout(() => console.log("still in memory"), 5_000);`;
+    const options = ["--no-memory-reducer", "--input-type=module", "-e", script];
+    expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("freed\n");
+  });
+
+  it("reports its end, also if it was under way when it was asked for", () => {
+    const script = `
+      import { collectInSteps, garbageCollector } from ${collectorModule};
+      globalThis.kept = Array.from({ length: 200_000 }, (_, index) => ({ index }));
+      const collected = () => new Promise(collectInSteps);
+      const running = setInterval(() => {}, 10);
+      setTimeout(() => process.exit(), 60_000).unref();
+      await collected();
+      garbageCollector()();
+      await collected();
+      clearInterval(running);
+      console.log("ended");`;
+    const options = ["--no-memory-reducer", "--input-type=module", "-e", script];
+    expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("ended\n");
+  });
+
+  it("would discard this code if it was forced with gc()", () => {
+    expect(collectInProcess(`runInNewContext("gc")()`)).toContain("weak objects");
+  });
+});
