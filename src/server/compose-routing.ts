@@ -20,10 +20,10 @@ import { StoppingPolicy } from "../net/api/routing/stopping.js";
 import { refusesAsLearner, type ServiceMethod } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { connectToAny } from "../net/peer/ask.js";
-import { type CallerCheckDeps, checkCaller } from "../net/peer/caller-check.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
 import { MemberProof } from "../net/peer/member-proof.js";
 import { introductionMetadata, readCaller } from "../net/peer/metadata.js";
+import { checkPeer, type PeerCheckDeps } from "../net/peer/peer-check.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
@@ -112,7 +112,7 @@ export function openRouting(
 export function admitFromPeer(
   config: ServerConfig,
   member: Pick<Member, "access" | "cluster">,
-  deps: CallerCheckDeps &
+  deps: PeerCheckDeps &
     Pick<PeerDialers, "connect" | "certificateAt"> & { readonly memory: Pick<Memory, "budget"> },
 ): AdmitForwarded {
   const proof = new MemberProof({ ...deps, timers: config.member, urlsOf: (id) => peerUrlsOf(member, id) });
@@ -121,7 +121,7 @@ export function admitFromPeer(
   const account = deps.memory.budget.openPermanent();
   return async (call, row) => {
     const caller = readCaller(call);
-    await checkCaller(caller, "member", deps);
+    await checkPeer(caller, "member", deps);
     if (needsProof && !(await proof.proves(call.certificate, caller.from ?? noMember)))
       throw unvouched(
         "member",

@@ -3,7 +3,7 @@ import type { Logger } from "../../base/logger.js";
 import type { PeerEvents } from "../../core/ports/peer-transport.js";
 import type { EtcdSnapshotReceiver, SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
-import { type CallerCheckDeps, checkCaller } from "../peer/caller-check.js";
+import { checkPeer, type PeerCheckDeps } from "../peer/peer-check.js";
 import type { PeerLinks } from "../peer/peer-links.js";
 import type { PeerMetrics } from "../peer/peer-metrics.js";
 import type { RefusalLog } from "../peer/refusal-log.js";
@@ -11,7 +11,7 @@ import type { EtcdEndpointDeps } from "./etcd-endpoints.js";
 import type { EtcdLink } from "./etcd-link.js";
 import { type HttpCaller, HttpRefusal, ownProgramTexts } from "./protocol.js";
 
-export interface EtcdPeerDeps extends EtcdEndpointDeps, CallerCheckDeps {
+export interface EtcdPeerDeps extends EtcdEndpointDeps, PeerCheckDeps {
   readonly refusals: RefusalLog;
   /** False for the version of an etcd release that this one must not work with. */
   readonly acceptsEtcd: (version: string) => boolean;
@@ -40,7 +40,7 @@ export async function admitCaller(
   const { program, version } = caller;
   if (program !== "etcd") throw new HttpRefusal(412, ownProgramTexts[program]);
   if (!deps.acceptsEtcd(version)) throw new HttpRefusal(412, "incompatible version");
-  await checkCaller({ ...caller, program }, asker, deps);
+  await checkPeer({ ...caller, program }, asker, deps);
 }
 
 /**

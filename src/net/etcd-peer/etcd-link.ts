@@ -13,8 +13,8 @@ import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
-import { removedText } from "../peer/caller-check.js";
 import type { Link, LinkDeps } from "../peer/link.js";
+import { removedText } from "../peer/peer-check.js";
 import { askEtcd } from "./etcd-rpcs.js";
 import { exchange, type OpenRequest } from "./exchange.js";
 import { type StreamKind, streamKinds, streamOf } from "./frames.js";

@@ -10,8 +10,8 @@ import type { ClusterId } from "../../base/brand.js";
 import { etcdVersion, oldestClusterVersion, quorateVersion } from "../../base/etcd/version.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
-import { type PeerCaller, Refusal, type RefusalKind } from "../peer/caller-check.js";
 import { type Introduction, readId, readUrls } from "../peer/introduction.js";
+import { type PeerCaller, Refusal, type RefusalKind } from "../peer/peer-check.js";
 
 export const etcdPaths = {
   raft: "/raft",

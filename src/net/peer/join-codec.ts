@@ -2,7 +2,7 @@
 import { ProtoError } from "../../base/protobuf/protowire.js";
 import { type JoinAnswer, type JoinRequest, joinerDisks } from "../../core/self-managed/join.js";
 import type { JoinResponse, JoinRequest as WireRequest } from "../../gen/peer.js";
-import { Refusal } from "./caller-check.js";
+import { Refusal } from "./peer-check.js";
 
 export const joinForm = {
   asker: "anyone",

@@ -3,7 +3,6 @@ import type { MemberId } from "../../base/brand.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { CallMetadata } from "../../http2/client/client.js";
 import type { CallContext } from "../../http2/rpc.js";
-import type { PeerCaller } from "./caller-check.js";
 import {
   type Introduction,
   lineageText,
@@ -12,6 +11,7 @@ import {
   readLineage,
   readUrls,
 } from "./introduction.js";
+import type { PeerCaller } from "./peer-check.js";
 
 /** The two connections to a peer. Long messages take one of them, so that heartbeats and votes never wait behind a large value. */
 export type LaneName = "short" | "long";

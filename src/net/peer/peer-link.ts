@@ -12,11 +12,11 @@ import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transpo
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { stretched } from "../../member/settings.js";
-import { clusterMismatchText } from "./caller-check.js";
 import { GrpcLink } from "./grpc-link.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
+import { clusterMismatchText } from "./peer-check.js";
 import { PeerClock } from "./peer-clock.js";
 import { PeerProcess } from "./peer-process.js";
 import { PeerSilence } from "./peer-silence.js";

@@ -1,7 +1,7 @@
 /** Logs refused callers. They call again and again, so each reason is logged once for a caller, until it is let in. */
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields, Logger } from "../../base/logger.js";
-import { clusterMismatchText, otherMemberText } from "./caller-check.js";
+import { clusterMismatchText, otherMemberText } from "./peer-check.js";
 
 const caller = "transport/peer";
 const callersMax = 100;

@@ -3,7 +3,7 @@ import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { LostStatus } from "../../http2/client/client-call.js";
 import { HandshakeError } from "../../http2/client/client-connect.js";
 import { type ErrorMapper, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { Refusal, type RefusalKind, removedText } from "./caller-check.js";
+import { Refusal, type RefusalKind, removedText } from "./peer-check.js";
 
 const codes: Readonly<Record<RefusalKind, StatusCode>> = {
   removed: StatusCode.PermissionDenied,

@@ -18,9 +18,9 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../http2/rpc.js";
-import { type CallerCheckDeps, checkListedCaller } from "./caller-check.js";
 import { echoPath, type PeerChannel, raftPath } from "./lane.js";
 import { type LaneName, passedMetadata, readCaller, readLane, readRelayedPath } from "./metadata.js";
+import { checkListedPeer, type PeerCheckDeps } from "./peer-check.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath } from "./snapshots.js";
 
@@ -45,7 +45,7 @@ export interface RelayLinks extends RelayChannels {
   noteRelaying(from: MemberId, to: MemberId): () => void;
 }
 
-type RelayDeps = CallerCheckDeps & { readonly links: RelayLinks };
+type RelayDeps = PeerCheckDeps & { readonly links: RelayLinks };
 
 export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Uint8Array[]> {
   const callCounts = new Map<MemberId, number>();
@@ -57,7 +57,7 @@ export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Ui
     memory: newMemory,
     handle: async (requests, call, sink) => {
       const caller = readCaller(call);
-      const from = checkListedCaller(caller, deps);
+      const from = checkListedPeer(caller, deps);
       const count = callCounts.get(from) ?? 0;
       if (count >= callsMax) throw unavailable("too many relayed calls");
       callCounts.set(from, count + 1);

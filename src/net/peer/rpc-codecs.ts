@@ -20,9 +20,9 @@ import type {
   RequestOf as MessageOfRequest,
 } from "../../http2/grpc/generated-codec.js";
 import { type GeneratedMessage, generatedCodec } from "../../http2/grpc/generated-codec.js";
-import { type Asker, Refusal } from "./caller-check.js";
 import { joinForm } from "./join-codec.js";
 import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
+import { type Asker, Refusal } from "./peer-check.js";
 
 /** How an RPC and its answer stand in their messages. */
 interface RpcForm<Request, Answer, RequestMessage, AnswerMessage> {

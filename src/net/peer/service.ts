@@ -28,19 +28,12 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
-import {
-  type Asker,
-  type CallerCheckDeps,
-  checkCaller,
-  Refusal,
-  removedText,
-  twinText,
-} from "./caller-check.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane, readProcessId, readRelay } from "./metadata.js";
 import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
+import { type Asker, checkPeer, type PeerCheckDeps, Refusal, removedText, twinText } from "./peer-check.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
@@ -68,7 +61,7 @@ export interface CalledLinks extends RelayLinks {
   received(peer: MemberId, message: Message): void;
 }
 
-export interface PeerServiceDeps extends CallerCheckDeps {
+export interface PeerServiceDeps extends PeerCheckDeps {
   readonly pool: BufferPool;
   readonly lineage: Lineage;
   readonly links: CalledLinks;
@@ -97,7 +90,7 @@ const rawBytes = { decode: (bytes: Uint8Array) => bytes, encode: (parts: Message
 async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps): Promise<Peer> {
   const { from = 0n, urls, ...rest } = readCaller(call);
   try {
-    await checkCaller({ ...rest, from, urls }, asker, deps);
+    await checkPeer({ ...rest, from, urls }, asker, deps);
     // A relay has a direct link to the caller, and so has made this check.
     const isChecked = asker === "member" && readRelay(call) === undefined;
     if (isChecked && (await deps.links.isTwin({ id: from, urls }, readProcessId(call), rest.lineage?.dataId)))

@@ -32,7 +32,7 @@ export interface MemberDirectory {
   noteCaller(caller: Peer, authority: string | undefined): void;
 }
 
-export interface CallerCheckDeps {
+export interface PeerCheckDeps {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly directory: MemberDirectory;
@@ -58,7 +58,7 @@ export interface PeerCaller {
 export type Asker = "member" | "visitor" | "anyone";
 
 /** Throws Refusal if the caller is not such an asker, or takes this member for another one. */
-export async function checkCaller(caller: PeerCaller, asker: Asker, deps: CallerCheckDeps): Promise<void> {
+export async function checkPeer(caller: PeerCaller, asker: Asker, deps: PeerCheckDeps): Promise<void> {
   if (asker === "anyone") return;
   const isMeant = caller.clusterId === deps.clusterId || caller.to === deps.memberId;
   if (asker === "member" && isMeant && caller.from)
@@ -73,13 +73,13 @@ export async function checkCaller(caller: PeerCaller, asker: Asker, deps: Caller
 }
 
 /** For a call that is meant for another member. Returns the caller. Throws Refusal unless this member's own log names it. */
-export function checkListedCaller(caller: PeerCaller, deps: CallerCheckDeps): MemberId {
+export function checkListedPeer(caller: PeerCaller, deps: PeerCheckDeps): MemberId {
   const from = checkData(caller, "member", deps);
   if (!deps.directory.isMember(from)) throw unknownSender();
   return from;
 }
 
-function checkData(caller: PeerCaller, asker: Asker, deps: CallerCheckDeps): MemberId {
+function checkData(caller: PeerCaller, asker: Asker, deps: PeerCheckDeps): MemberId {
   const { from = noMember, lineage, featureVersion } = caller;
   if (caller.clusterId !== deps.clusterId) throw otherCluster(caller, deps);
   // Before a look at its data: a member with other data was removed to be repaired, and waits for this answer.
@@ -101,7 +101,7 @@ export function unknownSender(): Refusal {
   return new Refusal("unknown", "error sender not found");
 }
 
-function otherCluster({ program, clusterId }: PeerCaller, deps: CallerCheckDeps): Refusal {
+function otherCluster({ program, clusterId }: PeerCaller, deps: PeerCheckDeps): Refusal {
   if (program === "etcd" || clusterId === undefined) return new Refusal("mismatch", clusterMismatchText);
   // The caller logs it too, and does not know the id of this cluster.
   const [own, other] = [deps.clusterId, clusterId].map((id) => id.toString(16));
