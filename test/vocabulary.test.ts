@@ -76,7 +76,7 @@ test("the documents use the field's terms", () => {
     "CHANGELOG.md",
     "CONTRIBUTING.md",
     "SECURITY.md",
-    ...filesIn("docs", /\.md$/),
+    ...["docs", "src", "cluster-test"].flatMap((folder) => filesIn(folder, /\.md$/)),
   ];
   const retired = [...retiredEverywhere, ...retiredInDocuments];
   const found = documents.flatMap((file) => {

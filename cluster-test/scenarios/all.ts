@@ -1,4 +1,4 @@
-/** All scenarios in their long form. Short forms of most run in `npm run test:all` (test/end-to-end). */
+/** All scenarios in their long form. Short forms of most run in `npm run test:all` (test/cluster-test). */
 
 import { failpointNames } from "../../src/base/etcd/failpoint.js";
 import { buildRelease, findCommit, lastReleaseCommit } from "../../test/support/processes/old-release.js";

@@ -1,4 +1,4 @@
-/** The replication role of a cluster. ARCHITECTURE.md has the diagram of its changes. */
+/** The replication role of a cluster. replication/standby/README.md has the diagram of its changes. */
 import type { EpochMs, Index, Term } from "../../base/brand.js";
 
 /** Where a standby is in the log of the primary. */

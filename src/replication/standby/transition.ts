@@ -1,5 +1,5 @@
 /**
- * The replication role of a member, as one pure state machine. ARCHITECTURE.md has its diagram; role-machine.ts feeds it events and
+ * The replication role of a member, as one pure state machine. README.md has its diagram; role-machine.ts feeds it events and
  * carries out its effects.
  *
  * The log decides the stored role (core/replication/state.ts), so all members agree on it. This machine adds what only a running member

@@ -1,4 +1,4 @@
-/** The model of a power failure in cluster-test/scenarios/mix: what it may take from the files of a process, and what never. */
+/** The model of a power failure in cluster-test/faults/disks: what it may take from the files of a process, and what never. */
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
