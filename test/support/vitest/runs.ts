@@ -1,4 +1,12 @@
-/** How often a random test tries something: `long` times in `npm run test:long`, and a quarter of it in `npm test`. */
+/** CI tries each kind of case. The release checks and `npm run test:long` also run the repetitions. */
+export const isLongRun = process.env.QUORATE_LONG_TESTS !== undefined;
+
+/** How often a random test tries something: `long` times in a long run, and otherwise a quarter of it. */
 export function runs(long: number): number {
-  return process.env.QUORATE_LONG_TESTS === undefined ? Math.ceil(long / 4) : long;
+  return isLongRun ? long : Math.ceil(long / 4);
+}
+
+/** The cases of a test: `always`, and in a long run also `repetitions`, whose kinds those cover. */
+export function cases<Case>(always: readonly Case[], repetitions: readonly Case[]): readonly Case[] {
+  return isLongRun ? [...always, ...repetitions] : always;
 }
