@@ -16,6 +16,7 @@ import {
 } from "../support/certificates/built-certificates.js";
 import { certificateFor, chainCases, hostCases } from "../support/certificates/certificate-cases.js";
 import { findProgram } from "../support/processes/server-binary.js";
+import { isLongRun } from "../support/vitest/runs.js";
 
 interface Question {
   readonly sent: readonly Built[];
@@ -69,9 +70,11 @@ function* alteredChains(): Generator<Question> {
     [rootPlan, root, (altered) => ({ sent: [leaf, middle], trusted: [altered] })],
   ];
   const signatureBytes = 80;
+  const masks = [0x01, 0x02, 0x04, 0x10, 0x20, 0x40, 0x80];
   for (const [plan, { keys, der }, question] of variants) {
     for (let at = 0; at < der.length - signatureBytes; at++) {
-      for (const mask of [0x01, 0x02, 0x04, 0x10, 0x20, 0x40, 0x80]) {
+      // A short run changes each byte too, but only in one way.
+      for (const mask of isLongRun ? masks : [masks[at % masks.length]!]) {
         const alter = (body: Buffer): void => {
           if (at < body.length) body[at]! ^= mask;
         };
@@ -99,7 +102,7 @@ describe.skipIf(findProgram("go") === undefined)("beside Go, if go is in PATH", 
   test("no altered chain is admitted that Go refuses", () => {
     const admitted = [...alteredChains()].filter(isAdmitted);
     // A changed serial number, for example, does no harm.
-    expect(admitted.length).toBeGreaterThan(500);
+    expect(admitted.length).toBeGreaterThan(isLongRun ? 500 : 50);
     expect(goRefusals(admitted).filter((refusal) => refusal !== "")).toEqual([]);
   });
 });

@@ -9,38 +9,40 @@ import { runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { findProgram } from "../support/processes/server-binary.js";
 import { goTool } from "../support/tools/go-tools.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
+import { cases, isLongRun } from "../support/vitest/runs.js";
 
 type Order = readonly [title: string, endpointsOf: (sites: TwoSites) => readonly string[]];
-const orders: readonly Order[] = [
-  ["the old site first", ({ first, standby }) => [first.endpoint, standby.endpoint]],
-  ["the new site first", ({ first, standby }) => [standby.endpoint, first.endpoint]],
-];
+const oldFirst: Order = ["the old site first", ({ first, standby }) => [first.endpoint, standby.endpoint]];
+const newFirst: Order = ["the new site first", ({ first, standby }) => [standby.endpoint, first.endpoint]];
 
 /** A lock of the Go program is lost sooner if nobody renews it. */
 const afterChangeMs = 6_000;
 
 function clientv3Tests(): void {
-  test.for(orders)("works on through a switchover, with %s", async ([, endpointsOf]) => {
-    const sites = await startSites();
-    const load = await GoClientLoad.start(endpointsOf(sites), { putsPerSecond: 50 });
-    const { kv, standby } = sites.standby.client();
-    const keys = async (): Promise<number> => {
-      const { count } = await kv.get("go/", { prefix: true, serializable: true, countOnly: true });
-      return Number(count);
-    };
-    await expect.poll(keys).toBeGreaterThan(50);
-    await standby.promote({ afterLastWrite: true });
-    await new Promise((resolve) => setTimeout(resolve, afterChangeMs));
-    const { puts, errors, longestMs } = await load.end();
-    expect(errors).toEqual([]);
-    expect(longestMs).toBeLessThan(afterChangeMs);
-    const { kvs } = await kv.get("go/0", { prefix: true });
-    expect(kvs.length).toBe(puts);
-    expect(kvs.filter(({ version }) => version !== 1n)).toEqual([]);
-  });
+  test.for(cases([oldFirst], [newFirst]))(
+    "works on through a switchover, with %s",
+    async ([, endpointsOf]) => {
+      const sites = await startSites();
+      const load = await GoClientLoad.start(endpointsOf(sites), { putsPerSecond: 50 });
+      const { kv, standby } = sites.standby.client();
+      const keys = async (): Promise<number> => {
+        const { count } = await kv.get("go/", { prefix: true, serializable: true, countOnly: true });
+        return Number(count);
+      };
+      await expect.poll(keys).toBeGreaterThan(50);
+      await standby.promote({ afterLastWrite: true });
+      await new Promise((resolve) => setTimeout(resolve, afterChangeMs));
+      const { puts, errors, longestMs } = await load.end();
+      expect(errors).toEqual([]);
+      expect(longestMs).toBeLessThan(afterChangeMs);
+      const { kvs } = await kv.get("go/0", { prefix: true });
+      expect(kvs.length).toBe(puts);
+      expect(kvs.filter(({ version }) => version !== 1n)).toEqual([]);
+    },
+  );
 }
 
-function etcdctlTests(pathOf: () => string | Promise<string>): void {
+function etcdctlTests(orders: readonly Order[], pathOf: () => string | Promise<string>): void {
   test.for(orders)("puts, reads and watches after a switchover, with %s", async ([, endpointsOf]) => {
     const sites = await startSites();
     const path = await pathOf();
@@ -80,10 +82,12 @@ describe("Go clientv3 with two sites", () => {
 describe("etcdctl with two sites", () => {
   const path = findProgram("etcdctl");
   if (path === undefined) leaveOut(["works on through a switchover"], "etcdctl is not in PATH");
-  else etcdctlTests(() => path);
+  else etcdctlTests(cases([newFirst], [oldFirst]), () => path);
 });
 
-describe("etcdctl of the newest etcd with two sites", () => {
-  if (findProgram("go") === undefined) leaveOut(["works on through a switchover"], "go is not in PATH");
-  else etcdctlTests(() => goTool("etcdctl"));
-});
+// It has the library of the Go program above.
+if (isLongRun)
+  describe("etcdctl of the newest etcd with two sites", () => {
+    if (findProgram("go") === undefined) leaveOut(["works on through a switchover"], "go is not in PATH");
+    else etcdctlTests([oldFirst, newFirst], () => goTool("etcdctl"));
+  });

@@ -6,6 +6,7 @@ import { describe, expect } from "vitest";
 import { findProgram, isAtLeast } from "../../support/processes/server-binary.js";
 import { goTool } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
+import { isLongRun } from "../../support/vitest/runs.js";
 import { type Cases, describeCases, type Target } from "../targets.js";
 import { Etcdctl } from "./etcdctl.js";
 
@@ -165,10 +166,9 @@ const cases: Cases<Etcdctl> = {
   },
 };
 
-const clients = [
-  { name: "etcdctl 3.4", path: async () => findProgram("etcdctl")!, needed: "etcdctl" },
-  { name: "etcdctl 3.7", path: () => goTool("etcdctl"), needed: "go" },
-] as const;
+const newest = { name: "etcdctl 3.7", path: () => goTool("etcdctl"), needed: "go" };
+const debians = { name: "etcdctl 3.4", path: async () => findProgram("etcdctl")!, needed: "etcdctl" };
+const clients = isLongRun ? [debians, newest] : [newest];
 const found = clients.filter(({ needed }) => findProgram(needed) !== undefined);
 
 /** All clients use one cluster, one after the other. */

@@ -12,6 +12,7 @@ import { eventually, lead, MixedCluster, peerHash } from "../../support/processe
 import { findProgram, requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
+import { cases, isLongRun } from "../../support/vitest/runs.js";
 import { within } from "../../support/within.js";
 
 const titleOf = (release: string): string =>
@@ -161,34 +162,43 @@ async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedClust
   cluster.expectAllRun();
 }
 
+const releases = Object.keys(etcdReleases) as EtcdRelease[];
+// Together, the short forms have each release and each first leader.
+const absences = cases<EtcdRelease>(["3.6"], ["3.5", "3.7"]);
+const lateStarts = isLongRun
+  ? releases.flatMap((release) => firstLeaders.map((first) => [release, first] as const))
+  : ([
+      ["3.5", "etcd"],
+      ["3.7", "ours"],
+    ] as const);
+
 describe.concurrent("a snapshot from our leader", () => {
   if (findProgram("go") === undefined) {
-    const titles = Object.keys(etcdReleases).flatMap((release) => [
-      outTitleOf(release),
-      ...firstLeaders.map((first) => lateTitleOf(release, first)),
-    ]);
+    const titles = [
+      ...absences.map(outTitleOf),
+      ...lateStarts.map(([release, first]) => lateTitleOf(release, first)),
+    ];
     leaveOut(titles, "go is not in PATH");
     return;
   }
-  for (const release of Object.keys(etcdReleases) as EtcdRelease[]) {
+  for (const release of absences)
     test(outTitleOf(release), async () => {
       const cluster = await MixedCluster.found(await binaryOf(release), 2, 3, shortLogFlags(release));
       await expectEqualAfterAbsence(release, cluster).finally(() => cluster.destroy());
     });
-    for (const first of firstLeaders)
-      test(lateTitleOf(release, first), async () => {
-        const cluster = await MixedCluster.plan(3);
-        await expectLateStart(release, first, cluster).finally(() => cluster.destroy());
-      });
-  }
+  for (const [release, first] of lateStarts)
+    test(lateTitleOf(release, first), async () => {
+      const cluster = await MixedCluster.plan(3);
+      await expectLateStart(release, first, cluster).finally(() => cluster.destroy());
+    });
 });
 
 describe.concurrent("a snapshot from an etcd leader", () => {
   if (findProgram("go") === undefined) {
-    leaveOut([...Object.keys(etcdReleases).map(titleOf), bumpedTitle], "go is not in PATH");
+    leaveOut([...releases.map(titleOf), bumpedTitle], "go is not in PATH");
     return;
   }
-  for (const release of Object.keys(etcdReleases) as EtcdRelease[]) {
+  for (const release of releases) {
     test(titleOf(release), async () => {
       const cluster = await MixedCluster.found(await binaryOf(release), 1, 2, shortLogFlags(release));
       await expectEqualLearner(cluster).finally(() => cluster.destroy());

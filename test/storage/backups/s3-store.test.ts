@@ -15,6 +15,7 @@ import {
 } from "../../support/network/s3-proxy.js";
 import { type S3Server, startMinio, startSeaweed } from "../../support/network/s3-servers.js";
 import { condaTool } from "../../support/tools/conda.js";
+import { cases, isLongRun } from "../../support/vitest/runs.js";
 import { expectObject, namesIn, partBytes, put, small, threeParts } from "./s3-objects.js";
 
 let server: S3Server;
@@ -267,23 +268,25 @@ function testOtherFaults(): void {
   });
 }
 
-const download = () => condaTool("minio").then(() => condaTool("weed"));
+const download = () => Promise.all(cases<"minio" | "weed">(["minio"], ["weed"]).map(condaTool));
 
 describeInOwnNetwork("the S3 store", download, () => {
   // It has no volumes in its first 15 s, which pass during the other tests.
   let seaweed: S3Server;
-  beforeAll(async () => {
-    seaweed = await startSeaweed();
-    return seaweed.stop;
-  });
+  if (isLongRun)
+    beforeAll(async () => {
+      seaweed = await startSeaweed();
+      return seaweed.stop;
+    });
   describe("with MinIO", () => {
     use(startMinio);
     testObjects();
     testUploadFaults();
     testOtherFaults();
   });
-  describe("with SeaweedFS", () => {
-    use(async () => seaweed);
-    testObjects();
-  });
+  if (isLongRun)
+    describe("with SeaweedFS", () => {
+      use(async () => seaweed);
+      testObjects();
+    });
 });

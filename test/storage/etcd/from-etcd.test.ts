@@ -8,6 +8,7 @@ import { clientEndpoint, planCluster, startCluster, startMember } from "../../su
 import { etcdBinary, findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
+import { isLongRun } from "../../support/vitest/runs.js";
 import { addUsers, contentOf, expectUsers, fill, root } from "./moved-content.js";
 
 async function succeed(...args: readonly string[]): Promise<string> {
@@ -16,7 +17,10 @@ async function succeed(...args: readonly string[]): Promise<string> {
   return out.toString();
 }
 
-const sources = { "of the pinned release": pinnedEtcdBinary, "of etcd in PATH": async () => etcdBinary() };
+const sources = {
+  "of the pinned release": pinnedEtcdBinary,
+  ...(isLongRun && { "of etcd in PATH": async () => etcdBinary() }),
+};
 const titleOf = (source: string): string =>
   `a snapshot ${source} becomes three members with the same content`;
 
