@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { cases } from "../support/vitest/runs.js";
 import { packPackage, quiet, succeed } from "./project.js";
 
 let directory: TempDir;
@@ -47,17 +48,20 @@ test("vitest", async () => {
   expect(await succeed(project, "node", vitest, "run", patience, "vitest.test.js")).toContain("1 passed");
 });
 
-test.each([
-  [
-    "esbuild",
-    ["esbuild/bin/esbuild", "--bundle", "--format=esm", "--platform=node", "--outfile=out/client-program.js"],
-  ],
-  ["vite, which uses rollup", ["vite/bin/vite.js", "build", "--outDir=out", "--ssr"]],
-] as const)(
+const esbuild = [
+  "esbuild/bin/esbuild",
+  "--bundle",
+  "--format=esm",
+  "--platform=node",
+  "--outfile=out/client-program.js",
+];
+const vite = ["vite/bin/vite.js", "build", "--outDir=out", "--ssr"];
+
+test.each(cases<[string, readonly string[]]>([["esbuild", esbuild]], [["vite, which uses rollup", vite]]))(
   "a program with the client, bundled as an ES module by %s",
   async (_name, [bundler, ...flags]) => {
     await using server = await startServer();
-    await succeed(project, join(repositoryRoot, "node_modules", bundler), ...flags, "client-program.mjs");
+    await succeed(project, join(repositoryRoot, "node_modules", bundler!), ...flags, "client-program.mjs");
     // Without node_modules beside it.
     const bundle = join(directory.path, "bundle.mjs");
     renameSync(join(project, "out/client-program.js"), bundle);

@@ -6,6 +6,7 @@ import { startCluster } from "../support/processes/cluster.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { copySources } from "../support/project-files.mjs";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { cases } from "../support/vitest/runs.js";
 import { type PackedPackage, packPackage, quiet, succeed } from "./project.js";
 
 let directory: TempDir;
@@ -45,20 +46,21 @@ async function packedFile(): Promise<string> {
   return packed.path;
 }
 
-describe.each([
-  {
-    way: "a packed file, without install scripts",
-    source: packedFile,
-    flags: ["--ignore-scripts"],
-    sources: () => repositoryRoot,
-  },
-  {
-    way: "a git URL",
-    source: gitUrl,
-    flags: [],
-    sources: () => join(directory.path, "repository"),
-  },
-])("installed from $way", ({ way, source, flags, sources }) => {
+const packedWay = {
+  way: "a packed file, without install scripts",
+  source: packedFile,
+  flags: ["--ignore-scripts"],
+  sources: () => repositoryRoot,
+};
+/** For this, npm builds as `npm ci` does in test/runner/stranger.mjs, and then packs. */
+const gitWay = {
+  way: "a git URL",
+  source: gitUrl,
+  flags: [],
+  sources: () => join(directory.path, "repository"),
+};
+
+describe.each(cases([packedWay], [gitWay]))("installed from $way", ({ way, source, flags, sources }) => {
   let project: string;
   const installed = (name: string): string => join(project, "node_modules", name);
 

@@ -8,6 +8,7 @@ import { freePortRow } from "../support/network/ports.js";
 import { TestProcess } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { cases } from "../support/vitest/runs.js";
 
 let directory: TempDir;
 let npm: TestProcess;
@@ -90,13 +91,20 @@ test("after nohup, the cluster survives the terminal, and says how to stop it", 
   await until(async () => !started.some(isRunning));
 });
 
-test.each([
-  ["npm", "SIGINT"],
-  ["npm", "SIGTERM"],
-  ["npm", "SIGKILL"],
-  ["the process that npm starts", "SIGTERM"],
-  ["the process that npm starts", "SIGKILL"],
-] as const)("the members end after %s got %s", async (receiver, signal) => {
+// test/runner/stranger.mjs sends SIGINT to npm.
+test.each(
+  cases<[string, NodeJS.Signals]>(
+    [
+      ["npm", "SIGKILL"],
+      ["the process that npm starts", "SIGTERM"],
+      ["the process that npm starts", "SIGKILL"],
+    ],
+    [
+      ["npm", "SIGINT"],
+      ["npm", "SIGTERM"],
+    ],
+  ),
+)("the members end after %s got %s", async (receiver, signal) => {
   start(`--port=${await freePortRow(6)}`);
   await npm.stdout.waitFor("three ready members", (line) => line.startsWith("3 members are ready"));
   started = descendantsOf(npm.pid);

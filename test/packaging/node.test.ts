@@ -9,6 +9,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { checkSupport, findNode, packagedNode } from "../../packaging/node.mjs";
 import { startCluster } from "../support/processes/cluster.js";
 import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
+import { cases } from "../support/vitest/runs.js";
 import { succeed } from "./project.js";
 
 afterEach(() => {
@@ -23,11 +24,12 @@ test("packages with a Node.js without support are refused", () => {
 
 // The oldest is the one of `engines` in package.json. The packages are tested with their own release, all other tests with the one that
 // runs them.
-test.for([20, 22, 24, 26])(
+test.for(cases([20, 26], [22, 24]))(
   "a member and the commands run with Node.js %i, and print no warning of it",
   { timeout: 180_000 },
   async (major) => {
-    const node = findNode(join(repositoryRoot, "node_modules/.cache"), major) as string;
+    // Not the folder of `npm run package`, which another test may fill at the same time.
+    const node = findNode(join(repositoryRoot, "node_modules/.cache/tests"), major) as string;
     vi.stubEnv("PATH", `${dirname(node)}:${process.env.PATH}`);
     expect(await succeed(repositoryRoot, "node", "--version")).toMatch(`v${major}.`);
     const cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [], withTls: false });

@@ -1,9 +1,21 @@
 /** What `npm run package` makes, as an operator uses it on a machine without Node.js. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+// @ts-expect-error: a program of the build, without types.
+import { gzip, setModes, tar } from "../../packaging/tar.mjs";
 import { quorateRelease } from "../../src/base/etcd/release.js";
 import { httpGet } from "../support/clients/http-get.js";
 import { freePorts } from "../support/network/ports.js";
@@ -11,24 +23,18 @@ import { type ProcessExit, runToEnd, TestProcess } from "../support/processes/ch
 import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
+import { isLongRun } from "../support/vitest/runs.js";
 import { startContainer, unpackImage } from "./container.js";
 import { type Inside, inRoot, makeDebianRoot, rootRefusal } from "./debian-root.js";
-import { succeed } from "./project.js";
+import { allPackages, makePackages, succeed } from "./project.js";
 
 const nativeModules = ["@node-rs/crc32", "bcrypt", "ffi-rs"];
 
 let directory: TempDir;
 let packages: string;
 
-/** Builds all packages, or those in `kinds`. */
-async function buildPackages(name: string, umask: string, ...kinds: readonly string[]): Promise<string> {
-  const output = join(directory.path, name);
-  const program = join(repositoryRoot, "packaging/main.mjs");
-  const command = 'umask "$1"; shift; exec "$@"';
-  const build = [process.execPath, program, "--large", `--output=${output}`, ...kinds];
-  await succeed(directory.path, "sh", "-c", command, "sh", umask, ...build);
-  return output;
-}
+/** The size that each file had when it appeared during the build. */
+const firstBytes = new Map<string, number | undefined>();
 
 /** The only file whose name ends like this. */
 const packageFile = (end: string): string =>
@@ -75,30 +81,55 @@ async function startIn(
   return { url: client!, stop };
 }
 
+function sizesIn(folder: string): readonly (readonly [string, number | undefined])[] {
+  // The build removes and creates the folder.
+  try {
+    return readdirSync(folder).map((name) => [name, statSync(join(folder, name)).size]);
+  } catch {
+    return [];
+  }
+}
+
 beforeAll(async () => {
   directory = await makeTempDir("packages");
-  packages = await buildPackages("packages", "022");
+  let look: NodeJS.Timeout | undefined;
+  packages = await allPackages(directory.path, (folder) => {
+    look = setInterval(() => {
+      for (const [name, bytes] of sizesIn(folder)) if (!firstBytes.has(name)) firstBytes.set(name, bytes);
+    }, 20);
+  }).finally(() => clearInterval(look));
 });
 afterAll(() => directory.remove());
 
-test("a second build gives the same bytes, so that anybody can check a release; none is there before it is whole", async () => {
-  const second = join(directory.path, "again");
-  const firstBytes = new Map<string, number | undefined>();
-  const sizes = () =>
-    existsSync(second)
-      ? readdirSync(second).map(
-          (name) => [name, statSync(join(second, name), { throwIfNoEntry: false })?.size] as const,
-        )
-      : [];
-  const look = setInterval(() => {
-    for (const [name, bytes] of sizes()) if (!firstBytes.has(name)) firstBytes.set(name, bytes);
-  }, 5);
-  await buildPackages("again", "077", "image");
-  clearInterval(look);
-  for (const [name, bytes] of sizes()) expect([name, firstBytes.get(name) ?? bytes]).toEqual([name, bytes]);
-  const checksum = readFileSync(join(second, "SHA256SUMS"), "utf8");
-  expect(checksum).toMatch(/^[0-9a-f]{64} {2}quorate-.*-image\.tar\n$/);
-  expect(readFileSync(join(packages, "SHA256SUMS"), "utf8")).toContain(checksum);
+test("no package is there before it is whole", () => {
+  expect(firstBytes.size, "the build was watched").toBeGreaterThan(0);
+  expect(sizesIn(packages)).toHaveLength(5);
+  for (const [name, bytes] of sizesIn(packages))
+    expect([name, firstBytes.get(name) ?? bytes]).toEqual([name, bytes]);
+});
+
+// The next two tests cover its parts.
+if (isLongRun)
+  test("a second build gives the same bytes, so that anybody can check a release", async () => {
+    const second = join(directory.path, "again");
+    await makePackages(second, "077", "image");
+    const checksum = readFileSync(join(second, "SHA256SUMS"), "utf8");
+    expect(checksum).toMatch(/^[0-9a-f]{64} {2}quorate-.*-image\.tar\n$/);
+    expect(readFileSync(join(packages, "SHA256SUMS"), "utf8")).toContain(checksum);
+  });
+
+test("the bytes of an archive depend neither on the umask nor on the times of its files", async () => {
+  const release = { time: 1_000, isSmall: true };
+  const archiveOf = async (mode: number, time: number): Promise<Buffer> => {
+    const folder = join(directory.path, `files-${mode}`);
+    mkdirSync(folder);
+    writeFileSync(join(folder, "file"), "text", { mode });
+    utimesSync(join(folder, "file"), time, time);
+    setModes(folder);
+    await tar(folder, ".", release, gzip(release), createWriteStream(`${folder}.tar.gz`));
+    return readFileSync(`${folder}.tar.gz`);
+  };
+  expect(await archiveOf(0o600, 1)).toEqual(await archiveOf(0o644, 2));
 });
 
 test("a build on a slow machine writes the same code of V8 into the archive", () => {

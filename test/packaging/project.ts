@@ -1,5 +1,7 @@
-/** Runs commands in folders outside the checkout, as a user of the package does. */
+/** Makes the packages, and runs commands in folders outside the checkout, as their users do. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { makeOnce } from "../support/made-once.js";
 import { runToEnd } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 
@@ -29,10 +31,56 @@ export interface PackedPackage {
   readonly files: readonly { readonly path: string; readonly size: number }[];
 }
 
-/** Packs this checkout into a file in `directory`, as it would be published. */
+/**
+ * Returns a folder that `make` has filled, and that nobody may change. All tests below one test/runner/run.mjs share it. Otherwise it is
+ * in `directory`.
+ */
+async function sharedFolder(
+  directory: string,
+  name: string,
+  make: (folder: string) => Promise<unknown>,
+): Promise<string> {
+  const folder = join(process.env.QUORATE_RUN_DIRECTORY ?? directory, name);
+  await makeOnce(`${folder}.ready`, async () => {
+    mkdirSync(folder, { recursive: true });
+    await make(folder);
+    writeFileSync(`${folder}.ready`, "");
+  });
+  return folder;
+}
+
+/** This checkout as it would be published at npm. */
 export async function packPackage(directory: string): Promise<PackedPackage> {
-  const target = `--pack-destination=${directory}`;
-  const output = await succeed(repositoryRoot, "npm", "pack", "--json", "--silent", target);
-  const [packed] = JSON.parse(output.slice(output.indexOf("[\n")));
-  return { ...packed, path: join(directory, packed.filename) };
+  const folder = await sharedFolder(directory, "packed", async (target) => {
+    const output = await succeed(
+      repositoryRoot,
+      "npm",
+      "pack",
+      "--json",
+      "--silent",
+      `--pack-destination=${target}`,
+    );
+    writeFileSync(join(target, "report.json"), output.slice(output.indexOf("[\n")));
+  });
+  const [packed] = JSON.parse(readFileSync(join(folder, "report.json"), "utf8"));
+  return { ...packed, path: join(folder, packed.filename) };
+}
+
+/** Runs `npm run package` with little compression: for all packages, or those in `kinds`. */
+export async function makePackages(
+  output: string,
+  umask: string,
+  ...kinds: readonly string[]
+): Promise<void> {
+  const program = join(repositoryRoot, "packaging/main.mjs");
+  const build = [process.execPath, program, "--large", `--output=${output}`, ...kinds];
+  await succeed(repositoryRoot, "sh", "-c", 'umask "$1"; shift; exec "$@"', "sh", umask, ...build);
+}
+
+/** The folder with all packages of this checkout. `onStart` gets it before a build begins, unless another test has built them. */
+export function allPackages(directory: string, onStart?: (folder: string) => void): Promise<string> {
+  return sharedFolder(directory, "packages", (folder) => {
+    onStart?.(folder);
+    return makePackages(folder, "022");
+  });
 }

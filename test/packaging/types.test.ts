@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startServer } from "../../src/embedded/testing.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { cases } from "../support/vitest/runs.js";
 import { packPackage, quiet, succeed } from "./project.js";
 
 let directory: TempDir;
@@ -39,17 +40,24 @@ async function runOutput(output: string, ...args: readonly string[]): Promise<st
   return succeed(project, "node", "--no-warnings", file, ...args);
 }
 
-test.each<[Compiler, file: string, module: string, resolution: string]>([
-  ["TypeScript 5", "program.ts", "commonjs", "node10"],
-  ["TypeScript 5", "program.ts", "esnext", "node10"],
-  ["TypeScript 5", "program.ts", "esnext", "bundler"],
-  ["TypeScript 5", "program.ts", "node16", "node16"],
-  ["TypeScript 5", "program.mts", "node16", "node16"],
-  ["TypeScript 7", "program.ts", "commonjs", "bundler"],
-  ["TypeScript 7", "program.ts", "esnext", "bundler"],
-  ["TypeScript 7", "program.ts", "nodenext", "nodenext"],
-  ["TypeScript 7", "program.mts", "nodenext", "nodenext"],
-])("%s compiles %s with module %s and moduleResolution %s", async (compiler, file, module, resolution) => {
+// TypeScript 5 takes ten times as long. `attw` below resolves the types in each of its ways.
+test.each(
+  cases<[Compiler, file: string, module: string, resolution: string]>(
+    [
+      ["TypeScript 5", "program.ts", "commonjs", "node10"],
+      ["TypeScript 7", "program.ts", "esnext", "bundler"],
+      ["TypeScript 7", "program.ts", "nodenext", "nodenext"],
+      ["TypeScript 7", "program.mts", "nodenext", "nodenext"],
+    ],
+    [
+      ["TypeScript 5", "program.ts", "esnext", "node10"],
+      ["TypeScript 5", "program.ts", "esnext", "bundler"],
+      ["TypeScript 5", "program.ts", "node16", "node16"],
+      ["TypeScript 5", "program.mts", "node16", "node16"],
+      ["TypeScript 7", "program.ts", "commonjs", "bundler"],
+    ],
+  ),
+)("%s compiles %s with module %s and moduleResolution %s", async (compiler, file, module, resolution) => {
   cpSync(join(import.meta.dirname, "typed-program.ts"), join(project, file));
   rmSync(join(project, "out"), { recursive: true, force: true });
   const options = ["--strict", "--skipLibCheck", "false", "--target", "es2022", "--outDir", "out"];
@@ -62,12 +70,18 @@ describe("the first example of the client's page works as pasted into a new proj
   const page = readFileSync(join(repositoryRoot, "docs/develop/client.md"), "utf8");
   const [, example] = /```ts\n(.*?)```/s.exec(page)!;
 
-  test.each<[string, Compiler | undefined, file: string]>([
-    ["`tsc --init` of TypeScript 5", "TypeScript 5", "first.ts"],
-    ["`tsc --init` of TypeScript 7", "TypeScript 7", "first.ts"],
-    ["`tsc --init` of TypeScript 7, as an ES module", "TypeScript 7", "first.mts"],
-    ["no compiler", undefined, "first.js"],
-  ])("with %s", async (_title, compiler, file) => {
+  test.each(
+    cases<[string, Compiler | undefined, file: string]>(
+      [
+        ["`tsc --init` of TypeScript 7", "TypeScript 7", "first.ts"],
+        ["no compiler", undefined, "first.js"],
+      ],
+      [
+        ["`tsc --init` of TypeScript 5", "TypeScript 5", "first.ts"],
+        ["`tsc --init` of TypeScript 7, as an ES module", "TypeScript 7", "first.mts"],
+      ],
+    ),
+  )("with %s", async (_title, compiler, file) => {
     await using server = await startServer();
     const folder = join(project, "first");
     rmSync(folder, { recursive: true, force: true });

@@ -3,7 +3,7 @@ import { test } from "vitest";
 import { Release } from "./rig/release.js";
 import { expectNoGap, rounds } from "./rig/times.js";
 
-test("drains do not stop writes [short]", async () => {
+test("drains do not stop writes", async () => {
   const release = await Release.prepare();
   const { namespace } = release;
   // The pods of other tests stay on the node.

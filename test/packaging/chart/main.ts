@@ -6,9 +6,9 @@
  */
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
-import { buildPackages } from "../../support/processes/old-release.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { allPackages } from "../project.js";
 import { kernelRefusal, setupRefusal } from "./rig/host.mjs";
 import { collectParts, lastReleasePackages } from "./rig/parts.js";
 
@@ -26,9 +26,7 @@ const tests = [
 ];
 const directory = await makeTempDir("chart-parts");
 try {
-  const given = process.env.QUORATE_PACKAGES;
-  const current = resolve(given ?? join(directory.path, "packages"));
-  if (given === undefined) await buildPackages(repositoryRoot, current, "image", "chart");
+  const current = resolve(process.env.QUORATE_PACKAGES ?? (await allPackages(directory.path)));
   const builds = isShort ? { current } : { current, previous: await lastReleasePackages() };
   const env = {
     ...process.env,

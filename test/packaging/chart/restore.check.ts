@@ -23,9 +23,11 @@ async function loseAllAndRestore(writer: Writer, from: string, ...more: readonly
   // Otherwise an empty cluster would pass.
   const archived = writer.acknowledged.at(-1)!.revision;
   await expect.poll(() => archivedRevision(from)).toBeGreaterThanOrEqual(archived);
-  await expect
-    .poll(() => writer.acknowledged.at(-1)!.atMs - writer.acknowledged[0]!.atMs)
-    .toBeGreaterThan(1.5 * lossMsMax);
+  // Only the long form bounds the loss, and so needs writes for longer than that.
+  if (!isShort)
+    await expect
+      .poll(() => writer.acknowledged.at(-1)!.atMs - writer.acknowledged[0]!.atMs)
+      .toBeGreaterThan(1.5 * lossMsMax);
   const lossMs = performance.now();
   await release.crash([0, 1, 2], wipe);
   await expect.poll(() => release.why(0)).toMatch(/has backups/);

@@ -52,7 +52,7 @@ test("one volume is old", async () => {
   await release.expectWhole(writer);
 });
 
-test("two volumes are lost, and one command at the survivor is enough [short]", async () => {
+test("two volumes are lost, and one command at the survivor is enough", async () => {
   const writer = await release.installAndWrite();
   // The survivor may lack the newest writes, but none that it has served.
   const served = writer.acknowledged.at(-1)!;
