@@ -23,7 +23,7 @@ jobs:
       # --privileged: tests mount small disks, create namespaces and cgroups, and run the image under runc.
       # --cgroupns=host: with cgroup v2, a group with processes cannot limit its children, so tests create theirs beside the container's.
       options: --init --privileged --cgroupns=host
-    timeout-minutes: 180
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:

@@ -9,9 +9,11 @@ import all from "../../vitest.config.js";
 /** Vitest fails if it may end idle processes, so there are always as many as at the most. */
 const processes = 3;
 
-/** These take longest. If one of them came last, the other processor would wait for its end. */
-const longest =
-  /(?:sim\/(?:sim|planted-bugs)|compat\/(?:go|python)|package\/(?:install|embedded|packages|types)|cluster\/(?:backup|crash|faults|renewal|upgrade|replace)|api\/watch-faults|cli\/(?:auth|printers)|dashboard\/keys|leveldb\/open-revision-store|wal\/crash|raft\/safety|http2\/grpc-server|mvcc\/key-index-model)\.test\.ts$/;
+/**
+ * The tests in these folders build packages, simulate, or run whole scenarios. They start first, because the other cores would wait for
+ * one that came last.
+ */
+const longest = /\/test\/(?:packaging|sim|cluster-test)\//;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -50,3 +50,22 @@ test("a failure of the first level remains if the second passes", () => {
   tally.addFile(reportOf("unloaded", { a: "passed" }));
   expect(tally.failures).toEqual(["part > a: wrong", "unloaded: broken"]);
 });
+
+test("a run ends with the times of both levels, then the failures, and last the counts", async () => {
+  const [tally, later] = [new Tally(), new Tally()];
+  expect(await tally.runPart("npm ci", () => "result")).toBe("result");
+  Object.assign(tally.parts[0], { seconds: 30, cores: 1 });
+  later.parts.push({ name: "tests", seconds: 200.4, cores: 1.84 });
+  later.addFile(reportOf("part", { a: "failed", b: "passed" }, "failed"));
+  for (let at = 1; at <= 21; at++) later.fileTimes.push([`test/cli/deep/${at}.test.ts`, at]);
+  later.fileTimes.push(["test/tidy.test.ts", 90]);
+  tally.add(later);
+  expect(tally.closingLines().map((line: string) => line.trim())).toEqual([
+    "Time by part, with the busy cores of the host:",
+    ...["30 s   1.0  npm ci", "200 s   1.8  tests", "230 s  in all"],
+    ...["Time by folder, as the sum of its files:", "231 s  test/cli", "90 s  test"],
+    ...["The slowest files:", "90 s  test/tidy.test.ts"],
+    ...Array.from({ length: 19 }, (_, at) => `${21 - at} s  test/cli/deep/${21 - at}.test.ts`),
+    ...["FAIL part > a: wrong", "1 passed, 1 failed"],
+  ]);
+});

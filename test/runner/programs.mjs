@@ -29,8 +29,17 @@ const isThere = ({ name, test = `command -v ${name}` }) =>
   spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
 
 /** The arguments of `apt-get install` for the missing programs that Debian has. */
-export function missingPackages() {
+function missingPackages() {
   return programs.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
+}
+
+/** Installs these. Returns whether that has worked. */
+export function installPackages() {
+  const packages = missingPackages();
+  if (packages === "") return true;
+  const aptGet = `${process.getuid() === 0 ? "" : "sudo "}apt-get -qq`;
+  const command = `${aptGet} update && ${aptGet} install -y --no-install-recommends ${packages}`;
+  return spawnSync("/bin/sh", ["-c", command], { stdio: ["ignore", "ignore", "inherit"] }).status === 0;
 }
 
 /** One line that names the missing programs and says how to install them. Undefined if none is missing. */

@@ -3,7 +3,7 @@
  * as one; the tests count each. They run in a bare environment, so that neither the host's programs nor an earlier run can help them.
  *
  * `npm run test:all` (`--all`) goes on with the second level: all that the first has left out (levels.ts). `--after=<tally>` runs only
- * that, after a first level that ran elsewhere (stranger.mjs).
+ * that, after a first level that ran elsewhere (stranger.mjs), and first installs the programs that Debian has and this host lacks.
  *
  * Further arguments are those of vitest. `npm test -- test/end-to-end` runs the files with this in their names, of both levels, in the
  * environment of the caller.
@@ -15,13 +15,15 @@ import { join, resolve } from "node:path";
 import { kernelRefusal, setupRefusal } from "../packaging/chart/rig/host.mjs";
 import { projectFiles } from "../support/project-files.mjs";
 import { bareEnvironment } from "./bare-environment.mjs";
-import { missingPrograms } from "./programs.mjs";
+import { installPackages, missingPrograms } from "./programs.mjs";
 import { Tally, tallyFile } from "./tally.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
 /** The name is short, because tests create Unix sockets below it, whose paths have at most 103 bytes on macOS. */
 const scratch = mkdtempSync(join(tmpdir(), "q"));
 const bare = bareEnvironment(scratch);
+// Tests and the chart's rig share their builds there: see test/packaging/project.ts.
+process.env.QUORATE_RUN_DIRECTORY = scratch;
 const tool = (name) => join(root, "node_modules/.bin", name);
 
 const args = process.argv.slice(2).filter((arg) => !/^--(?:all$|after=)/.test(arg));
@@ -32,19 +34,19 @@ const tally = after === undefined ? new Tally() : Tally.load(after);
 
 // With the caller's git, if there is one: the build notes its commit.
 await runStep("build", [process.execPath, "build/build.mjs"], process.env);
-if (after !== undefined) await runSecondLevel();
-else {
+if (after !== undefined) {
+  if (await tally.runStep("apt-get", installPackages)) await runSecondLevel();
+} else {
   await runChecks();
-  if (filesAreChosen) runOnThisHost("all");
+  if (filesAreChosen) await runOnThisHost("chosen files", "all");
   else {
-    runFirstLevel();
+    await runFirstLevel();
     if (process.argv.includes("--all")) await runSecondLevel();
   }
 }
 rmSync(scratch, { recursive: true, force: true });
 
-for (const failure of tally.failures) console.log(`FAIL ${failure}`);
-console.log(`${tally.passed} passed, ${tally.failures.length} failed`);
+console.log(tally.closingLines().join("\n"));
 process.exitCode = tally.failures.length === 0 ? 0 : 1;
 
 async function runChecks() {
@@ -56,8 +58,8 @@ async function runChecks() {
   await runStep("generated code is current", [process.execPath, "test/runner/generated-current.mjs"], bare);
 }
 
-function runFirstLevel() {
-  runTests("quick", bare);
+async function runFirstLevel() {
+  await runTests("tests of the first level", "quick", bare);
   tally.save(join(root, tallyFile));
   // With a filter such as -t, these would be thousands.
   if (args.length === 0) for (const test of tally.skipped()) console.log(`skipped: ${test}`);
@@ -81,7 +83,7 @@ async function runSecondLevel() {
       [process.execPath, "test/interop/setup.mjs"],
       process.env,
     );
-  runOnThisHost("rest", { QUORATE_LEFT_OUT: list });
+  await runOnThisHost("tests of the second level", "rest", { QUORATE_LEFT_OUT: list });
   // These measure a capacity and pauses, so no other test may run beside them.
   if (args.length === 0 && process.platform === "linux") {
     const program = (path) => [tool("vite-node"), "-c", "vitest.config.ts", path, "--"];
@@ -95,8 +97,8 @@ async function runSecondLevel() {
     tally.failures.push(...tally.skipped(started).map((test) => `${test}: skipped at the second level`));
 }
 
-function runOnThisHost(name, env = {}) {
-  runTests(name, { ...process.env, ...env });
+async function runOnThisHost(part, name, env = {}) {
+  await runTests(part, name, { ...process.env, ...env });
   const missing = missingPrograms();
   const { length } = tally.skipped();
   if (length > 0) console.log(`${length} tests were left out${missing === undefined ? "" : `; ${missing}`}`);
@@ -111,16 +113,23 @@ function runStep(name, command, env) {
 }
 
 /** `name` is that of a configuration beside this file. */
-function runTests(name, env) {
-  const report = join(scratch, `${name}.json`);
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
+async function runTests(part, name, env) {
+  const [report, times] = [join(scratch, `${name}.json`), join(scratch, `${name}-times.json`)];
+  const reporters = [
+    "--reporter=default",
+    ...["--reporter=json", `--outputFile.json=${report}`],
+    ...["--reporter=./test/runner/file-times.mjs", `--outputFile.times=${times}`],
+  ];
   const config = ["-c", `test/runner/${name}.config.ts`, "--passWithNoTests"];
-  const hasPassed = succeeds([tool("vitest"), "run", ...config, ...reporters, ...args], env);
+  const hasPassed = await tally.runPart(part, () =>
+    succeeds([tool("vitest"), "run", ...config, ...reporters, ...args], env),
+  );
   const { failures } = tally;
   const failedBefore = failures.length;
   try {
     const { testResults, snapshot } = JSON.parse(readFileSync(report, "utf8"));
     for (const file of testResults) tally.addFile(file);
+    tally.fileTimes.push(...JSON.parse(readFileSync(times, "utf8")));
     if (!hasPassed && failures.length === failedBefore)
       failures.push(`the tests of ${name}.config.ts, outside any test`);
     // Without the variable CI, vitest writes a missing snapshot and lets its test pass.

@@ -2,12 +2,13 @@
  * `node test/runner/stranger.mjs <tally>` runs the commands of the README as a new user would: in a copy of the sources without .git and with
  * nothing beside it, without privileges, in a bare environment with npm. It needs no installed package.
  *
- * It saves what passed, failed and was left out for `run.mjs --after`, which gives the verdict. It fails only if there is no such tally.
+ * It leaves two things for `run.mjs --after`, which gives the verdict: the tally of what passed, failed and was left out, and in this
+ * checkout a copy of what `npm ci` has installed and built. It fails only if one of them is missing.
  */
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { copySources } from "../support/project-files.mjs";
 import { bareEnvironment, pathOf, variablesLike } from "./bare-environment.mjs";
@@ -15,6 +16,7 @@ import { Tally, tallyFile } from "./tally.mjs";
 
 /** Only ends a cluster that hangs. A start takes seconds. */
 const patienceMs = 600_000;
+const root = resolve(import.meta.dirname, "../..");
 const nobody = 65_534;
 const isRoot = process.getuid() === 0;
 const user = isRoot ? { uid: nobody, gid: nobody } : {};
@@ -27,11 +29,26 @@ const env = { ...bareEnvironment(folder, nodeAndNpm()), ...registrySettings() };
 if (isRoot) execFileSync("chown", ["-hR", `${nobody}:${nobody}`, folder]);
 const asStranger = { ...user, cwd, env, stdio: ["ignore", "inherit", "inherit"] };
 
-const hasPassed = succeeds("npm ci && npm test");
-const tally = Tally.load(join(cwd, tallyFile));
-if (!hasPassed && tally.failures.length === 0) tally.failures.push("npm ci && npm test");
-await tally.runStep("npm ci && npm start", () => succeeds("npm ci") && servesAndStops());
+const tally = new Tally();
+// The programs run only if `npm ci` has also built them.
+if (!(await tally.runStep("npm ci", () => succeeds("npm ci && bin/quorate version")))) process.exit(1);
+await tally.runPart("copy of the installation", copyInstallation);
+await tally.runStep("npm start", servesAndStops);
+const hasPassed = succeeds("npm test");
+const firstLevel = Tally.load(join(cwd, tallyFile));
+if (!hasPassed && firstLevel.failures.length === 0) firstLevel.failures.push("npm test");
+tally.add(firstLevel);
 tally.save(process.argv[2]);
+
+/** Does for this checkout what `npm ci` would, which also keeps the output of `npm run package`. */
+function copyInstallation() {
+  const dist = join(root, "dist");
+  mkdirSync(dist, { recursive: true });
+  for (const name of readdirSync(dist))
+    if (name !== "packages") rmSync(join(dist, name), { recursive: true });
+  rmSync(join(root, "node_modules"), { recursive: true, force: true });
+  execFileSync("cp", ["-RP", "--preserve=mode,timestamps", "node_modules", "dist", root], { cwd });
+}
 
 /** `path`, or a copy if the stranger cannot read it: a version manager installs Node.js in the caller's home. */
 function readable(path) {

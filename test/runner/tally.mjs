@@ -1,6 +1,7 @@
 /** Counts steps and tests over both levels. Saved, it tells the second level what the first has left out. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
+import { startClock, timeLines } from "./times.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
 
@@ -13,6 +14,10 @@ export class Tally {
   failures = [];
   /** For each test file that was started, the names of its tests: `{ ran, skipped }`. */
   files = {};
+  /** Each step and each run of vitest, in their order: `{ name, seconds, cores }`. */
+  parts = [];
+  /** Pairs of a path and seconds. A file that runs at both levels has two. */
+  fileTimes = [];
 
   static load(path) {
     return Object.assign(new Tally(), JSON.parse(readFileSync(path, "utf8")));
@@ -23,13 +28,38 @@ export class Tally {
     writeFileSync(path, JSON.stringify(this));
   }
 
+  /** Notes the time of `part`, and returns its result. */
+  async runPart(name, part) {
+    const clock = startClock();
+    const result = await part();
+    this.parts.push({ name, ...clock() });
+    return result;
+  }
+
+  /** Continues with the tally of a later run. */
+  add({ passed, failures, files, parts, fileTimes }) {
+    this.passed += passed;
+    this.failures.push(...failures);
+    Object.assign(this.files, files);
+    this.parts.push(...parts);
+    this.fileTimes.push(...fileTimes);
+  }
+
+  /** The end of a run's output. Scripts read the last line. */
+  closingLines() {
+    return [
+      ...timeLines(this.parts, this.fileTimes),
+      ...this.failures.map((failure) => `FAIL ${failure}`),
+      `${this.passed} passed, ${this.failures.length} failed`,
+    ];
+  }
+
   /** `step` returns whether it has passed, and so does this. */
   async runStep(name, step) {
-    const started = performance.now();
-    const hasPassed = await step();
+    const hasPassed = await this.runPart(name, step);
     if (hasPassed) this.passed++;
     else this.failures.push(name);
-    const seconds = ((performance.now() - started) / 1000).toFixed(1);
+    const seconds = this.parts.at(-1).seconds.toFixed(1);
     console.log(`${hasPassed ? "ok  " : "FAIL"} ${name} (${seconds} s)`);
     return hasPassed;
   }
