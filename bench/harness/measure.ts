@@ -1,12 +1,20 @@
 /** Measures one run of a load, and runs loads on both servers in turns. */
 import { setTimeout as delay } from "node:timers/promises";
+import { cpuSeconds, writtenBytes } from "../../test/support/processes/proc.js";
 import { type Metric, percentile } from "../../test/support/statistics.js";
 import type { BenchOptions } from "../options.js";
 import type { RowResult, Samples, Side } from "../report/results.js";
 import type { FillPlan } from "../suites/row.js";
 import { loadKeys, valueBytes } from "../suites/rows.js";
 import { type Load, type LoadSummary, runLoad } from "./generator.js";
-import { BenchCluster, type ClusterSettings, type Launch, type Launches } from "./servers.js";
+import {
+  type BenchCluster,
+  type ClusterSettings,
+  type Launch,
+  type Launches,
+  startBenchCluster,
+  sumOf,
+} from "./servers.js";
 
 /** Deferred work of a server (flushes, garbage collection) starts within this time. It counts for the requests before. */
 const settleMs = 400;
@@ -74,7 +82,7 @@ export async function fill(
     loadOf(bench.options, {
       ...{ client: "lean", workload: "fill", keys, from, clients, valueBytes: bytes },
       connections: Math.ceil(clients / fillClientsPerConnection),
-      tls: cluster.tls,
+      tls: cluster.processes.tls,
       ...{ requests, durationMs: fillStartMs + ((keys - from) / perSecondMin) * 1000 },
     }),
   );
@@ -118,19 +126,19 @@ export async function measureLoad(
   load: Load,
   started?: (stop: () => void) => void,
 ): Promise<LoadFigures> {
-  let before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
+  let before = { cpu: sumOf(cluster, cpuSeconds), written: sumOf(cluster, writtenBytes) };
   const summary: LoadSummary = await runLoad(
     bench.generator,
     cluster.endpoints,
-    { ...load, tls: cluster.tls },
+    { ...load, tls: cluster.processes.tls },
     (stop) => {
-      before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
+      before = { cpu: sumOf(cluster, cpuSeconds), written: sumOf(cluster, writtenBytes) };
       started?.(stop);
     },
   );
   await delay(settleMs);
-  const used = cluster.cpuSeconds - before.cpu;
-  const written = cluster.writtenBytes - before.written;
+  const used = sumOf(cluster, cpuSeconds) - before.cpu;
+  const written = sumOf(cluster, writtenBytes) - before.written;
   return {
     throughput: summary.requests / summary.seconds,
     ...latenciesOf(summary),
@@ -194,12 +202,12 @@ export async function startClusters(
 ): Promise<Clusters & AsyncDisposable> {
   const clusters: Clusters = {};
   const destroyAll = async (): Promise<void> => {
-    await Promise.all(Object.values(clusters).map((cluster) => cluster.destroy()));
+    await Promise.all(Object.values(clusters).map((cluster) => cluster.processes.destroy()));
   };
   try {
     for (const [side, launch] of Object.entries(launches) as [Side, Launch][]) {
       const options = { ...settings, members, under: bench.options.directory };
-      clusters[side] = await BenchCluster.start(side, launch, options);
+      clusters[side] = await startBenchCluster(side, launch, options);
     }
   } catch (error) {
     await destroyAll();

@@ -12,7 +12,7 @@ import type { ServerBinary } from "../../test/support/processes/server-binary.js
 import { percentile } from "../../test/support/statistics.js";
 import { type Load, runLoad } from "../harness/generator.js";
 import { type Bench, fill, loadOf } from "../harness/measure.js";
-import { BenchCluster, interpreterLaunch, type Launch } from "../harness/servers.js";
+import { type BenchCluster, interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
 import type { LoopDelay, PausesResult } from "../report/results.js";
 import { formatFigure, machineLine, markdownTable } from "../report/table.js";
 
@@ -41,7 +41,7 @@ export async function measurePauses(bench: Bench, binary: ServerBinary): Promise
   let cluster: BenchCluster | undefined;
   try {
     const launch = watchedLaunch(binary, report);
-    cluster = await BenchCluster.start("ours", launch, { members: 1, under: options.directory });
+    cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
     const { endpoints } = cluster;
     await fill(bench, cluster, { keys });
     const ask = (durationMs: number) =>
@@ -49,9 +49,9 @@ export async function measurePauses(bench: Bench, binary: ServerBinary): Promise
         crowds.map((crowd) => runLoad(generator, endpoints, loadOf(options, { ...crowd, keys, durationMs }))),
       );
     await ask(warmMs);
-    cluster.signal("SIGUSR2");
+    cluster.processes.signal(0, "SIGUSR2");
     const summaries = await ask(options.quick ? durations.quick : durations.full);
-    cluster.signal("SIGUSR2");
+    cluster.processes.signal(0, "SIGUSR2");
     const loads = summaries.map((summary, at) => ({
       ...{ workload: crowds[at]!.workload, clients: crowds[at]!.clients },
       perSecond: summary.requests / summary.seconds,
@@ -63,7 +63,7 @@ export async function measurePauses(bench: Bench, binary: ServerBinary): Promise
     const { client } = options;
     return { kind: "pauses", startedAt: new Date().toISOString(), client, machine, loads, lateMs };
   } finally {
-    await cluster?.destroy();
+    await cluster?.processes.destroy();
     await rm(directory, { recursive: true, force: true });
   }
 }

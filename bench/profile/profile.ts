@@ -6,7 +6,7 @@ import { machineFacts } from "../../test/support/processes/proc.js";
 import { repositoryRoot, type ServerBinary } from "../../test/support/processes/server-binary.js";
 import { runLoad } from "../harness/generator.js";
 import { type Bench, fill, loadOf } from "../harness/measure.js";
-import { BenchCluster, interpreterLaunch, type Launch } from "../harness/servers.js";
+import { type BenchCluster, interpreterLaunch, type Launch, startBenchCluster } from "../harness/servers.js";
 import type { ProfilePart, ProfileResult, WorkloadProfile } from "../report/results.js";
 import { markdownTable } from "../report/table.js";
 import { loadKeys } from "../suites/rows.js";
@@ -57,14 +57,14 @@ async function profileOf(bench: Bench, binary: ServerBinary, workload: string): 
   const launch = profiledLaunch(binary, directory);
   let cluster: BenchCluster | undefined;
   try {
-    cluster = await BenchCluster.start("ours", launch, { members: 1, under: bench.options.directory });
+    cluster = await startBenchCluster("ours", launch, { members: 1, under: bench.options.directory });
     await fill(bench, cluster, { keys: loadKeys });
     const load = loadOf(bench.options, { workload, ...crowd, durationMs: measuredMs });
     await runLoad(bench.generator, cluster.endpoints, { ...load, durationMs: warmMs });
     const summary = await runLoad(bench.generator, cluster.endpoints, load);
     // The profile has another clock, so the time of the load is counted back from the end of the profile.
     const endedAtMs = performance.now();
-    await cluster.stop();
+    await cluster.processes.stop(0);
     const stoppedAtMs = performance.now();
     const profile = await readProfile(directory);
     const lengthMicros = profile.timeDeltas.reduce((sum, delta) => sum + delta, 0);
@@ -72,7 +72,7 @@ async function profileOf(bench: Bench, binary: ServerBinary, workload: string): 
     const span = { fromMicros: toMicros - summary.seconds * 1e6, toMicros };
     return summariseProfile(profile, span, { workload, requests: summary.requests });
   } finally {
-    await cluster?.destroy();
+    await cluster?.processes.destroy();
     await rm(directory, { recursive: true, force: true });
   }
 }

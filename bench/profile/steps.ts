@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { connect, get, put, type QuorateClient } from "../../src/client/index.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import type { Bench } from "../harness/measure.js";
-import { BenchCluster } from "../harness/servers.js";
+import { startBenchCluster } from "../harness/servers.js";
 import { markdownTable } from "../report/table.js";
 import { writeKeys } from "../suites/heavy-suites.js";
 import { readReport, watchedLaunch } from "./pauses.js";
@@ -102,15 +102,15 @@ export async function measureSteps({ options, say }: Bench, binary: ServerBinary
   const directory = await mkdtemp(join(options.directory, "quorate-bench-steps-"));
   const report = join(directory, "delay.json");
   const launch = watchedLaunch(binary, report);
-  const cluster = await BenchCluster.start("ours", launch, { members: 1, under: options.directory });
+  const cluster = await startBenchCluster("ours", launch, { members: 1, under: options.directory });
   const cells = [[`one request, ${keys.toLocaleString("en")} keys`, "longest turn"]];
   try {
     await using client = connect({ endpoints: cluster.endpoints, timeouts: { callMs } });
     for (const { title, prepare } of requests) {
       const run = await prepare(client);
-      cluster.signal("SIGUSR2");
+      cluster.processes.signal(0, "SIGUSR2");
       await run();
-      cluster.signal("SIGUSR2");
+      cluster.processes.signal(0, "SIGUSR2");
       const { longestTurn } = await readReport(report);
       await rm(report);
       say(`${title}: ${longestTurn.toFixed(1)} ms`);
@@ -118,7 +118,7 @@ export async function measureSteps({ options, say }: Bench, binary: ServerBinary
     }
     return markdownTable(cells);
   } finally {
-    await cluster.destroy();
+    await cluster.processes.destroy();
     await rm(directory, { recursive: true, force: true });
   }
 }

@@ -7,10 +7,17 @@ import { makeAgeKey } from "../../test/support/certificates/age-keys.js";
 import { type S3Proxy, startS3Proxy } from "../../test/support/network/s3-proxy.js";
 import { startMinio } from "../../test/support/network/s3-servers.js";
 import { runToEnd } from "../../test/support/processes/child-process.js";
+import { diskBytesMax, residentBytes } from "../../test/support/processes/proc.js";
 import { median } from "../../test/support/statistics.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import { type Bench, loadOf, measureLoad } from "../harness/measure.js";
-import { BenchCluster, type Launch } from "../harness/servers.js";
+import {
+  type BenchCluster,
+  type Launch,
+  measureRestart,
+  startBenchCluster,
+  sumOf,
+} from "../harness/servers.js";
 import { measureDayOfLog } from "./day-of-log.js";
 
 const valueBytes = 10_000;
@@ -36,7 +43,7 @@ export async function measureBackups(bench: Bench, launch: Launch): Promise<void
   const setup: Setup = {
     ...{ ...bench, urlOf, identityFile, scratch: directory.path },
     start: (extraArgs) =>
-      BenchCluster.start("ours", launch, { members: 1, under: bench.options.directory, extraArgs }),
+      startBenchCluster("ours", launch, { members: 1, under: bench.options.directory, extraArgs }),
     flagsOf: (prefix) => [`--backup-dir=${urlOf(prefix)}`, `--backup-recipients-file=${recipientsFile}`],
   };
   try {
@@ -90,22 +97,24 @@ async function measureSnapshot(setup: Setup): Promise<void> {
   await using cluster = await setup.start([]);
   await putPods(cluster, pods);
   // The first restart still replays the log.
-  for (let restarts = 0; restarts < 2; restarts++) await cluster.restart(generator);
+  for (let restarts = 0; restarts < 2; restarts++) await measureRestart(cluster, generator);
   // An idle member frees the garbage of its start, which would hide the upload.
   await delay(minuteMs / 4);
-  const beforeBytes = cluster.residentBytes;
-  await cluster.restart(generator, setup.flagsOf("snapshot"));
-  const writtenBefore = cluster.diskBytesMax;
+  const beforeBytes = sumOf(cluster, residentBytes);
+  await measureRestart(cluster, generator, setup.flagsOf("snapshot"));
+  const writtenBefore = sumOf(cluster, diskBytesMax);
   let peakBytes = 0;
   const uploadSeconds = await secondsOf(async () => {
     for (; !(await hasBackup(cluster)); await delay(sampleMs))
-      peakBytes = Math.max(peakBytes, cluster.residentBytes);
+      peakBytes = Math.max(peakBytes, sumOf(cluster, residentBytes));
   });
-  const [more, written] = [peakBytes - beforeBytes, cluster.diskBytesMax - writtenBefore].map(megabytes);
+  const [more, written] = [peakBytes - beforeBytes, sumOf(cluster, diskBytesMax) - writtenBefore].map(
+    megabytes,
+  );
   say(
     `upload of ${megabytes(pods * valueBytes)}: ${uploadSeconds} s, ${more} more memory than without backups, ${written} written locally`,
   );
-  await cluster.stop();
+  await cluster.processes.stop(0);
   const args = [
     "snapshot",
     "restore",
@@ -113,7 +122,7 @@ async function measureSnapshot(setup: Setup): Promise<void> {
     `--backup-identity-file=${setup.identityFile}`,
   ];
   const restoreSeconds = await secondsOf(async () => {
-    const { code, stderr } = await runToEnd(join(dirname(cluster.program), "etcdutl"), args, {
+    const { code, stderr } = await runToEnd(join(dirname(cluster.binary.path), "etcdutl"), args, {
       cwd: setup.scratch,
     });
     if (code !== 0) throw new Error(stderr);

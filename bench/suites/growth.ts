@@ -1,7 +1,7 @@
 /** How cost grows with clients, value size, members and keys. */
 import { loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { machineFacts } from "../../test/support/processes/proc.js";
+import { machineFacts, residentBytes } from "../../test/support/processes/proc.js";
 import { median } from "../../test/support/statistics.js";
 import type { Load } from "../harness/generator.js";
 import {
@@ -15,6 +15,7 @@ import {
   startClusters,
 } from "../harness/measure.js";
 import type { Launches } from "../harness/servers.js";
+import { measureRestart, sumOf } from "../harness/servers.js";
 import type { GrowthResult, Plot, Point, Series, Side } from "../report/results.js";
 import { loadKeys } from "./rows.js";
 
@@ -155,11 +156,11 @@ async function growWithKeys(bench: Bench, launches: Launches): Promise<readonly 
       filled = keys;
       await delay(peaceMs);
       for (const cluster of Object.values(clusters))
-        memory.add(names[cluster.side], keys, cluster.residentBytes / 1e6);
+        memory.add(names[cluster.side], keys, sumOf(cluster, residentBytes) / 1e6);
       const load = loadOf(bench.options, { workload: "page", keys, limit: pageLimit, durationMs });
       await measureBoth(bench, clusters, load, (side, figure) => page.add(names[side], keys, figure("p50")));
       for (const cluster of Object.values(clusters))
-        restart.add(names[cluster.side], keys, await cluster.restart(bench.generator));
+        restart.add(names[cluster.side], keys, await measureRestart(cluster, bench.generator));
       bench.say(`${keys} keys`);
     }
   });

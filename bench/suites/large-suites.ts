@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { mkdir, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "../../src/client/index.js";
+import { residentBytes } from "../../test/support/processes/proc.js";
 import {
   addFigures,
   type Bench,
@@ -15,6 +16,7 @@ import {
   startClusters,
 } from "../harness/measure.js";
 import type { BenchCluster, Launch, Launches } from "../harness/servers.js";
+import { measureJoin, measureRestart, sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { LargeRow } from "./large-rows.js";
 import { saveSnapshot } from "./operation-suites.js";
@@ -48,7 +50,7 @@ export async function measureLargeRows(
     await interleave(clusters, bench.options.runs, async (cluster) => {
       result.samples[cluster.side] ??= {};
       const duration = await tasks[row.task](bench, cluster);
-      const resident = cluster.residentBytes / 1e6;
+      const resident = sumOf(cluster, residentBytes) / 1e6;
       addFigures(result.samples[cluster.side]!, { duration, resident });
     });
     finished(result);
@@ -59,7 +61,7 @@ export async function measureLargeRows(
 const tasks: Readonly<
   Record<LargeRow["task"], (bench: Bench, cluster: BenchCluster) => Promise<number | undefined>>
 > = {
-  restart: (bench, cluster) => cluster.restart(bench.generator),
+  restart: (bench, cluster) => measureRestart(cluster, bench.generator),
   async hash(_bench, cluster) {
     await using client = connect({ endpoints: cluster.endpoints, timeouts: { callMs } });
     const startedMs = performance.now();
@@ -67,7 +69,7 @@ const tasks: Readonly<
     return performance.now() - startedMs;
   },
   save: async (bench, cluster) => (await saveSnapshot(cluster, bench.options.directory)).duration,
-  join: (_bench, cluster) => cluster.join(),
+  join: (_bench, cluster) => measureJoin(cluster),
 };
 
 interface MemoryGroup extends AsyncDisposable {

@@ -9,6 +9,7 @@ import type { Metric } from "../../test/support/statistics.js";
 import { goTool } from "../../test/support/tools/go-tools.js";
 import { addFigures, type Bench, type Clusters, interleave } from "../harness/measure.js";
 import type { BenchCluster } from "../harness/servers.js";
+import { sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { OperationRow } from "./rows.js";
 
@@ -77,12 +78,12 @@ async function runTool(
   args: readonly string[],
   withMember: boolean,
 ): Promise<Figures> {
-  const path = cluster.side === "ours" ? join(dirname(cluster.program), tool) : await goTool(tool);
+  const path = cluster.side === "ours" ? join(dirname(cluster.binary.path), tool) : await goTool(tool);
   const startedMs = performance.now();
   const running = new TestProcess(path, args);
   let highest = 0;
   const timer = setInterval(() => {
-    const member = withMember ? cluster.residentBytes : 0;
+    const member = withMember ? sumOf(cluster, residentBytes) : 0;
     highest = Math.max(highest, residentOf(running) + member);
   }, memoryMs);
   const { code } = await running.exited;

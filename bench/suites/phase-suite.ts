@@ -1,6 +1,7 @@
 /** Measures the phases of a large Kubernetes store. The percentiles are those of the writes during a phase. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
+import { residentBytes } from "../../test/support/processes/proc.js";
 import { type Load, runLoad, startHolding } from "../harness/generator.js";
 import {
   addFigures,
@@ -13,6 +14,7 @@ import {
   startClusters,
 } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
+import { sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { PhaseRow } from "./large-rows.js";
 import { saveSnapshot } from "./operation-suites.js";
@@ -71,7 +73,7 @@ async function measurePhase(bench: Bench, cluster: BenchCluster, row: PhaseRow) 
       working.then(stop, stop);
     });
     const duration = await working;
-    const resident = cluster.residentBytes / 1e6;
+    const resident = sumOf(cluster, residentBytes) / 1e6;
     return { p50, p99, resident, duration, serverCpu: row.phase === "steady" ? serverCpu : undefined };
   } finally {
     await holding.stop();

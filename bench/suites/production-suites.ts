@@ -15,6 +15,7 @@ import {
   warm,
 } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
+import { withoutLeader } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { LeaderlessRow, MixRow, OrdinaryRow, ProductionRow } from "./production-rows.js";
 import { loadKeys } from "./rows.js";
@@ -133,7 +134,7 @@ async function leaderlessMs(cluster: BenchCluster, signal: LeaderlessRow["signal
   try {
     await delay(beforeSignalMs);
     longestMs = 0;
-    return await cluster.withoutLeader(signal, async () => {
+    return await withoutLeader(cluster, signal, async () => {
       await delay(observedMs);
       clearInterval(timer);
       // Counts the time until now if no put has succeeded since.

@@ -1,5 +1,6 @@
 /** Measures the rows of steady-rows.ts, on new clusters or on clusters that have run for ten minutes. */
 import { setTimeout as delay } from "node:timers/promises";
+import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import { type Load, runLoad } from "../harness/generator.js";
 import {
   addFigures,
@@ -12,6 +13,7 @@ import {
   startClusters,
 } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
+import { sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { Setup, SteadyRow, Work } from "./steady-rows.js";
 
@@ -113,7 +115,7 @@ async function measureRow(
 async function run(bench: Bench, cluster: BenchCluster, load: Partial<Load> | undefined, spanMs: number) {
   if (load === undefined) return { cpu: await cpuPercent(cluster, spanMs) };
   const durationMs = spanMs + connectMsMax;
-  const full = loadOf(bench.options, { ...load, client: "grpc-go", tls: cluster.tls, durationMs });
+  const full = loadOf(bench.options, { ...load, client: "grpc-go", tls: cluster.processes.tls, durationMs });
   let cpu: Promise<number> | undefined;
   const summary = await runLoad(bench.generator, cluster.endpoints, full, (stop) => {
     cpu = cpuPercent(cluster, spanMs);
@@ -123,7 +125,7 @@ async function run(bench: Bench, cluster: BenchCluster, load: Partial<Load> | un
 }
 
 async function cpuPercent(cluster: BenchCluster, spanMs: number): Promise<number> {
-  const read = () => ({ usedMs: cluster.threadsCpuSeconds * 1_000, atMs: performance.now() });
+  const read = () => ({ usedMs: sumOf(cluster, threadsCpuSeconds) * 1_000, atMs: performance.now() });
   const before = read();
   await delay(spanMs);
   const after = read();

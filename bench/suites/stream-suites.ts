@@ -1,5 +1,6 @@
 /** Measures the rows of watches and leases. */
 import { setTimeout as delay } from "node:timers/promises";
+import { residentBytes } from "../../test/support/processes/proc.js";
 import { runLoad, startHolding } from "../harness/generator.js";
 import {
   addFigures,
@@ -12,6 +13,7 @@ import {
   startClusters,
 } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
+import { sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { HoldRow, StreamRow } from "./stream-rows.js";
 
@@ -66,7 +68,7 @@ export async function measureHoldRow(bench: Bench, launches: Launches, row: Hold
 async function bytesHeld(bench: Bench, cluster: BenchCluster, row: HoldRow): Promise<number> {
   await fill(bench, cluster, { keys: warmKeys });
   await delay(peaceMs);
-  const before = cluster.residentBytes;
+  const before = sumOf(cluster, residentBytes);
   const hold = row.holds === "watches" ? holdWatches : holdLeases;
   const after = await hold(bench, cluster, row);
   return (after - before) / row.count;
@@ -80,7 +82,7 @@ async function holdWatches(bench: Bench, cluster: BenchCluster, { count }: HoldR
   const holding = await startHolding(bench.generator, cluster.endpoints, load);
   try {
     await delay(peaceMs);
-    return cluster.residentBytes;
+    return sumOf(cluster, residentBytes);
   } finally {
     await holding.stop();
   }
@@ -99,5 +101,5 @@ async function holdLeases(bench: Bench, cluster: BenchCluster, row: HoldRow): Pr
     );
   }
   await delay(peaceMs);
-  return cluster.residentBytes;
+  return sumOf(cluster, residentBytes);
 }

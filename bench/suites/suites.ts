@@ -1,6 +1,7 @@
 /** Measures the rows of the table: requests under load, and a store of many keys. */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { residentBytes } from "../../test/support/processes/proc.js";
 import { isAtLeast } from "../../test/support/processes/server-binary.js";
 import {
   addFigures,
@@ -15,6 +16,7 @@ import {
   warm,
 } from "../harness/measure.js";
 import type { Launches } from "../harness/servers.js";
+import { measureRestart, sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import { measureHeavyRow } from "./heavy-suites.js";
 import type { LargeRow } from "./large-rows.js";
@@ -179,18 +181,24 @@ async function measureStores(
 async function measureStoreRow(bench: Bench, clusters: Clusters, row: StoreRow): Promise<RowResult> {
   const result = newResult(row);
   const able = Object.fromEntries(
-    Object.entries(clusters).filter(([, cluster]) => isAtLeast(cluster.version, row.since[0], row.since[1])),
+    Object.entries(clusters).filter(([, cluster]) =>
+      isAtLeast(cluster.binary.version, row.since[0], row.since[1]),
+    ),
   ) as Clusters;
   for (const cluster of Object.values(able)) result.samples[cluster.side] = {};
   switch (row.kind) {
     case "resident":
       await delay(peaceMs);
       for (const cluster of Object.values(able))
-        addFigures(result.samples[cluster.side]!, { resident: cluster.residentBytes / bytesPerMegabyte });
+        addFigures(result.samples[cluster.side]!, {
+          resident: sumOf(cluster, residentBytes) / bytesPerMegabyte,
+        });
       return result;
     case "restart":
       await interleave(able, bench.options.runs, async (cluster) => {
-        addFigures(result.samples[cluster.side]!, { restart: await cluster.restart(bench.generator) });
+        addFigures(result.samples[cluster.side]!, {
+          restart: await measureRestart(cluster, bench.generator),
+        });
         await delay(peaceMs / 4);
       });
       return result;

@@ -6,9 +6,9 @@
  * peer, and whatever happens during or soon after a slow ping is not judged.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import type { Access } from "../../test/support/clients/access.js";
 import type { GoClients } from "../clients/go-client.js";
 import { JsonKvClient } from "../clients/json-client.js";
-import type { Access } from "../cluster/access.js";
 import { kindNamed } from "../faults/kinds/all.js";
 import type { MixPlan, TimedFault } from "../faults/plan.js";
 import { Timeline } from "../reports/timeline.js";

@@ -1,8 +1,9 @@
 /** Compares everything that members of one cluster have in common. A hash covers only the keys. */
 import { isDeepStrictEqual } from "node:util";
 import { type AuthOptions, connect, type QuorateClient } from "../../src/client/index.js";
+import { accessTo } from "../../test/support/clients/access.js";
 import type { MemberPlan } from "../../test/support/processes/cluster.js";
-import { accessTo, eventually, peerHash } from "../../test/support/processes/mixed-cluster.js";
+import { eventually, peerHash } from "../../test/support/processes/mixed-cluster.js";
 
 /**
  * Throws unless all members, which must have a vote, show the same keys with their history, users, roles, leases and members, and

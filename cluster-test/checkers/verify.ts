@@ -2,24 +2,28 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { GrpcCode, isClientError, type QuorateClient } from "../../src/client/index.js";
 import { patienceMs } from "../../test/support/patience.js";
-import type { Victims } from "../cluster/victims.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { Acknowledged, Writers } from "../workloads/writers.js";
 
 const pollMs = 50;
 const lettersShown = 60;
 
 /** Runs all checks. Returns the store's revision, which must be at least `floor`. All members must be up. */
-export async function verifyCluster(victims: Victims, writers: Writers, floor: number): Promise<number> {
-  await using client = victims.connect();
+export async function verifyCluster(
+  cluster: ProcessCluster,
+  writers: Writers,
+  floor: number,
+): Promise<number> {
+  await using client = cluster.connect();
   const known = writers.acknowledged.slice();
   const newest = known.reduce((highest, put) => Math.max(highest, put.revision), floor);
   const revision = await verifyRevision(client, newest);
   await verifyAcknowledged(client, known);
   try {
-    await verifyHashes(client, victims.endpoints, revision);
+    await verifyHashes(client, cluster.endpoints, revision);
   } catch (error) {
     throw new Error(
-      `${(error as Error).message}; ${await firstDifference(victims, revision).catch(String)}`,
+      `${(error as Error).message}; ${await firstDifference(cluster, revision).catch(String)}`,
       {
         cause: error,
       },
@@ -29,24 +33,24 @@ export async function verifyCluster(victims: Victims, writers: Writers, floor: n
 }
 
 /** Names the first key that is not the same at all members. */
-async function firstDifference(victims: Victims, revision: number): Promise<string> {
-  const pairs = await Promise.all(victims.endpoints.map((_, at) => allPairs(victims, at, revision)));
+async function firstDifference(cluster: ProcessCluster, revision: number): Promise<string> {
+  const pairs = await Promise.all(cluster.endpoints.map((_, at) => allPairs(cluster, at, revision)));
   const keys = new Set(pairs.flatMap((ofMember) => [...ofMember.keys()]));
   for (const key of [...keys].sort()) {
     const found = pairs.map((ofMember) => ofMember.get(key) ?? "missing");
     if (new Set(found).size === 1) continue;
-    return `${key}: ${found.map((pair, at) => `${victims.member(at).name} ${pair}`).join(", ")}`;
+    return `${key}: ${found.map((pair, at) => `${cluster.plan(at).name} ${pair}`).join(", ")}`;
   }
   return "the newest pairs are equal, so older ones differ";
 }
 
 /** What one member has under each key, as text. */
 async function allPairs(
-  victims: Victims,
+  cluster: ProcessCluster,
   at: number,
   revision: number,
 ): Promise<ReadonlyMap<string, string>> {
-  await using client = victims.connectTo(at);
+  await using client = cluster.connectTo(at);
   const pairs = new Map<string, string>();
   for await (const { kvs } of client.kv.rangeStream("", { prefix: true, serializable: true, revision }))
     for (const { key, value, modRevision } of kvs)

@@ -1,8 +1,8 @@
 /** A process that lets a test use a client library of any language. It speaks the protocol of test/interop/go/kv. */
 import { Agent, type IncomingMessage } from "node:http";
+import { type Access, credentialsOf } from "../../test/support/clients/access.js";
 import { openPost } from "../../test/support/clients/http-post.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
-import { type Access, credentialsOf } from "../cluster/access.js";
 
 const stopGraceMs = 1_000;
 

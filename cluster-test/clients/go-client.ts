@@ -1,11 +1,11 @@
 /** Go's clientv3, through the program test/interop/go/kv. */
 import { spawnSync } from "node:child_process";
 import { text } from "node:stream/consumers";
+import type { Access } from "../../test/support/clients/access.js";
 import { jsonLines } from "../../test/support/clients/http-post.js";
 import { goProgram } from "../../test/support/tools/interop-clients.js";
 import { recordedValue } from "../checkers/recorded.js";
 import type { RecordedAnswer, RecordedEvent, RecordedPair } from "../checkers/watch-checker.js";
-import type { Access } from "../cluster/access.js";
 import { callMs, type Outcome } from "../workloads/workload.js";
 import { ClientProgram } from "./client-program.js";
 import type { KvAnswer, KvClient, KvRequest } from "./kv-client.js";

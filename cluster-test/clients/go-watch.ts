@@ -1,9 +1,9 @@
 /** A watch of Go's client, which resumes by itself after a fault. At random times it is closed and created again. */
 import { setTimeout as delay } from "node:timers/promises";
+import { type Access, credentialsOf } from "../../test/support/clients/access.js";
 import type { Dice } from "../../test/support/dice.js";
 import { patienceMs, within } from "../../test/support/within.js";
 import type { WatchPlan, WatchRecord, WatchRecorder } from "../checkers/watch-recorder.js";
-import { type Access, credentialsOf } from "../cluster/access.js";
 import type { GoClients } from "./go-client.js";
 
 const reopenMs = 100;

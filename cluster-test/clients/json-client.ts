@@ -2,8 +2,8 @@
 import { Agent, type IncomingMessage } from "node:http";
 import { Agent as SecureAgent } from "node:https";
 import { text } from "node:stream/consumers";
+import { type Access, credentialsOf } from "../../test/support/clients/access.js";
 import { openPost } from "../../test/support/clients/http-post.js";
-import { type Access, credentialsOf } from "../cluster/access.js";
 import { callMs, type Outcome } from "../workloads/workload.js";
 import type { KvAnswer, KvClient, KvRequest } from "./kv-client.js";
 

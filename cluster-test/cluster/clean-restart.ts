@@ -1,5 +1,5 @@
 /** A stop that clients do not notice, if the machine lets the member end in time. */
-import type { Victims } from "./victims.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 
 /** Until then, a member that stops answers the requests that are under way, ms. */
 export const answeredMsMax = 1_000;
@@ -15,18 +15,18 @@ export interface CleanRestartOptions {
 
 /** Stops a member with SIGTERM and starts it again. Resolves with the time in ms from the signal to the end of the process. */
 export async function restartCleanly(
-  victims: Victims,
+  cluster: ProcessCluster,
   at: number,
   { exitMsMax, log }: CleanRestartOptions,
 ): Promise<number> {
   const startedMs = performance.now();
-  const { signal } = await victims.stop(at);
+  const { signal } = await cluster.stop(at);
   const tookMs = Math.round(performance.now() - startedMs);
-  log(`${victims.member(at).name} ended after ${tookMs} ms`);
+  log(`${cluster.plan(at).name} ended after ${tookMs} ms`);
   if (signal !== "SIGTERM") throw new Error(`the member ended by ${signal}`);
   if (tookMs > exitMsMax) throw new LateExit(`the member took ${tookMs} ms to end`);
-  victims.restart(at);
-  await victims.healthy(at);
+  cluster.restart(at);
+  await cluster.healthy(at);
   return tookMs;
 }
 

@@ -1,29 +1,28 @@
 /** A cluster of any program whose links can be cut and delayed. */
-import { clientEndpoint } from "../../test/support/processes/cluster.js";
+
+import { type ClusterOptions, ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import { Links, memberRelaysOption } from "../faults/network/links.js";
-import { type VictimOptions, Victims } from "./victims.js";
 
 export interface RelayedCluster {
-  readonly victims: Victims;
-  /** They close when `victims` is destroyed. */
+  readonly cluster: ProcessCluster;
+  /** They close when `cluster` is destroyed. */
   readonly links: Links;
 }
 
 export async function startBehindRelays(
   binary: ServerBinary,
-  options: Pick<VictimOptions, "count" | "extraArgs" | "withTls">,
+  options: Pick<ClusterOptions, "count" | "extraArgs" | "tls">,
   env: Readonly<Record<string, string>> = {},
 ): Promise<RelayedCluster> {
   let links: Links | undefined;
-  let victims: Victims | undefined;
-  const ground: VictimOptions["ground"] = async ({ members }) => {
+  let cluster: ProcessCluster | undefined;
+  const environment: ClusterOptions["environment"] = async ({ members }) => {
     const opened = binary.ours
       ? await Links.open(members)
-      : await Links.openShared(members, (member) => victims?.process(members.indexOf(member)).pid);
+      : await Links.openShared(members, (member) => cluster?.process(members.indexOf(member)).pid);
     links = opened;
     return {
-      endpoint: clientEndpoint,
       command: (member, path, args) => [
         "env",
         ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
@@ -34,6 +33,6 @@ export async function startBehindRelays(
       remove: async () => opened.close(),
     };
   };
-  victims = await Victims.start(binary, { ...options, behindRelays: true, ground });
-  return { victims, links: links! };
+  cluster = await ProcessCluster.start(binary, { ...options, behindRelays: true, environment });
+  return { cluster, links: links! };
 }

@@ -1,10 +1,12 @@
 /**
- * A standby of one member beside the cluster of a mixed run. It lives on the same kind of ground, so it can have the same faults. With TLS,
+ * A standby of one member beside the cluster of a mixed run. It has the same kind of environment, so it can have the same faults. With TLS,
  * it has another authority than the primary, and reaches that one with the changing files of its clients.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { QuorateClient } from "../../src/client/index.js";
+import { credentialsOf } from "../../test/support/clients/access.js";
 import { clientUrl } from "../../test/support/processes/cluster.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import { differenceOf, keysAt } from "../checkers/key-lines.js";
 import { verifyAcknowledged } from "../checkers/verify.js";
 import { unlessRefused } from "../faults/kinds/calls.js";
@@ -16,8 +18,6 @@ import { untilAnswered } from "../workloads/chapters.js";
 import { StandbyReads } from "../workloads/standby-reads.js";
 import { recoveryMsMax, type Workload } from "../workloads/workload.js";
 import type { Acknowledged } from "../workloads/writers.js";
-import { credentialsOf } from "./access.js";
-import type { Victims } from "./victims.js";
 
 const pollMs = 100;
 
@@ -27,12 +27,12 @@ export class StandbyFailure extends Error {
 }
 
 /** The flags of a member that follows `first`. */
-export function argsToFollow(first: Victims): readonly string[] {
-  const urls = first.endpoints.map((_, at) => clientUrl(first.member(at)));
+export function argsToFollow(first: ProcessCluster): readonly string[] {
+  const urls = first.endpoints.map((_, at) => clientUrl(first.plan(at)));
   const args = ["--standby-of", urls.join()];
   const { user, password } = credentialsOf(first.access);
   if (user !== "") args.push("--standby-user", `${user}:${password}`);
-  const { tls } = first.member(0);
+  const { tls } = first.plan(0);
   if (tls === undefined) return args;
   const pair = ["--standby-cert-file", tls.client.cert, "--standby-key-file", tls.client.key];
   return [...args, "--standby-trusted-ca-file", tls.ca, ...pair];
@@ -46,19 +46,19 @@ export class StandbySite {
   constructor(
     private readonly plan: StandbyPlan,
     private readonly field: Field,
-    private readonly first: Victims,
+    private readonly first: ProcessCluster,
   ) {
     this.nemesis = new Nemesis(field);
   }
 
   /** Begins a chapter of reads. */
   read(prefixes: readonly string[]): Workload {
-    const { victims, ground } = this.field;
+    const { cluster, environment } = this.field;
     return new StandbyReads({
       first: this.first.access,
-      standby: victims.access,
+      standby: cluster.access,
       prefixes,
-      losses: () => ground.lostDisks,
+      losses: () => environment.lostDisks,
       noteComparison: () => this.comparedReads++,
     });
   }
@@ -96,7 +96,7 @@ export class StandbySite {
   }
 
   private async judge(check: (standby: QuorateClient, first: QuorateClient) => Promise<void>): Promise<void> {
-    await using standby = this.field.victims.connect();
+    await using standby = this.field.cluster.connect();
     await using first = this.first.connect();
     try {
       await check(standby, first);

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { TestProcess } from "../../test/support/processes/child-process.js";
-import type { Victims } from "../cluster/victims.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { Route } from "./network/links.js";
 
 export type Heal = () => Promise<void> | void;
@@ -19,10 +19,10 @@ export function straceRefusal(): string | undefined {
 }
 
 /** Delays each `fsync` and `fdatasync` of a member. Unlike a preloaded library, strace also works for programs in Go. */
-export async function delaySyncs(victims: Victims, at: number, delayMs: number): Promise<Heal> {
+export async function delaySyncs(cluster: ProcessCluster, at: number, delayMs: number): Promise<Heal> {
   const syncs = "fsync,fdatasync";
   const tracer = new TestProcess("strace", [
-    ...["--follow-forks", "--output=/dev/null", `--attach=${victims.process(at).pid}`],
+    ...["--follow-forks", "--output=/dev/null", `--attach=${cluster.process(at).pid}`],
     ...[`--trace=${syncs}`, `--inject=${syncs}:delay_enter=${1_000 * delayMs}`],
   ]);
   await tracer.stderr.waitFor("that it has attached", (line) => line.includes("attached"));
@@ -30,19 +30,19 @@ export async function delaySyncs(victims: Victims, at: number, delayMs: number):
   return async () => void (await tracer.kill());
 }
 
-export function freeze(victims: Victims, at: number): Heal {
-  victims.signal(at, "SIGSTOP");
-  return () => victims.signal(at, "SIGCONT");
+export function freeze(cluster: ProcessCluster, at: number): Heal {
+  cluster.signal(at, "SIGSTOP");
+  return () => cluster.signal(at, "SIGCONT");
 }
 
 /** Lets a member run for 10 ms in every 100 ms, like a container that has used up a CPU limit of a tenth of a core. */
-export function starve(victims: Victims, at: number): Heal {
-  return intermittently(() => freeze(victims, at), { onMs: 90, offMs: 10 });
+export function starve(cluster: ProcessCluster, at: number): Heal {
+  return intermittently(() => freeze(cluster, at), { onMs: 90, offMs: 10 });
 }
 
 /** Both directions between a member and each of its peers. */
-export function routesOf(victims: Victims, at: number): readonly Route[] {
-  return victims.others(at).flatMap((other): Route[] => [
+export function routesOf(cluster: ProcessCluster, at: number): readonly Route[] {
+  return cluster.others(at).flatMap((other): Route[] => [
     [at, other],
     [other, at],
   ]);

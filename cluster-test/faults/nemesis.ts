@@ -40,35 +40,35 @@ export class Nemesis {
 
   /** Resolves when all members are up and vote. Throws if a member has ended by itself, or one does not come back. */
   async recover(faults: readonly TimedFault[]): Promise<void> {
-    const { victims, ground } = this.field;
+    const { cluster, environment } = this.field;
     await Promise.all(
-      victims.endpoints.map(async (_, at) => {
+      cluster.endpoints.map(async (_, at) => {
         // The end of a fault does not reach a member that was down or paused.
-        await ground.slowDisk(victims.member(at), 0);
+        await environment.slowDisk(cluster.plan(at), 0);
         await this.comeBack(at, faults);
       }),
     );
     await this.allVote();
-    await victims.certificates?.verify();
+    await cluster.certificates?.verify();
   }
 
   private startEnded(faults: readonly TimedFault[]): void {
-    const { victims, keptDown } = this.field;
-    for (const at of victims.endpoints.keys())
-      if (!victims.process(at).running && !keptDown.has(at) && mayEnd(at, faults)) victims.restart(at);
+    const { cluster, keptDown } = this.field;
+    for (const at of cluster.endpoints.keys())
+      if (!cluster.process(at).running && !keptDown.has(at) && mayEnd(at, faults)) cluster.restart(at);
   }
 
   /** Resolves when the member is healthy. Starts it again if a fault may have ended it. */
   private async comeBack(at: number, faults: readonly TimedFault[]): Promise<void> {
-    const { victims } = this.field;
+    const { cluster } = this.field;
     const deadline = performance.now() + patienceMs;
     while (true) {
       try {
-        return await victims.healthy(at, patienceMs);
+        return await cluster.healthy(at, patienceMs);
       } catch (error) {
-        if (victims.process(at).running || !mayEnd(at, faults) || performance.now() > deadline) throw error;
+        if (cluster.process(at).running || !mayEnd(at, faults) || performance.now() > deadline) throw error;
       }
-      victims.restart(at);
+      cluster.restart(at);
     }
   }
 
@@ -86,12 +86,12 @@ export class Nemesis {
   }
 
   private async allVote(): Promise<void> {
-    await using client = this.field.victims.connect();
+    await using client = this.field.cluster.connect();
     const deadline = performance.now() + patienceMs;
     while (true) {
       // A member without a vote refuses this call.
       const members = (await unlessRefused(() => client.cluster.memberList()))?.members ?? [];
-      if (members.length === this.field.victims.count && members.every(({ isLearner }) => !isLearner)) return;
+      if (members.length === this.field.cluster.count && members.every(({ isLearner }) => !isLearner)) return;
       if (performance.now() > deadline) {
         const voters = members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
         throw new Error(`only these members vote: ${voters.join()}`);

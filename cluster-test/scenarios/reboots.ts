@@ -5,9 +5,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { airlockKey, parseAirlock } from "../../src/extensions/reboots/rules/semaphore.js";
 import { rebootOnce } from "../../test/support/clients/fleet-lock-client.js";
+import { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import { within } from "../../test/support/within.js";
-import { loopback, Victims } from "../cluster/victims.js";
 
 export interface RebootOptions {
   readonly machines: number;
@@ -37,7 +37,7 @@ const requestTimeoutMs = 5_000;
 
 export async function runReboots(binary: ServerBinary, options: RebootOptions): Promise<RebootReport> {
   const extraArgs = [`--fleetlock-groups=${group}=${options.slots}`];
-  const victims = await Victims.start(binary, { count: 3, extraArgs, ground: loopback });
+  const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
   const done = new AbortController();
   let awayNow = 0;
   let awayMax = 0;
@@ -51,7 +51,7 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     if (reboots % options.machines === 0) options.log(`${reboots} reboots`);
   };
   const base = (): string =>
-    `http://${victims.endpoint(Math.floor(Math.random() * victims.count))}/fleetlock`;
+    `http://${cluster.endpoint(Math.floor(Math.random() * cluster.count))}/fleetlock`;
   const machine = async (id: string): Promise<number> => {
     let failures = 0;
     const own = { id, group, base, askMs: options.askMs, timeoutMs: requestTimeoutMs, signal: done.signal };
@@ -59,7 +59,7 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     return failures;
   };
   try {
-    const killing = killOneByOne(victims, options.killEveryMs, done.signal);
+    const killing = killOneByOne(cluster, options.killEveryMs, done.signal);
     const names = Array.from({ length: options.machines }, (_, at) => `machine-${at + 1}`);
     const fleet = Promise.all(names.map(machine));
     // Killing ends only after the fleet, unless a member does not come back.
@@ -67,7 +67,7 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     const failures = await within(options.timeoutMs, "turn of every machine", first);
     done.abort();
     const kills = await killing;
-    await using client = victims.connect();
+    await using client = cluster.connect();
     const { kvs } = await client.kv.get(airlockKey(group));
     const { holders } = parseAirlock(airlockKey(group), Buffer.from(kvs[0]!.value).toString());
     if (holders.length > 0)
@@ -76,18 +76,18 @@ export async function runReboots(binary: ServerBinary, options: RebootOptions): 
     return { reboots, kills, awayMax, failures: failures.reduce((sum, count) => sum + count, 0) };
   } finally {
     done.abort();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
 /** Kills one member after the other, and returns how many when `done` is aborted. */
-async function killOneByOne(victims: Victims, everyMs: number, done: AbortSignal): Promise<number> {
+async function killOneByOne(cluster: ProcessCluster, everyMs: number, done: AbortSignal): Promise<number> {
   for (let kills = 0; ; kills++) {
     await delay(everyMs, undefined, { signal: done }).catch(() => {});
     if (done.aborted) return kills;
-    const at = kills % victims.count;
-    await victims.kill(at);
-    victims.restart(at);
-    await victims.healthy(at);
+    const at = kills % cluster.count;
+    await cluster.kill(at);
+    cluster.restart(at);
+    await cluster.healthy(at);
   }
 }

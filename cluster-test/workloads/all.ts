@@ -1,9 +1,9 @@
 /** The workloads of a mixed run. */
 import type { QuorateClient } from "../../src/client/index.js";
+import { type Access, isPlain } from "../../test/support/clients/access.js";
 import { GoClients } from "../clients/go-client.js";
 import { JsonKvClient } from "../clients/json-client.js";
 import { type KvClient, OwnKvClient } from "../clients/kv-client.js";
-import { type Access, isPlain } from "../cluster/access.js";
 import type { Compactions } from "../faults/kinds/kind.js";
 import type { HistorySink } from "../reports/history-file.js";
 import { Appends } from "./appends.js";

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { type QuorateClient, QuorateClientError } from "../../src/client/index.js";
-import type { Access } from "../cluster/access.js";
+import type { Access } from "../../test/support/clients/access.js";
 import type { HistorySink } from "../reports/history-file.js";
 import { Timeline } from "../reports/timeline.js";
 import { type Breach, connectTo, recoveryMsMax, type Timed, type Workload } from "./workload.js";

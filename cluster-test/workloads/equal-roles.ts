@@ -3,13 +3,13 @@
  * the same at all of them. Otherwise a user may write a key at one member and not at the next.
  */
 import { isDeepStrictEqual } from "node:util";
-import type { Victims } from "../cluster/victims.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 
 const role = "shared";
 
 /** Through each member, grants ranges that are there already, and compares the role in the state of every member. */
-export async function verifyEqualRoles(victims: Victims): Promise<void> {
-  const clients = victims.endpoints.map((_, at) => victims.connectTo(at));
+export async function verifyEqualRoles(cluster: ProcessCluster): Promise<void> {
+  const clients = cluster.endpoints.map((_, at) => cluster.connectTo(at));
   try {
     const { roles } = await clients[0]!.auth.roleList();
     if (!roles.includes(role)) await clients[0]!.auth.roleAdd(role);
@@ -23,7 +23,7 @@ export async function verifyEqualRoles(victims: Victims): Promise<void> {
     const [first, ...others] = held.map(({ perm }) => perm);
     for (const [at, perm] of others.entries()) {
       if (!isDeepStrictEqual(perm, first))
-        throw new Error(`${victims.member(at + 1).name} has other permissions than the first member`);
+        throw new Error(`${cluster.plan(at + 1).name} has other permissions than the first member`);
     }
   } finally {
     for (const client of clients) await client.close();

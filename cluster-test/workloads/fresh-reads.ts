@@ -3,7 +3,7 @@
  * for some milliseconds, and some reads begin just then. Each must see the last write that was acknowledged before it began.
  */
 import type { QuorateClient } from "../../src/client/index.js";
-import type { Access } from "../cluster/access.js";
+import type { Access } from "../../test/support/clients/access.js";
 import {
   type Breach,
   Clients,

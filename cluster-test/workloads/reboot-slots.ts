@@ -2,8 +2,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { compare, put, type QuorateClient } from "../../src/client/index.js";
 import { airlockFolder, airlockKey, airlockValue } from "../../src/extensions/reboots/rules/semaphore.js";
+import type { Access } from "../../test/support/clients/access.js";
 import { rebootOnce } from "../../test/support/clients/fleet-lock-client.js";
-import type { Access } from "../cluster/access.js";
 import {
   type Breach,
   Clients,

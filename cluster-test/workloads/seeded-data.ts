@@ -4,11 +4,11 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { connect, type KeyValue, put, type QuorateClient } from "../../src/client/index.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import { patienceMs, within } from "../../test/support/within.js";
 import { recordedEvent, recordedPair } from "../checkers/recorded.js";
 import { verifyHashes } from "../checkers/verify.js";
 import type { RecordedEvent, RecordedPair } from "../checkers/watch-checker.js";
-import type { Victims } from "../cluster/victims.js";
 
 const prefix = "seeded/";
 const keys: readonly string[] = Array.from(
@@ -41,8 +41,8 @@ export class SeededData {
   ) {}
 
   /** Writes the data to a new cluster. */
-  static async write(victims: Victims): Promise<SeededData> {
-    await using client = victims.connect();
+  static async write(cluster: ProcessCluster): Promise<SeededData> {
+    await using client = cluster.connect();
     await writeRound(client, "first");
     await client.kv.compact(await writeRound(client, "second"));
     const compactLater = await writeRound(client, "third");
@@ -56,16 +56,16 @@ export class SeededData {
     for (const at of [compactLater, middle, revision]) states.set(at, await stateAt(client, at));
     const events = await eventsBetween(client, compactLater + 1, revision);
     const data = new SeededData(revision, compactLater, states, events);
-    data.hash = await data.commonHash(victims);
+    data.hash = await data.commonHash(cluster);
     return data;
   }
 
   /**
    * Throws unless member `at` has the same states, events and leases as before, and all members have the same hash.
    */
-  async verify(victims: Victims, at: number): Promise<void> {
-    const { name } = victims.member(at);
-    await using client = connect({ endpoints: [victims.endpoint(at)], timeouts: { callMs: callTimeoutMs } });
+  async verify(cluster: ProcessCluster, at: number): Promise<void> {
+    const { name } = cluster.plan(at);
+    await using client = connect({ endpoints: [cluster.endpoint(at)], timeouts: { callMs: callTimeoutMs } });
     for (const [revision, expected] of this.states) {
       const found = await stateAt(client, revision);
       if (!isDeepStrictEqual(found, expected)) {
@@ -77,7 +77,7 @@ export class SeededData {
       throw new Error(`${name}: the events of old revisions differ: ${firstDifference(events, this.events)}`);
     }
     for (const id of leaseIds) await verifyLease(client, name, id);
-    const hash = await this.commonHash(victims);
+    const hash = await this.commonHash(cluster);
     if (hash !== this.hash) {
       throw new Error(`${name}: the hash at revision ${this.revision} was ${this.hash} and is ${hash}`);
     }
@@ -87,18 +87,18 @@ export class SeededData {
    * Compacts while members of both versions run. This changes the hash at an old revision. The new hash must be the
    * same at old and new members.
    */
-  async compact(victims: Victims): Promise<void> {
-    await using client = victims.connect();
+  async compact(cluster: ProcessCluster): Promise<void> {
+    await using client = cluster.connect();
     await client.kv.compact(this.compactLater);
     // A member that has applied this put has also applied the compaction before it.
     const { header } = await client.kv.put("after-compaction", "");
-    await verifyHashes(client, victims.endpoints, Number(header!.revision));
-    this.hash = await this.commonHash(victims);
+    await verifyHashes(client, cluster.endpoints, Number(header!.revision));
+    this.hash = await this.commonHash(cluster);
   }
 
-  private async commonHash(victims: Victims): Promise<number> {
-    await using client = victims.connect();
-    return await verifyHashes(client, victims.endpoints, this.revision);
+  private async commonHash(cluster: ProcessCluster): Promise<number> {
+    await using client = cluster.connect();
+    return await verifyHashes(client, cluster.endpoints, this.revision);
   }
 }
 

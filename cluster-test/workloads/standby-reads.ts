@@ -5,8 +5,8 @@
  * The primary is often out of order just when a read is of interest. So the reads wait in a queue, and a second client compares them.
  */
 import { GrpcCode, isClientError, type QuorateClient } from "../../src/client/index.js";
+import type { Access } from "../../test/support/clients/access.js";
 import { differenceOf, lineOf } from "../checkers/key-lines.js";
-import type { Access } from "../cluster/access.js";
 import { type Breach, Clients, connectTo, outcomeOf, type Timed, type Workload } from "./workload.js";
 
 /** Of the other keys, only the number is compared. */

@@ -4,10 +4,10 @@
  * version 2.
  */
 import { connect, type KeptLease, type QuorateClient } from "../../src/client/index.js";
+import type { Access } from "../../test/support/clients/access.js";
 import { runToEnd, TestProcess } from "../../test/support/processes/child-process.js";
 import { goProgram } from "../../test/support/tools/interop-clients.js";
 import { patienceMs, within } from "../../test/support/within.js";
-import type { Access } from "../cluster/access.js";
 
 export interface LoadReport {
   readonly puts: number;

@@ -7,9 +7,9 @@ import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { QuorateClient } from "../../src/client/index.js";
+import type { Access } from "../../test/support/clients/access.js";
+import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import { makeTempDir, type TempDir } from "../../test/support/temp-dir.js";
-import type { Access } from "../cluster/access.js";
-import type { Victims } from "../cluster/victims.js";
 import { callMs, unlessRefused } from "../faults/kinds/calls.js";
 
 const tokenSeconds = 3;
@@ -44,8 +44,8 @@ export class Users {
   }
 
   /** Adds a user for each workload, and enables authentication. */
-  async add(victims: Victims, workloads: readonly string[]): Promise<void> {
-    await using client = victims.connect();
+  async add(cluster: ProcessCluster, workloads: readonly string[]): Promise<void> {
+    await using client = cluster.connect();
     await client.auth.userAdd(root.user, { password: root.password });
     await client.auth.roleAdd("root");
     await client.auth.userGrantRole(root.user, "root");
@@ -57,7 +57,7 @@ export class Users {
       await client.auth.userGrantRole(name, name);
     }
     await client.auth.enable();
-    victims.logInAs(root);
+    cluster.logInAs(root);
   }
 
   /** How the clients of a workload reach the cluster. */

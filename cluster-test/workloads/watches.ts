@@ -8,6 +8,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { del, put, type QuorateClient } from "../../src/client/index.js";
+import { type Access, isPlain } from "../../test/support/clients/access.js";
 import { Dice } from "../../test/support/dice.js";
 import { recordedPair, recordedValue } from "../checkers/recorded.js";
 import {
@@ -22,7 +23,6 @@ import { ClientWatch } from "../clients/client-watch.js";
 import type { GoClients } from "../clients/go-client.js";
 import { GoWatch } from "../clients/go-watch.js";
 import { RawWatches } from "../clients/raw-watches.js";
-import { type Access, isPlain } from "../cluster/access.js";
 import type { Compactions } from "../faults/kinds/kind.js";
 import {
   type Breach,

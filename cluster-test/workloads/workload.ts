@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient, QuorateClientError } from "../../src/client/index.js";
 import { RecipeError } from "../../src/client/recipes/index.js";
-import type { Access } from "../cluster/access.js";
+import type { Access } from "../../test/support/clients/access.js";
 
 /** An operation as its client saw it. Times are those of performance.now. */
 export interface Timed {

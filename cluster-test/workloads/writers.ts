@@ -4,9 +4,9 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, type QuorateClient } from "../../src/client/index.js";
+import type { Access } from "../../test/support/clients/access.js";
 import { patienceMs, within } from "../../test/support/within.js";
 import { loadRestMs } from "../clients/rest.js";
-import type { Access } from "../cluster/access.js";
 
 export interface Acknowledged {
   readonly key: string;

@@ -8,14 +8,14 @@ import { findMember } from "../../src/cli/commands/cluster/member-id.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { Member } from "../../src/gen/etcdserver.js";
 import { run } from "../support/fakes/fake-host.js";
-import { type RunningCluster, startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 
-let cluster: RunningCluster;
+let cluster: ProcessCluster;
 beforeAll(async () => {
-  cluster = await startCluster(requireOurBinary(), 3, {
+  cluster = await ProcessCluster.start(requireOurBinary(), {
+    count: 3,
     extraArgs: ["--strict-reconfig-check=false"],
-    withTls: false,
   });
 });
 afterAll(() => cluster.destroy());

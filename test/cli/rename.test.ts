@@ -5,7 +5,7 @@ import { connect, type QuorateClient } from "../../src/client/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../client/real-etcd.js";
 import { type Outcome, run } from "../support/fakes/fake-host.js";
-import { startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { startQuorate } from "./one-quorate.js";
 
@@ -124,7 +124,7 @@ describe.each(servers)("at a member of %s", (_name, start) => {
 describe("a member with a low limit", () => {
   /** Writes the values as old/0, old/1 and so on, and renames them. */
   async function renameAt(flag: string, sizes: readonly number[]) {
-    const cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [flag], withTls: false });
+    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs: [flag] });
     try {
       const [endpoint] = cluster.endpoints as [string];
       await using client = connect({ endpoints: [endpoint] });

@@ -12,7 +12,8 @@ import {
 import type { Survey, SurveyedMember } from "../../src/cli/takeover/survey.js";
 import { run } from "../support/fakes/fake-host.js";
 import { advertisedPeerUrl, clientEndpoint, type MemberPlan } from "../support/processes/cluster.js";
-import { MixedCluster } from "../support/processes/mixed-cluster.js";
+import { startMixed } from "../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../support/processes/server-binary.js";
 import { pinnedEtcdBinary } from "../support/tools/go-tools.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
@@ -154,7 +155,7 @@ describe("a running etcd", () => {
 
   /** Runs the command and starts the member when it says so. Returns what it prints. */
   async function replace(
-    cluster: MixedCluster,
+    cluster: ProcessCluster,
     [old, comer]: readonly MemberPlan[],
     [command, binary]: readonly [string, ServerBinary],
     ...flags: readonly string[]
@@ -166,7 +167,7 @@ describe("a running etcd", () => {
     ];
     const onOut = (text: string): void => {
       if (text.includes(`  ${command} --name ${comer!.name} `))
-        cluster.start(binary, comer!, [old!, comer!], ["--initial-cluster-state", "existing"]);
+        cluster.startMember(binary, comer!, [old!, comer!], ["--initial-cluster-state", "existing"]);
     };
     const { out, error, exitCode } = await run([...words, ...flags], { program: "quorate", onOut });
     expect([error, exitCode]).toEqual(["", 0]);
@@ -177,9 +178,9 @@ describe("a running etcd", () => {
   }
 
   test(title, async () => {
-    const cluster = await MixedCluster.found(etcd, 1, 3);
+    const cluster = await startMixed(etcd, 1, 3);
     try {
-      const [first, second, third] = cluster.members as [MemberPlan, MemberPlan, MemberPlan];
+      const [first, second, third] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
       await cluster.clientOf(first).kv.put("key", "value");
       const check = ["takeover", `--endpoints=${clientEndpoint(first)}`, "--check"];
       const found = await run(check, { program: "quorate" });

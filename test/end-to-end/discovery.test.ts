@@ -1,12 +1,13 @@
 /** Three members find each other in a running cluster, which knows only how many they are (`--discovery-token`). */
 import { expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { clientEndpoint, planCluster, startCluster, startMember } from "../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 
 test("members form a cluster through a discovery service, and one too many is refused", async () => {
   const binary = requireOurBinary();
-  const service = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+  const service = await ProcessCluster.start(binary, { count: 1 });
   const plan = await planCluster(4);
   const extraArgs = [
     // An empty value counts as not given.

@@ -1,12 +1,11 @@
 /** If this fails, a slow cluster is a stopped one: its members time out each other's TLS handshakes, and elect nobody. */
 import { fileURLToPath } from "node:url";
 import { test } from "vitest";
-import { Victims } from "../../cluster-test/cluster/victims.js";
 import { routesOf } from "../../cluster-test/faults/degradations.js";
 import { Links, memberRelaysOption } from "../../cluster-test/faults/network/links.js";
 import { patienceMs } from "../support/patience.js";
-import { clientEndpoint } from "../support/processes/cluster.js";
 import type { LineLog } from "../support/processes/line-log.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { within } from "../support/within.js";
 
@@ -18,15 +17,13 @@ const electionsInCut = 10;
 
 test("five members with TLS connect and elect a leader, although each turn of their event loops takes seconds", async () => {
   let links!: Links;
-  const victims = await Victims.start(requireOurBinary(), {
+  const cluster = await ProcessCluster.start(requireOurBinary(), {
     count: 5,
-    extraArgs: [],
-    withTls: true,
+    tls: "renewable",
     behindRelays: true,
-    async ground({ members }) {
+    async environment({ members }) {
       links = await Links.open(members);
       return {
-        endpoint: clientEndpoint,
         command: (member, path, args) => [
           ...["env", `NODE_OPTIONS=${memberRelaysOption} ${preloaded}`, ...slowness],
           ...[`QUORATE_RELAYS=${links.relaysOf(members.indexOf(member))}`, path, ...args],
@@ -36,15 +33,15 @@ test("five members with TLS connect and elect a leader, although each turn of th
     },
   });
   try {
-    const all = [...victims.endpoints.keys()];
-    const logs = all.map((at) => victims.process(at).stderr);
+    const all = [...cluster.endpoints.keys()];
+    const logs = all.map((at) => cluster.process(at).stderr);
     const count = ({ lines }: LineLog, text: string): number =>
       lines.filter((line) => line.includes(text)).length;
     // At the cut, a link may not stand yet, or a member may be between two leaders. So no number of new lines is awaited here.
     const isAlone = (log: LineLog): boolean =>
       count(log, "peer became active") === count(log, "peer became inactive") &&
       count(log, "elected leader") === count(log, "lost leader");
-    const heal = links.cut(all.flatMap((at) => routesOf(victims, at)));
+    const heal = links.cut(all.flatMap((at) => routesOf(cluster, at)));
     await Promise.all(logs.map((log) => log.waitFor("losing all peers", () => isAlone(log))));
     /** Resolves when each member has logged `more` further lines with this text. */
     const logged = (text: string, more: number): Promise<unknown> =>
@@ -55,13 +52,13 @@ test("five members with TLS connect and elect a leader, although each turn of th
           return within(patienceMs, text, seen);
         }),
       );
-    for (const at of all) victims.signal(at, "SIGWINCH");
+    for (const at of all) cluster.signal(at, "SIGWINCH");
     await logged("starts a new election", electionsInCut);
     const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
     links.resetConnections();
     heal();
     await recovered;
   } finally {
-    await victims.destroy();
+    await cluster.destroy();
   }
 });

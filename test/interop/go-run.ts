@@ -1,5 +1,5 @@
 import { TestProcess } from "../support/processes/child-process.js";
-import type { RunningCluster } from "../support/processes/cluster.js";
+import type { ProcessCluster } from "../support/processes/process-cluster.js";
 import { hasChosenTargets, tlsEnvironment } from "./targets.js";
 
 /** Go's own time limit for the whole run, shorter than that of our tests. It names a test that hangs, with the stacks of all goroutines. */
@@ -13,7 +13,7 @@ export interface GoTestResult {
 }
 
 interface GoRunOptions {
-  readonly cluster: RunningCluster;
+  readonly cluster: ProcessCluster;
   /** The version that the server reports. */
   readonly version: string;
   /** Tests that need a newer server. */

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { Services } from "../../src/client/recipes/index.js";
 import { TestProcess } from "../support/processes/child-process.js";
-import { type RunningCluster, startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../support/processes/server-binary.js";
 import { goProgram } from "../support/tools/interop-clients.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
@@ -17,14 +17,14 @@ const titles = {
 if (findProgram("go") === undefined) leaveOut(Object.values(titles), "go is not in PATH");
 else
   describe("Go's clientv3/naming", () => {
-    let cluster: RunningCluster;
+    let cluster: ProcessCluster;
     let client: QuorateClient;
     let services: Services;
     let program: string;
 
     beforeAll(async () => {
       program = await goProgram("naming");
-      cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [], withTls: false });
+      cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
       client = connect({ endpoints: cluster.endpoints });
       services = new Services(client, { formats: ["grpc"] });
     });

@@ -15,7 +15,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { TlsFiles } from "../support/certificates/certificates.js";
-import { type RunningCluster, startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import {
   etcdBinary,
   isAtLeast,
@@ -101,11 +101,11 @@ export function tlsEnvironment(tls: TlsFiles | undefined): Readonly<Record<strin
 export interface TargetCluster {
   readonly target: Target;
   readonly endpoints: readonly string[];
-  readonly cluster: RunningCluster;
+  readonly cluster: ProcessCluster;
 }
 
 /** Checks that no member logged an error and that no link between members broke, whatever the clients did. */
-function expectCleanLogs(cluster: RunningCluster): void {
+function expectCleanLogs(cluster: ProcessCluster): void {
   const wrong = cluster.members.flatMap((member) =>
     member.process.stderr.lines.filter((line) => {
       const parsed = parseServerLogLine(line);
@@ -145,14 +145,19 @@ export function describeTargets(
       }
       const { memberCount, withTls, linkDelayMs } = kind;
       const target: Target = { name, memberCount, withTls, binary };
-      let cluster: RunningCluster | undefined;
+      let cluster: ProcessCluster | undefined;
       beforeAll(async () => {
         // Passwords of tests need no strong hash. With the default, a login takes 0.1 s of CPU time.
         const extraArgs = [...progressArgs(binary), "--bcrypt-cost=4"];
-        cluster = await startCluster(binary, memberCount, { extraArgs, withTls, linkDelayMs });
+        cluster = await ProcessCluster.start(binary, {
+          count: memberCount,
+          extraArgs,
+          tls: withTls ? "mutual" : undefined,
+          linkDelayMs,
+        });
       });
       afterAll(async () => cluster?.destroy());
-      const running = (): RunningCluster => {
+      const running = (): ProcessCluster => {
         if (cluster === undefined) throw new Error("the cluster is used before it was started");
         return cluster;
       };

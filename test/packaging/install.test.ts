@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { copySources } from "../support/project-files.mjs";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
@@ -73,7 +73,7 @@ describe.each(cases([packedWay], [gitWay]))("installed from $way", ({ way, sourc
 
   test("a member starts, the commands write and read, and a typed program uses client and recipes", async () => {
     const binary = { path: installed("quorate/bin/etcd"), version: "3.7.1", ours: true };
-    const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+    const cluster = await ProcessCluster.start(binary, { count: 1 });
     try {
       const endpoint = cluster.endpoints[0]!;
       const quorate = (...args: readonly string[]): Promise<string> =>

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 // @ts-expect-error: a program of the build, without types.
 import { checkSupport, findNode, packagedNode } from "../../packaging/node.mjs";
-import { startCluster } from "../support/processes/cluster.js";
+import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
 import { cases } from "../support/vitest/runs.js";
 import { succeed } from "./project.js";
@@ -32,7 +32,7 @@ test.for(cases([20, 26], [22, 24]))(
     const node = findNode(join(repositoryRoot, "node_modules/.cache/tests"), major) as string;
     vi.stubEnv("PATH", `${dirname(node)}:${process.env.PATH}`);
     expect(await succeed(repositoryRoot, "node", "--version")).toMatch(`v${major}.`);
-    const cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [], withTls: false });
+    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
     try {
       const quorate = (...args: readonly string[]): Promise<string> =>
         succeed(repositoryRoot, "bin/quorate", `--endpoints=${cluster.endpoints[0]}`, ...args);

@@ -7,8 +7,8 @@ export interface TempDir {
   remove(): Promise<void>;
 }
 
-/** Creates a directory with `label` in its name among the system's temporary files. The caller must remove it. */
-export async function makeTempDir(label: string): Promise<TempDir> {
-  const path = await mkdtemp(join(tmpdir(), `quorate-${label}-`));
+/** Creates a directory with `label` in its name in `parent`. The caller must remove it. */
+export async function makeTempDir(label: string, parent = tmpdir()): Promise<TempDir> {
+  const path = await mkdtemp(join(parent, `quorate-${label}-`));
   return { path, remove: () => rm(path, { recursive: true, force: true, maxRetries: 3 }) };
 }

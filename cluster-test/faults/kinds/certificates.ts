@@ -10,8 +10,8 @@ export const renewCertificate: FaultKind<OfMember> = {
   needs: "tls",
   endsMembers: true,
   draw: anyMember,
-  async begin({ member }, { victims }) {
-    await victims.certificates!.renew(victims.member(member));
+  async begin({ member }, { cluster }) {
+    await cluster.certificates!.renew(cluster.plan(member));
     return undefined;
   },
 };
@@ -23,9 +23,9 @@ export const shortCertificate: FaultKind<OfMember & { readonly lifeMs: number }>
   endsMembers: true,
   draw: (dice, field) => ({ ...anyMember(dice, field), lifeMs: 2_000 + dice.below(8_000) }),
   describe: ({ lifeMs }) => `${lifeMs} ms`,
-  async begin({ member, lifeMs }, { victims }) {
-    await victims.certificates!.renew(victims.member(member), lifeMs);
-    return () => victims.certificates!.renew(victims.member(member));
+  async begin({ member, lifeMs }, { cluster }) {
+    await cluster.certificates!.renew(cluster.plan(member), lifeMs);
+    return () => cluster.certificates!.renew(cluster.plan(member));
   },
 };
 
@@ -37,8 +37,8 @@ export const replaceAuthority: FaultKind<{ readonly stepMs: number }> = {
   endsMembers: true,
   draw: (dice) => ({ stepMs: 500 + dice.below(2_000) }),
   describe: ({ stepMs }) => `in steps of ${stepMs} ms`,
-  async begin({ stepMs }, { victims }) {
-    await victims.certificates!.replaceAuthority(stepMs);
+  async begin({ stepMs }, { cluster }) {
+    await cluster.certificates!.replaceAuthority(stepMs);
     return undefined;
   },
 };

@@ -13,8 +13,8 @@ export const clockJump: FaultKind<OfMember & { readonly jumpMs: number }> = {
     jumpMs: Math.round(dice.between(-2 * dayMs, 2 * dayMs)),
   }),
   describe: ({ jumpMs }) => `${(jumpMs / hourMs).toFixed(1)} h`,
-  async begin({ member, jumpMs }, { victims, ground }) {
-    await ground.setClock(victims.member(member), jumpMs);
-    return () => ground.setClock(victims.member(member), 0);
+  async begin({ member, jumpMs }, { cluster, environment }) {
+    await environment.setClock(cluster.plan(member), jumpMs);
+    return () => environment.setClock(cluster.plan(member), 0);
   },
 };

@@ -33,15 +33,15 @@ function degrading(
 }
 
 /** No sync returns. A power failure meanwhile shows whether the member has relied on one. No effect on a member of etcd. */
-export const stalledDisk = degrading("stalled-disk", anyMember, async (member, { victims, ground }) => {
-  await ground.faultyDisks?.stall(victims.member(member), true);
-  return () => ground.faultyDisks?.stall(victims.member(member), false);
+export const stalledDisk = degrading("stalled-disk", anyMember, async (member, { cluster, environment }) => {
+  await environment.faultyDisks?.stall(cluster.plan(member), true);
+  return () => environment.faultyDisks?.stall(cluster.plan(member), false);
 });
 
 /** Needs a free member, because it would end the pause of another fault. */
-export const starved = degrading("starved", freeMember, (member, { victims }) => starve(victims, member));
+export const starved = degrading("starved", freeMember, (member, { cluster }) => starve(cluster, member));
 
 /** From all peers, but not from clients. */
-export const cutOff = degrading("cut-off", anyMember, (member, { victims, ground }) =>
-  ground.links.cut(routesOf(victims, member)),
+export const cutOff = degrading("cut-off", anyMember, (member, { cluster, environment }) =>
+  environment.links.cut(routesOf(cluster, member)),
 );

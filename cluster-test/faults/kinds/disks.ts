@@ -14,9 +14,9 @@ export const slowDisk: FaultKind<SlowDisk> = {
   withEtcd: true,
   draw: (dice, field) => ({ ...anyMember(dice, field), delayMs: 5 + dice.below(150) }),
   describe: ({ delayMs }) => `${delayMs} ms`,
-  async begin({ member, delayMs }, { victims, ground }) {
-    await ground.slowDisk(victims.member(member), delayMs);
-    return () => ground.slowDisk(victims.member(member), 0);
+  async begin({ member, delayMs }, { cluster, environment }) {
+    await environment.slowDisk(cluster.plan(member), delayMs);
+    return () => environment.slowDisk(cluster.plan(member), 0);
   },
 };
 
@@ -24,8 +24,8 @@ export const fullDisk: FaultKind<OfMember> = {
   name: "full-disk",
   endsMembers: true,
   draw: anyMember,
-  begin({ member }, { victims, ground }) {
-    return ground.fillDisk(victims.member(member));
+  begin({ member }, { cluster, environment }) {
+    return environment.fillDisk(cluster.plan(member));
   },
 };
 
@@ -39,16 +39,16 @@ export const failedWrites: FaultKind<OfMember & Lost & { readonly failure: Failu
   },
   describe: ({ failure }) => failure,
   async begin({ member, failure, lost }, field) {
-    const { victims, ground } = field;
-    if (ground.faultyDisks === undefined) return undefined;
-    const plan = victims.member(member);
-    await ground.faultyDisks.fail(plan, failure);
+    const { cluster, environment } = field;
+    if (environment.faultyDisks === undefined) return undefined;
+    const plan = cluster.plan(member);
+    await environment.faultyDisks.fail(plan, failure);
     return async () => {
       await whileDown(field, [member], async () => {
-        await ground.losePower(plan, new Dice(lost));
-        await ground.faultyDisks?.fail(plan, "nothing");
+        await environment.losePower(plan, new Dice(lost));
+        await environment.faultyDisks?.fail(plan, "nothing");
       });
-      victims.restart(member);
+      cluster.restart(member);
     };
   },
 };
@@ -69,9 +69,9 @@ export const powerLoss: FaultKind<OfMember & Lost> = {
     return hit && { ...hit, ...drawLost(dice) };
   },
   async begin({ member, lost }, field) {
-    const { victims, ground } = field;
-    await whileDown(field, [member], () => ground.losePower(victims.member(member), new Dice(lost)));
-    return () => victims.restart(member);
+    const { cluster, environment } = field;
+    await whileDown(field, [member], () => environment.losePower(cluster.plan(member), new Dice(lost)));
+    return () => cluster.restart(member);
   },
 };
 
@@ -80,9 +80,9 @@ export const emptyDisk: FaultKind<OfMember> = {
   name: "empty-disk",
   draw: freeMember,
   async begin({ member }, field) {
-    const { victims, ground } = field;
-    await whileDown(field, [member], () => ground.loseData(victims.member(member)));
-    return () => victims.restart(member);
+    const { cluster, environment } = field;
+    await whileDown(field, [member], () => environment.loseData(cluster.plan(member)));
+    return () => cluster.restart(member);
   },
 };
 
@@ -90,13 +90,13 @@ export const powerLossAll: FaultKind<Lost> = {
   name: "power-loss-all",
   draw: (dice, field) => allMembers(dice, field) && drawLost(dice),
   async begin({ lost }, field) {
-    const { victims, ground } = field;
-    const all = Array.from({ length: victims.count }, (_, at) => at);
+    const { cluster, environment } = field;
+    const all = Array.from({ length: cluster.count }, (_, at) => at);
     await whileDown(field, all, () =>
-      Promise.all(all.map((at) => ground.losePower(victims.member(at), Dice.of(lost, `${at}`)))),
+      Promise.all(all.map((at) => environment.losePower(cluster.plan(at), Dice.of(lost, `${at}`)))),
     );
     return () => {
-      for (const at of all) victims.restart(at);
+      for (const at of all) cluster.restart(at);
     };
   },
 };

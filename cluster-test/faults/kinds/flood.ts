@@ -13,8 +13,8 @@ export const flood: FaultKind<OfMember> = {
   name: "flood",
   isRare: true,
   draw: anyMember,
-  async begin({ member }, { victims }) {
-    const client = victims.connectTo(member);
+  async begin({ member }, { cluster }) {
+    const client = cluster.connectTo(member);
     const over = new AbortController();
     const offering = atRate(
       perSecond,

@@ -4,9 +4,9 @@
  */
 
 import type { Dice } from "../../../test/support/dice.js";
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import type { MixGround } from "../../cluster/ground.js";
-import type { Victims } from "../../cluster/victims.js";
+import type { FaultEnvironment } from "../../cluster/fault-environment.js";
 import type { Users } from "../../workloads/users.js";
 import { callMs } from "./calls.js";
 import type { Restores } from "./restores.js";
@@ -72,8 +72,8 @@ export interface Compactions {
 
 /** Where faults happen. */
 export interface Field {
-  readonly victims: Victims;
-  readonly ground: MixGround;
+  readonly cluster: ProcessCluster;
+  readonly environment: FaultEnvironment;
   /** Undefined without authentication. */
   readonly users: Users | undefined;
   /** The server under test. Members may begin with an older one. */
@@ -120,18 +120,18 @@ export function losingDisk<Data extends object>(draw: FaultKind<Data>["draw"]): 
 
 /** Kills the members, and lets nobody else start them until `change` has ended. On a busy machine that can be long after the bout. */
 export async function whileDown(
-  { victims, keptDown }: Field,
+  { cluster, keptDown }: Field,
   members: readonly number[],
   change: () => Promise<unknown>,
 ): Promise<void> {
   for (const at of members) keptDown.add(at);
-  await Promise.all(members.map((at) => victims.kill(at)));
+  await Promise.all(members.map((at) => cluster.kill(at)));
   await change();
   for (const at of members) keptDown.delete(at);
 }
 
 /** Undefined if no member leads, because of the other faults, or if a busy machine answers too late. */
-export function findLeader(victims: Victims): Promise<number | undefined> {
-  const all = [...victims.endpoints.keys()];
-  return victims.leader(all, 2 * callMs).catch(() => undefined);
+export function findLeader(cluster: ProcessCluster): Promise<number | undefined> {
+  const all = [...cluster.endpoints.keys()];
+  return cluster.leader(all, 2 * callMs).catch(() => undefined);
 }

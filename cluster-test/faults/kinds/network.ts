@@ -8,8 +8,8 @@ export const cut: FaultKind<{ readonly routes: readonly Route[] }> = {
   withEtcd: true,
   draw: (dice, { members }) => ({ routes: drawRoutes(dice, members) }),
   describe: ({ routes }) => routes.map(([from, to]) => `m${from + 1}>m${to + 1}`).join(" "),
-  async begin({ routes }, { ground }) {
-    return ground.links.cut(routes);
+  async begin({ routes }, { environment }) {
+    return environment.links.cut(routes);
   },
 };
 
@@ -27,10 +27,10 @@ export const slowNetwork: FaultKind<SlowNetwork> = {
   draw: (dice) => ({ delayMs: dice.below(60), jitterMs: dice.below(100), lossRate: dice.between(0, 0.2) }),
   describe: ({ delayMs, jitterMs, lossRate }) =>
     `${delayMs} to ${delayMs + jitterMs} ms, ${Math.round(100 * lossRate)} % lost`,
-  async begin({ delayMs, jitterMs, lossRate }, { victims, ground }) {
-    const all = Array.from({ length: victims.count }, (_, at) => at);
-    const routes = all.flatMap((from) => victims.others(from).map((to): Route => [from, to]));
-    return ground.links.impose({ routes, cut: false, delayMs, jitterMs, lossRate });
+  async begin({ delayMs, jitterMs, lossRate }, { cluster, environment }) {
+    const all = Array.from({ length: cluster.count }, (_, at) => at);
+    const routes = all.flatMap((from) => cluster.others(from).map((to): Route => [from, to]));
+    return environment.links.impose({ routes, cut: false, delayMs, jitterMs, lossRate });
   },
 };
 

@@ -18,8 +18,8 @@ export const oneMoreMember: FaultKind = {
   isRare: true,
   draw: () => ({}),
   async begin(_, field) {
-    const { tls } = field.victims.member(0);
-    const plan = { ...(await field.ground.planGuest()), ...(tls && { tls }) };
+    const { tls } = field.cluster.plan(0);
+    const plan = { ...(await field.environment.planGuest()), ...(tls && { tls }) };
     const process = await join(plan, field);
     return async () => {
       if (!process.running) throw new Error(`${plan.name} ended by itself:\n${process.stderr.tail(20)}`);
@@ -44,7 +44,7 @@ async function join(plan: MemberPlan, field: Field): Promise<TestProcess> {
     if (!present.isLearner) return true;
     // It ends if no other member answers at its start, or if the list changes then: another member may just be rebuilt.
     if (process?.running !== true)
-      process = field.victims.startGuest(
+      process = field.cluster.startGuest(
         plan,
         all.flatMap(({ peerURLs }) => peerURLs),
       );
@@ -59,10 +59,10 @@ async function join(plan: MemberPlan, field: Field): Promise<TestProcess> {
 async function repeat(
   what: string,
   plan: MemberPlan,
-  { victims }: Field,
+  { cluster }: Field,
   step: (client: QuorateClient, present: Member | undefined, all: readonly Member[]) => Promise<boolean>,
 ): Promise<void> {
-  await using client = victims.connect();
+  await using client = cluster.connect();
   const deadline = performance.now() + patienceMs;
   const attempt = async (): Promise<boolean> => {
     const { members } = await client.cluster.memberList({ timeoutMs: callMs });

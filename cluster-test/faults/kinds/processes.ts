@@ -6,9 +6,9 @@ export const kill: FaultKind<OfMember> = {
   name: "kill",
   withEtcd: true,
   draw: freeMember,
-  async begin({ member }, { victims }) {
-    await victims.kill(member);
-    return () => victims.restart(member);
+  async begin({ member }, { cluster }) {
+    await cluster.kill(member);
+    return () => cluster.restart(member);
   },
 };
 
@@ -16,10 +16,10 @@ export const killAll: FaultKind = {
   name: "kill-all",
   withEtcd: true,
   draw: allMembers,
-  async begin(_, { victims }) {
-    await victims.killAll();
+  async begin(_, { cluster }) {
+    await cluster.killAll();
     return () => {
-      for (let at = 0; at < victims.count; at++) victims.restart(at);
+      for (let at = 0; at < cluster.count; at++) cluster.restart(at);
     };
   },
 };
@@ -28,9 +28,9 @@ export const pause: FaultKind<OfMember> = {
   name: "pause",
   withEtcd: true,
   draw: freeMember,
-  async begin({ member }, { victims }) {
-    victims.signal(member, "SIGSTOP");
-    return () => victims.signal(member, "SIGCONT");
+  async begin({ member }, { cluster }) {
+    cluster.signal(member, "SIGSTOP");
+    return () => cluster.signal(member, "SIGCONT");
   },
 };
 
@@ -48,14 +48,14 @@ export const pauseLeader: FaultKind = {
   name: "pause-leader",
   withEtcd: true,
   draw: allMembers,
-  async begin(_, { victims, ground }) {
-    const leader = await findLeader(victims);
+  async begin(_, { cluster, environment }) {
+    const leader = await findLeader(cluster);
     if (leader === undefined) return undefined;
-    const others = victims.others(leader);
-    const lift = ground.links.cut(others.map((other) => [other, leader]));
-    victims.signal(leader, "SIGSTOP");
-    await victims.leader(others, takeoverMsMax).catch(() => undefined);
-    victims.signal(leader, "SIGCONT");
+    const others = cluster.others(leader);
+    const lift = environment.links.cut(others.map((other) => [other, leader]));
+    cluster.signal(leader, "SIGSTOP");
+    await cluster.leader(others, takeoverMsMax).catch(() => undefined);
+    cluster.signal(leader, "SIGCONT");
     await delay(aloneMs);
     lift();
     return undefined;

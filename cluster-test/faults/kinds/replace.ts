@@ -18,10 +18,10 @@ export const replace: FaultKind<OfMember> = {
   },
 };
 
-async function rebuild(at: number, { victims, ground, isSelfManaged }: Field): Promise<void> {
-  const { name } = victims.member(at);
-  await ground.loseData(victims.member(at));
-  await using client = victims.connect();
+async function rebuild(at: number, { cluster, environment, isSelfManaged }: Field): Promise<void> {
+  const { name } = cluster.plan(at);
+  await environment.loseData(cluster.plan(at));
+  await using client = cluster.connect();
   const deadline = performance.now() + timeoutMs;
   let old: Member | undefined;
   while (true) {
@@ -43,7 +43,7 @@ async function rebuild(at: number, { victims, ground, isSelfManaged }: Field): P
   }
   // The member ends if no other one answers at its start. Then it is started again, as a service manager does.
   do {
-    victims.restart(at, {}, isSelfManaged ? [] : ["--initial-cluster-state", "existing"]);
-    await victims.healthy(at).catch(() => undefined);
-  } while (!victims.process(at).running && performance.now() < deadline);
+    cluster.restart(at, {}, isSelfManaged ? [] : ["--initial-cluster-state", "existing"]);
+    await cluster.healthy(at).catch(() => undefined);
+  } while (!cluster.process(at).running && performance.now() < deadline);
 }

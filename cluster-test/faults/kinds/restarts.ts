@@ -1,5 +1,6 @@
 /** Members that are stopped and started one after the other, as an operator does it. */
-import type { Victims } from "../../cluster/victims.js";
+
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { type FaultKind, freeMember, type OfMember } from "./kind.js";
 
 /** Other faults may keep a member from coming back. Then the next one is restarted without it. */
@@ -10,17 +11,17 @@ export const upgrade: FaultKind<OfMember> = {
   name: "upgrade",
   needs: "upgrades",
   draw: freeMember,
-  async begin({ member }, { victims, binary }) {
-    victims.replaceBinary(member, binary);
-    await restartOneByOne(victims, [member]);
+  async begin({ member }, { cluster, binary }) {
+    cluster.replaceBinary(member, binary);
+    await restartOneByOne(cluster, [member]);
     return undefined;
   },
 };
 
-export async function restartOneByOne(victims: Victims, members: readonly number[]): Promise<void> {
+export async function restartOneByOne(cluster: ProcessCluster, members: readonly number[]): Promise<void> {
   for (const at of members) {
-    await victims.stop(at);
-    victims.restart(at);
-    await victims.healthy(at, patienceMs).catch(() => undefined);
+    await cluster.stop(at);
+    cluster.restart(at);
+    await cluster.healthy(at, patienceMs).catch(() => undefined);
   }
 }

@@ -37,7 +37,7 @@ export const restore: FaultKind<OfMember> = {
     }
     const { bytes, expected, revision } = saved;
     // Not earlier: another run on this machine could take its ports meanwhile.
-    const plan = await field.ground.planGuest();
+    const plan = await field.environment.planGuest();
     const file = `${plan.dataDir}.db`;
     await writeFile(file, bytes);
     const found = await restoredKeys(file, plan, revision, field);
@@ -61,8 +61,8 @@ interface Saved {
 }
 
 /** Takes a snapshot. Returns undefined if it is empty. */
-async function save(member: number, { victims }: Field): Promise<Saved | undefined> {
-  await using source = victims.connectTo(member);
+async function save(member: number, { cluster }: Field): Promise<Saved | undefined> {
+  await using source = cluster.connectTo(member);
   const blobs: Uint8Array[] = [];
   for await (const { blob } of source.maintenance.snapshot({ timeoutMs: 4 * callMs })) blobs.push(blob);
   const bytes = Buffer.concat(blobs);
@@ -72,7 +72,7 @@ async function save(member: number, { victims }: Field): Promise<Saved | undefin
   });
   // The member is being rebuilt, and has no data yet.
   if (revision === 0) return undefined;
-  await using client = victims.connect();
+  await using client = cluster.connect();
   return { bytes, revision, expected: await keysAt(client, revision, { serializable: false }) };
 }
 
@@ -80,20 +80,25 @@ async function restoredKeys(
   file: string,
   plan: MemberPlan,
   revision: number,
-  { victims, binary }: Field,
+  { cluster, binary }: Field,
 ): Promise<readonly string[]> {
   const peerUrl = advertisedPeerUrl(plan);
   const args = ["snapshot", "restore", file, "--data-dir", plan.dataDir, "--name", plan.name];
-  const cluster = ["--initial-cluster", `${plan.name}=${peerUrl}`, "--initial-advertise-peer-urls", peerUrl];
+  const initialCluster = [
+    "--initial-cluster",
+    `${plan.name}=${peerUrl}`,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+  ];
   const options = { timeoutMs: restoreMs };
   // A build with planted bugs has no tools.
   const program = join(repositoryRoot, "bin/etcdutl");
-  const { code, stderr } = await runToEnd(program, [...args, ...cluster], options);
+  const { code, stderr } = await runToEnd(program, [...args, ...initialCluster], options);
   if (code !== 0) throw new Error(`the snapshot could not be restored: ${stderr}`);
   const restored = startMember(binary, plan, { members: [plan], extraArgs: [] });
   try {
     await restored.healthy(restoreMs);
-    const { auth } = victims.access;
+    const { auth } = cluster.access;
     // On a busy machine, the member may answer late.
     const timeouts = { dialMs: restoreMs, callMs: restoreMs };
     await using client = connect({ endpoints: [restored.endpoint], timeouts, ...(auth && { auth }) });

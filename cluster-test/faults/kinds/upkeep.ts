@@ -6,21 +6,21 @@ import { anyMember, type FaultKind, type Field, findLeader, type OfMember } from
 
 const options = { timeoutMs: callMs };
 
-export const moveLeader = upkeep("move-leader", async ({ member }, { victims }) => {
-  const leader = await findLeader(victims);
+export const moveLeader = upkeep("move-leader", async ({ member }, { cluster }) => {
+  const leader = await findLeader(cluster);
   if (leader === undefined) return;
-  await using source = victims.connectTo(leader);
-  await using target = victims.connectTo(member);
+  await using source = cluster.connectTo(leader);
+  await using target = cluster.connectTo(member);
   const { header } = await target.maintenance.status(options);
   await source.maintenance.moveLeader(header!.memberId, options);
 });
 
-export const defragment = upkeep("defragment", async ({ member }, { victims }, client) => {
-  await client.maintenance.defragment({ ...options, endpoint: victims.endpoint(member) });
+export const defragment = upkeep("defragment", async ({ member }, { cluster }, client) => {
+  await client.maintenance.defragment({ ...options, endpoint: cluster.endpoint(member) });
 });
 
-export const snapshot = upkeep("snapshot", async ({ member }, { victims }) => {
-  await using source = victims.connectTo(member);
+export const snapshot = upkeep("snapshot", async ({ member }, { cluster }) => {
+  await using source = cluster.connectTo(member);
   for await (const _ of source.maintenance.snapshot({ timeoutMs: 4 * callMs })) {
     // The load of a snapshot is the fault.
   }
@@ -44,7 +44,7 @@ function upkeep(
     withEtcd: true,
     draw: anyMember,
     async begin(data, field) {
-      await using client = field.victims.connect();
+      await using client = field.cluster.connect();
       await unlessRefused(() => request(data, field, client));
       return undefined;
     },

@@ -9,8 +9,8 @@ export const changePasswords: FaultKind = {
   // Of two changes at the same time, the first could be applied last.
   isRare: true,
   draw: () => ({}),
-  async begin(_, { victims, users }) {
-    await using client = victims.connect();
+  async begin(_, { cluster, users }) {
+    await using client = cluster.connect();
     await users!.changePasswords(client);
     return undefined;
   },
@@ -21,11 +21,11 @@ export const exchangeTokenKey: FaultKind = {
   name: "exchange-token-key",
   needs: "signedTokens",
   draw: allMembers,
-  async begin(_, { victims, users }) {
+  async begin(_, { cluster, users }) {
     await users!.exchangeKey();
     await restartOneByOne(
-      victims,
-      victims.endpoints.map((_, at) => at),
+      cluster,
+      cluster.endpoints.map((_, at) => at),
     );
     return undefined;
   },

@@ -1,5 +1,6 @@
 /** A self-managed member loses its volume, and starts again with the same flags. The cluster rebuilds it without an operator. */
-import type { Victims } from "../../cluster/victims.js";
+
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { untilAnswered } from "../../workloads/chapters.js";
 import {
   allMembers,
@@ -33,16 +34,16 @@ export const wipeLeader: FaultKind<Wipe> = {
   needs: "selfManaged",
   draw: (dice, field) => losingDisk(allMembers)(dice, field) && { isBrief: dice.chance(0.5) },
   async begin({ isBrief }, field) {
-    const member = await findLeader(field.victims);
+    const member = await findLeader(field.cluster);
     return member === undefined ? undefined : wipeMember({ member, isBrief }, field);
   },
 };
 
 async function wipeMember({ member, isBrief }: OfMember & Wipe, field: Field): Promise<Undo | undefined> {
-  const { victims, ground } = field;
-  await whileDown(field, [member], () => ground.loseData(victims.member(member)));
-  if (!isBrief) return () => victims.restart(member);
-  victims.restart(member);
+  const { cluster, environment } = field;
+  await whileDown(field, [member], () => environment.loseData(cluster.plan(member)));
+  if (!isBrief) return () => cluster.restart(member);
+  cluster.restart(member);
   return undefined;
 }
 
@@ -50,21 +51,21 @@ async function wipeMember({ member, isBrief }: OfMember & Wipe, field: Field): P
  * Call it before a bout, and its result after the recovery. That throws unless there is one new member ID for each lost disk.
  * A self-managed member does not exit on damaged data, so its rebuild would otherwise hide the damage.
  */
-export async function expectRebuilds({ victims, ground }: Field): Promise<() => Promise<void>> {
-  const { lostDisks } = ground;
-  const known = new Set((await membersOf(victims)).map(({ ID }) => ID));
+export async function expectRebuilds({ cluster, environment }: Field): Promise<() => Promise<void>> {
+  const { lostDisks } = environment;
+  const known = new Set((await membersOf(cluster)).map(({ ID }) => ID));
   return async () => {
-    const rebuilt = (await membersOf(victims)).filter(({ ID }) => !known.has(ID)).map(({ name }) => name);
-    const lost = ground.lostDisks - lostDisks;
+    const rebuilt = (await membersOf(cluster)).filter(({ ID }) => !known.has(ID)).map(({ name }) => name);
+    const lost = environment.lostDisks - lostDisks;
     if (rebuilt.length === lost) return;
-    const errors = victims.errorLines().join("\n");
+    const errors = cluster.errorLines().join("\n");
     throw new Error(
       `${lost} disks were lost, but ${rebuilt.length} members are new (${rebuilt}):\n${errors}`,
     );
   };
 }
 
-async function membersOf(victims: Victims) {
-  await using client = victims.connect();
+async function membersOf(cluster: ProcessCluster) {
+  await using client = cluster.connect();
   return (await untilAnswered(() => client.cluster.memberList())).members;
 }

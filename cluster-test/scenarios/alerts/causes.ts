@@ -1,15 +1,15 @@
 /** What the scenario does to a cluster, and the alerts that must fire then. */
 import { setTimeout as delay } from "node:timers/promises";
 import { postJson } from "../../../test/support/clients/http-post.js";
-import type { MixGround } from "../../cluster/ground.js";
-import type { Victims } from "../../cluster/victims.js";
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
+import type { FaultEnvironment } from "../../cluster/fault-environment.js";
 import type { Route } from "../../faults/network/links.js";
 
 interface Field {
-  readonly victims: Victims;
-  readonly ground: MixGround;
+  readonly cluster: ProcessCluster;
+  readonly environment: FaultEnvironment;
   /** Of one member. */
-  readonly standby: Victims;
+  readonly standby: ProcessCluster;
 }
 
 export interface Cause {
@@ -22,10 +22,10 @@ export interface Cause {
 export const slowRequests = "etcdGRPCRequestsSlow critical";
 export const quotaBytes = 64 * 1024 * 1024;
 
-async function slowLinks({ victims, ground }: Field): Promise<() => unknown> {
-  const all = Array.from({ length: victims.count }, (_, at) => at);
-  const routes = all.flatMap((from) => victims.others(from).map((to): Route => [from, to]));
-  return ground.links.impose({ routes, cut: false, delayMs: 100, jitterMs: 0, lossRate: 0 });
+async function slowLinks({ cluster, environment }: Field): Promise<() => unknown> {
+  const all = Array.from({ length: cluster.count }, (_, at) => at);
+  const routes = all.flatMap((from) => cluster.others(from).map((to): Route => [from, to]));
+  return environment.links.impose({ routes, cut: false, delayMs: 100, jitterMs: 0, lossRate: 0 });
 }
 
 export const causes: readonly Cause[] = [
@@ -33,12 +33,12 @@ export const causes: readonly Cause[] = [
     // First, because no member can be added soon after a restart.
     name: "a learner that never starts",
     alerts: ["RebuildBlocked warning"],
-    begin: async ({ victims }) => {
-      await using client = victims.connect();
+    begin: async ({ cluster }) => {
+      await using client = cluster.connect();
       // No peer answers at a client URL.
-      const { member } = await client.cluster.memberAdd([victims.urls[0]!], { learner: true });
+      const { member } = await client.cluster.memberAdd([cluster.urls[0]!], { learner: true });
       return async () => {
-        await using cleaner = victims.connect();
+        await using cleaner = cluster.connect();
         await cleaner.cluster.memberRemove(member!.ID);
       };
     },
@@ -57,9 +57,11 @@ export const causes: readonly Cause[] = [
       slowRequests,
       "SlowDisk warning",
     ],
-    begin: async ({ victims, ground }) => {
+    begin: async ({ cluster, environment }) => {
       const set = (failure: "lateSyncs" | "nothing"): Promise<unknown> =>
-        Promise.all(victims.endpoints.map((_, at) => ground.faultyDisks?.fail(victims.member(at), failure)));
+        Promise.all(
+          cluster.endpoints.map((_, at) => environment.faultyDisks?.fail(cluster.plan(at), failure)),
+        );
       await set("lateSyncs");
       return () => set("nothing");
     },
@@ -67,14 +69,14 @@ export const causes: readonly Cause[] = [
   {
     name: "stalled disks",
     alerts: ["etcdHighNumberOfFailedProposals warning", "FailedProposals warning"],
-    begin: async ({ victims, ground }) => {
+    begin: async ({ cluster, environment }) => {
       const set = (isStalled: boolean): Promise<unknown> =>
         Promise.all(
-          victims.endpoints.map((_, at) => ground.faultyDisks?.stall(victims.member(at), isStalled)),
+          cluster.endpoints.map((_, at) => environment.faultyDisks?.stall(cluster.plan(at), isStalled)),
         );
       await set(true);
       // etcd's rule wants more than five failures a second at one member.
-      const put = () => postJson(`${victims.urls[0]}/v3/kv/put`, { key: "YQ==" }).catch(() => {});
+      const put = () => postJson(`${cluster.urls[0]}/v3/kv/put`, { key: "YQ==" }).catch(() => {});
       const timer = setInterval(put, 50);
       return () => {
         clearInterval(timer);
@@ -85,9 +87,9 @@ export const causes: readonly Cause[] = [
   {
     name: "one slow disk",
     alerts: ["MemberDegraded warning"],
-    begin: async ({ victims, ground }) => {
-      await ground.faultyDisks?.fail(victims.member(0), "lateSyncs");
-      return () => ground.faultyDisks?.fail(victims.member(0), "nothing");
+    begin: async ({ cluster, environment }) => {
+      await environment.faultyDisks?.fail(cluster.plan(0), "lateSyncs");
+      return () => environment.faultyDisks?.fail(cluster.plan(0), "nothing");
     },
   },
   {
@@ -98,7 +100,7 @@ export const causes: readonly Cause[] = [
       const headers = { "Grpc-Timeout": "300m" };
       const body = JSON.stringify({ key: Buffer.alloc(200_000).toString("base64") });
       // A delete of a missing key fills the window, and not the store.
-      const url = `${field.victims.urls[0]}/v3/kv/deleterange`;
+      const url = `${field.cluster.urls[0]}/v3/kv/deleterange`;
       const burst = (): void => {
         for (let at = 0; at < 60; at++)
           fetch(url, { method: "POST", headers, body })
@@ -115,11 +117,11 @@ export const causes: readonly Cause[] = [
   {
     name: "a leader that changes each second",
     alerts: ["etcdHighNumberOfLeaderChanges warning", "ManyLeaderChanges warning"],
-    begin: async ({ victims }) => {
+    begin: async ({ cluster }) => {
       let isOver = false;
       const moving = (async () => {
         for (let at = 0; !isOver; at++) {
-          await victims.makeLeader(at % victims.count).catch(() => {});
+          await cluster.makeLeader(at % cluster.count).catch(() => {});
           await delay(1_000);
         }
       })();
@@ -132,9 +134,9 @@ export const causes: readonly Cause[] = [
   {
     name: "a dead member",
     alerts: ["etcdMembersDown warning", "MemberDown warning", "MembersDisconnected warning"],
-    begin: async ({ victims }) => {
-      await victims.kill(0);
-      return () => victims.restartAll();
+    begin: async ({ cluster }) => {
+      await cluster.kill(0);
+      return () => cluster.restartAll();
     },
   },
   {
@@ -148,9 +150,9 @@ export const causes: readonly Cause[] = [
       "NoLeader critical",
       "StandbyLagging warning",
     ],
-    begin: async ({ victims }) => {
-      await Promise.all([victims.kill(0), victims.kill(1)]);
-      return () => victims.restartAll();
+    begin: async ({ cluster }) => {
+      await Promise.all([cluster.kill(0), cluster.kill(1)]);
+      return () => cluster.restartAll();
     },
   },
   {
@@ -161,13 +163,13 @@ export const causes: readonly Cause[] = [
       "StoreAlmostFull warning",
       "AlarmRaised critical",
     ],
-    begin: async ({ victims }) => {
-      await using client = victims.connect();
+    begin: async ({ cluster }) => {
+      await using client = cluster.connect();
       const value = Buffer.alloc(1024 * 1024, 1);
       for (let at = 0; at * value.length < 2 * quotaBytes; at++)
         await client.kv.put(`full/${at}`, value).catch(() => {}); // The store is full.
       return async () => {
-        await using cleaner = victims.connect();
+        await using cleaner = cluster.connect();
         const { header } = await cleaner.kv.delete("full/", { prefix: true });
         await cleaner.kv.compact(header!.revision, { physical: true });
       };
@@ -185,12 +187,12 @@ export const causes: readonly Cause[] = [
     // The primary is demoted at once, so no split brain lasts, and the promoted site has no standby.
     name: "a promotion beside a running primary",
     alerts: ["FailoverAtRisk warning"],
-    begin: async ({ victims, standby }) => {
+    begin: async ({ cluster, standby }) => {
       await using client = standby.connect();
       await client.standby.promote();
       return async () => {
         await using loser = standby.connect();
-        await loser.standby.begin(victims.urls);
+        await loser.standby.begin(cluster.urls);
       };
     },
   },

@@ -4,9 +4,9 @@
  */
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { MixGround } from "../../cluster/ground.js";
-import { loopback, Victims } from "../../cluster/victims.js";
+import { FaultEnvironment } from "../../cluster/fault-environment.js";
 import { type Cause, causes, quotaBytes, slowRequests } from "./causes.js";
 import { startLoad } from "./load.js";
 import { Prometheus } from "./prometheus.js";
@@ -31,17 +31,17 @@ export async function runAlerts(
   { log }: { readonly log: (line: string) => void },
 ): Promise<AlertsReport> {
   const alerts = [...(await etcdAlerts()), ...(await ownAlerts(job))];
-  let ground: MixGround | undefined;
-  const victims = await Victims.start(binary, {
+  let environment: FaultEnvironment | undefined;
+  const cluster = await ProcessCluster.start(binary, {
     count: 3,
     extraArgs: ["--initial-cluster-state=auto", "--metrics=extensive", `--quota-backend-bytes=${quotaBytes}`],
-    ground: async (plan) => {
-      ground = await MixGround.build(plan, { clockRates: [1, 1, 1], pidOf: undefined });
-      return ground;
+    environment: async (plan) => {
+      environment = await FaultEnvironment.build(plan, { clockRates: [1, 1, 1], pidOf: undefined });
+      return environment;
     },
     behindRelays: true,
   });
-  let standby: Victims | undefined;
+  let standby: ProcessCluster | undefined;
   let endLoad: (() => Promise<void>) | undefined;
   let prometheus: Prometheus | undefined;
   const faults: string[] = [];
@@ -50,10 +50,10 @@ export async function runAlerts(
     faults.push(fault);
   };
   try {
-    endLoad = await startLoad(victims.connect(), { storeBytes: quotaBytes / 3 });
-    const extraArgs = [`--standby-of=${victims.urls.join()}`, `--quota-backend-bytes=${quotaBytes}`];
-    standby = await Victims.start(binary, { count: 1, extraArgs, ground: loopback, isStandby: true });
-    prometheus = await Prometheus.start(job, { sites: [victims.endpoints, standby.endpoints], alerts });
+    endLoad = await startLoad(cluster.connect(), { storeBytes: quotaBytes / 3 });
+    const extraArgs = [`--standby-of=${cluster.urls.join()}`, `--quota-backend-bytes=${quotaBytes}`];
+    standby = await ProcessCluster.start(binary, { count: 1, extraArgs, isStandby: true });
+    prometheus = await Prometheus.start(job, { sites: [cluster.endpoints, standby.endpoints], alerts });
     const wrong = await firedWithin(prometheus, healthyMs, () => false);
     // On a machine with much other work, requests are slow indeed.
     if (loadavg()[0]! > availableParallelism() && wrong.delete(slowRequests))
@@ -62,7 +62,7 @@ export async function runAlerts(
     const seconds: Record<string, number> = {};
     for (const cause of causes) {
       const startedMs = performance.now();
-      const end = await cause.begin({ victims, ground: ground!, standby });
+      const end = await cause.begin({ cluster, environment: environment!, standby });
       const fired = await firedWithin(prometheus, causeMsMax, (seen) =>
         cause.alerts.every((name) => seen.has(name)),
       );
@@ -82,7 +82,7 @@ export async function runAlerts(
     await prometheus?.stop();
     await endLoad?.();
     await standby?.destroy();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 

@@ -56,9 +56,9 @@ export async function runBackupTimes(
     "--backup-keep=1",
     `--backup-max-age=${keptMs}ms`,
   ];
-  const cluster = await startBehindRelays(binary, { count: 3, extraArgs }, bucket.env);
-  const { rounds, model } = await runRounds({ ...cluster, bucket }, options).finally(() =>
-    cluster.victims.destroy(),
+  const relayed = await startBehindRelays(binary, { count: 3, extraArgs }, bucket.env);
+  const { rounds, model } = await runRounds({ ...relayed, bucket }, options).finally(() =>
+    relayed.cluster.destroy(),
   );
   const counts = { exact: 0, rough: 0, expired: 0, gap: 0 };
   for (const { objects, keptSinceMs, timesMs } of rounds) {
@@ -74,9 +74,9 @@ export async function runBackupTimes(
 }
 
 async function runRounds(site: Site, options: TrialOptions): Promise<{ rounds: Round[]; model: Model }> {
-  const { victims, bucket } = site;
+  const { cluster, bucket } = site;
   const random = seededRandom(options.seed);
-  const writers = new Writers(victims.access, { count: 3, valueBytes: 32, restMs: 100, putMs: 10_000 });
+  const writers = new Writers(cluster.access, { count: 3, valueBytes: 32, restMs: 100, putMs: 10_000 });
   /** Returns a time that the archive has passed. */
   const settle = async (): Promise<number> => {
     const nowMs = Date.now();
@@ -95,7 +95,7 @@ async function runRounds(site: Site, options: TrialOptions): Promise<{ rounds: R
       const [beganMs, forMs] = [Date.now(), between(2 * applyLagMsMax, options.faultMsMax, random)];
       options.log(`${new Date(beganMs).toISOString()}: ${kind} for ${forMs} ms, member ${at}`);
       await faults[kind]!(site, at, forMs);
-      await victims.restartAll();
+      await cluster.restartAll();
       const endMs = await settle();
       // People choose times next to an incident.
       const timesMs = [firstMs, Math.max(firstMs, beganMs), beganMs + forMs / 2].map((fromMs) =>
@@ -106,7 +106,7 @@ async function runRounds(site: Site, options: TrialOptions): Promise<{ rounds: R
   } finally {
     await writers.stop();
   }
-  await using client = victims.connect();
+  await using client = cluster.connect();
   return { rounds, model: { acknowledged: writers.acknowledged, last: await contentOf(client) } };
 }
 

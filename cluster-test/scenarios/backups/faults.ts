@@ -28,10 +28,10 @@ async function outage(
 const unavailable = () => s3Error(503, "ServiceUnavailable");
 
 export const faults: Readonly<Record<string, Fault>> = {
-  kill: ({ victims }, at, forMs) => victims.kill(at).then(() => delay(forMs)),
-  "kill-all": ({ victims }, _, forMs) => victims.killAll().then(() => delay(forMs)),
-  async partition({ victims, links }, at, forMs) {
-    const routes = victims.others(at).flatMap((other): Route[] => [
+  kill: ({ cluster }, at, forMs) => cluster.kill(at).then(() => delay(forMs)),
+  "kill-all": ({ cluster }, _, forMs) => cluster.killAll().then(() => delay(forMs)),
+  async partition({ cluster, links }, at, forMs) {
+    const routes = cluster.others(at).flatMap((other): Route[] => [
       [at, other],
       [other, at],
     ]);
@@ -46,17 +46,17 @@ export const faults: Readonly<Record<string, Fault>> = {
     ),
   // No member knows any longer when the writes of the outage were applied.
   "outage-and-kill-all": (site, _, forMs) =>
-    outage(site, unavailable, () => delay(forMs).then(() => site.victims.killAll())),
+    outage(site, unavailable, () => delay(forMs).then(() => site.cluster.killAll())),
 };
 
 /** The member that archives, or in a third of the cases any. */
-export async function drawVictim({ victims, bucket }: Site, random: Random): Promise<number> {
-  const [isAny, any] = [random.below(3) === 0, random.below(victims.count)];
+export async function drawVictim({ cluster, bucket }: Site, random: Random): Promise<number> {
+  const [isAny, any] = [random.below(3) === 0, random.below(cluster.count)];
   if (isAny) return any;
-  await using client = victims.connect();
+  await using client = cluster.connect();
   const { members } = await client.cluster.memberList();
   const saver = members.find(({ ID }) => ID.toString(16) === lastSegmentIn(bucket)?.writer);
-  return victims.others(any).find((at) => victims.member(at).name === saver?.name) ?? any;
+  return cluster.others(any).find((at) => cluster.plan(at).name === saver?.name) ?? any;
 }
 
 /** Resolves when the bucket has a snapshot, and the log up to `revision`. */

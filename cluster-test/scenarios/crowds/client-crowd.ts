@@ -12,8 +12,8 @@ import {
   put,
   type QuorateClient,
 } from "../../../src/client/index.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { restartCleanly } from "../../cluster/clean-restart.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import type { Scenario } from "../scenario.js";
 
 const programCount = 200;
@@ -39,20 +39,20 @@ export const clientCrowd: Scenario = {
   about:
     "200 TypeScript clients in a rolling restart: no lease is lost, no live copy is 2 s old, and they get under 1 MB besides the changes",
   async run({ binary, log }) {
-    const victims = await Victims.start(binary, { count: 3, extraArgs: [], ground: loopback });
+    const cluster = await ProcessCluster.start(binary, { count: 3 });
     const programs: Program[] = [];
     using sockets = new SocketBytes();
     try {
-      await using writer = victims.connect();
+      await using writer = cluster.connect();
       await fill(writer);
-      while (programs.length < programCount) programs.push(await startProgram(victims.endpoints));
+      while (programs.length < programCount) programs.push(await startProgram(cluster.endpoints));
       // Before the bytes are counted, because it reads the members' metrics.
-      const leader = await victims.leader();
+      const leader = await cluster.leader();
       const [startedMs, startBytes] = [performance.now(), sockets.received];
       const changes = new Changes(writer, programs);
       try {
-        for (const at of [leader, ...victims.others(leader)])
-          await restartCleanly(victims, at, { exitMsMax: patient.timeoutMs, log });
+        for (const at of [leader, ...cluster.others(leader)])
+          await restartCleanly(cluster, at, { exitMsMax: patient.timeoutMs, log });
       } finally {
         await changes.end();
       }
@@ -71,7 +71,7 @@ export const clientCrowd: Scenario = {
       return report;
     } finally {
       await Promise.all(programs.map(({ client }) => client.close()));
-      await victims.destroy();
+      await cluster.destroy();
     }
   },
 };

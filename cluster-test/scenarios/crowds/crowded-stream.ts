@@ -7,7 +7,12 @@ import * as grpc from "@grpc/grpc-js";
 import { connect } from "../../../src/client/index.js";
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../../src/gen/etcdserver.js";
 import { clientEndpoint, type MemberPlan } from "../../../test/support/processes/cluster.js";
-import { lead, MixedCluster } from "../../../test/support/processes/mixed-cluster.js";
+import {
+  addLearner,
+  lead,
+  promoteLearner,
+  startMixed,
+} from "../../../test/support/processes/mixed-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
 
@@ -27,13 +32,13 @@ export async function runCrowdedStream(
   ours: ServerBinary,
   { etcd, leases, ttlSeconds, seconds, log }: CrowdOptions,
 ): Promise<Readonly<Record<string, CrowdReport>>> {
-  const cluster = await MixedCluster.found(etcd, 2, 3);
+  const cluster = await startMixed(etcd, 2, 3);
   const reports: Record<string, CrowdReport> = {};
   try {
-    const [follower, other, joining] = cluster.members as [MemberPlan, MemberPlan, MemberPlan];
-    const clients = cluster.members.map((member) => cluster.clientOf(member));
-    const joined = await cluster.join(ours, joining, follower);
-    await cluster.promoteLearner(clients[0]!);
+    const [follower, other, joining] = cluster.plans as [MemberPlan, MemberPlan, MemberPlan];
+    const clients = cluster.plans.map((member) => cluster.clientOf(member));
+    const joined = await addLearner(cluster, ours, joining, follower);
+    await promoteLearner(clients[0]!);
     await joined.healthy();
     for (const [program, leader] of [
       ["etcd", other],

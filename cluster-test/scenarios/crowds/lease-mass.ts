@@ -3,8 +3,8 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
 import { RawClient } from "../../../test/support/clients/raw-client.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 
 export interface LeaseMassOptions {
   readonly members: 1 | 3;
@@ -54,27 +54,27 @@ export async function runLeaseMass(
   binary: ServerBinary,
   options: LeaseMassOptions,
 ): Promise<LeaseMassReport> {
-  const victims = await Victims.start(binary, { count: options.members, extraArgs: [], ground: loopback });
-  const client = victims.connect();
+  const cluster = await ProcessCluster.start(binary, { count: options.members });
+  const client = cluster.connect();
   let over = false;
   const puts: Put[] = [];
   let putters: Promise<void> | undefined;
   try {
-    const leader = await victims.leader();
+    const leader = await cluster.leader();
     const endMs = performance.now() + options.lifeSeconds * 1_000;
-    const keys = await grantAll(victims.endpoint(leader), options, endMs);
+    const keys = await grantAll(cluster.endpoint(leader), options, endMs);
     const grantedMs = performance.now();
     if (grantedMs > endMs - 5_000) throw new Error("granting took too long: increase lifeSeconds");
     options.log(
       `granted ${options.leases}, ${((endMs - grantedMs) / 1_000).toFixed(1)} s before they expire`,
     );
     const shares = Array.from({ length: options.putters }, (_, at) =>
-      put(victims.endpoints, at, puts, () => over),
+      put(cluster.endpoints, at, puts, () => over),
     );
     putters = Promise.all(shares).then(() => undefined);
     putters.catch(() => undefined);
-    const metrics = `http://${victims.endpoint(leader)}/metrics`;
-    const { pid } = victims.process(leader);
+    const metrics = `http://${cluster.endpoint(leader)}/metrics`;
+    const { pid } = cluster.process(leader);
     await delay(Math.max(0, endMs - performance.now()));
     const cpuBeforeMs = await cpuMs(pid);
     const goneAtMs = await allRevoked(metrics, options.leases, endMs + 1_000 + options.goneMsMax);
@@ -85,7 +85,7 @@ export async function runLeaseMass(
     const { count } = await client.kv.get(prefix, { prefix: true, countOnly: true });
     if (leases.length > 0 || count > 0n)
       throw new Error(`${leases.length} leases and ${count} keys are left`);
-    const errors = victims.errorLines();
+    const errors = cluster.errorLines();
     if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
     const report = {
       leases: options.leases,
@@ -101,7 +101,7 @@ export async function runLeaseMass(
     over = true;
     await putters?.catch(() => undefined);
     await client.close();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 

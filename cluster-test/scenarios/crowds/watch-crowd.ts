@@ -8,9 +8,9 @@ import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
 import { RawClient } from "../../../test/support/clients/watch-session.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 
 export interface WatchCrowdOptions {
   /** Watches on one stream, and later on one key. */
@@ -65,13 +65,13 @@ export async function runWatchCrowd(
   binary: ServerBinary,
   options: WatchCrowdOptions,
 ): Promise<WatchCrowdReport> {
-  const victims = await Victims.start(binary, { count: 1, extraArgs: [], ground: loopback });
-  const client = connect({ endpoints: victims.endpoints });
+  const cluster = await ProcessCluster.start(binary, { count: 1 });
+  const client = connect({ endpoints: cluster.endpoints });
   const { log, watches, streams, puts } = options;
-  const resident = (): Promise<number> => residentMib(victims.process(0).pid);
+  const resident = (): Promise<number> => residentMib(cluster.process(0).pid);
   const few = Math.ceil(puts / 40);
   const crowd = async (what: string, plan: CrowdPlan): Promise<Crowd> => {
-    const seen = await measureCrowd({ endpoint: victims.endpoint(0), client, resident }, plan);
+    const seen = await measureCrowd({ endpoint: cluster.endpoint(0), client, resident }, plan);
     log(`${what}: ${JSON.stringify(seen)}`);
     return seen;
   };
@@ -82,14 +82,14 @@ export async function runWatchCrowd(
     const manyStreams = await crowd("many streams", { streams: apart, puts: few });
     const together = Array.from({ length: channels }, () => Array(watches / channels).fill("one"));
     const oneKey = await crowd("one key", { streams: together, puts: few });
-    const sleepers = await runSleepers({ endpoint: victims.endpoint(0), client, resident }, options);
+    const sleepers = await runSleepers({ endpoint: cluster.endpoint(0), client, resident }, options);
     log(`sleepers: ${JSON.stringify(sleepers)}`);
-    const errors = victims.errorLines();
+    const errors = cluster.errorLines();
     if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
     return { oneStream, manyStreams, oneKey, sleepers };
   } finally {
     await client.close();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 

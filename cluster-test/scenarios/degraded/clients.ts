@@ -1,9 +1,9 @@
 /** The kinds of clients whose availability is measured. Each spreads its requests over the endpoints that it knows. */
 
+import type { Access } from "../../../test/support/clients/access.js";
 import type { GoClients } from "../../clients/go-client.js";
 import { JsonKvClient } from "../../clients/json-client.js";
 import { type KvClient, OwnKvClient } from "../../clients/kv-client.js";
-import type { Access } from "../../cluster/access.js";
 import { connectTo, ofOneMember } from "../../workloads/workload.js";
 
 export const clientKinds = ["go", "json", "quorate"] as const;

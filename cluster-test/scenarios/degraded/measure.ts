@@ -1,8 +1,9 @@
 /** Measures one row on a new cluster. */
+
+import type { Access } from "../../../test/support/clients/access.js";
+import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import type { Access } from "../../cluster/access.js";
 import { startBehindRelays } from "../../cluster/relayed-cluster.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import type { Links } from "../../faults/network/links.js";
 import { Users } from "../../workloads/users.js";
 import { ofOneMember } from "../../workloads/workload.js";
@@ -35,12 +36,12 @@ export async function measure(
   library: ClientLibrary,
   variant: Variant,
 ): Promise<Figures> {
-  await using cluster = await startCluster(binary, row, variant);
-  const { victims } = cluster;
-  const leader = await victims.leader();
-  const candidates = [...(row.hits === "leader" ? [leader] : []), ...victims.others(leader)];
-  const degraded = candidates.slice(0, (victims.count - 1) >> 1);
-  const access = variant.oneEndpoint ? ofOneMember(cluster.access, degraded[0]!) : cluster.access;
+  await using testbed = await startTestbed(binary, row, variant);
+  const { cluster } = testbed;
+  const leader = await cluster.leader();
+  const candidates = [...(row.hits === "leader" ? [leader] : []), ...cluster.others(leader)];
+  const degraded = candidates.slice(0, (cluster.count - 1) >> 1);
+  const access = variant.oneEndpoint ? ofOneMember(testbed.access, degraded[0]!) : testbed.access;
   await using client = library.open(access);
   const load = (lastsMs: number) =>
     runOpenLoop(client, { name: user, prefix: `${user}/`, perSecond, lastsMs });
@@ -52,13 +53,13 @@ export async function measure(
     await load(warmUpMs);
     const feltBefore = summarize(await load(baselineMs)).felt;
     const witness = candidates.at(-1)!;
-    const termBefore = await termAt(victims, witness);
-    const heals = await Promise.all(degraded.map((at) => row.begin(victims, at, cluster.links)));
+    const termBefore = await termAt(cluster, witness);
+    const heals = await Promise.all(degraded.map((at) => row.begin(cluster, at, testbed.links)));
     try {
       const figures = summarize(await load(1_000 * variant.seconds));
       const leasesLost = holders?.filter(({ lost }) => lost.aborted).length;
       await Promise.all(heals.splice(0).map((heal) => heal()));
-      return { ...figures, feltBefore, leasesLost, elections: (await termAt(victims, witness)) - termBefore };
+      return { ...figures, feltBefore, leasesLost, elections: (await termAt(cluster, witness)) - termBefore };
     } finally {
       await Promise.all(heals.map((heal) => heal()));
     }
@@ -67,39 +68,39 @@ export async function measure(
   }
 }
 
-async function termAt(victims: Victims, at: number): Promise<number> {
-  await using client = victims.connectTo(at);
+async function termAt(cluster: ProcessCluster, at: number): Promise<number> {
+  await using client = cluster.connectTo(at);
   return Number((await client.maintenance.status({ timeoutMs: 30_000 })).raftTerm);
 }
 
-interface Cluster extends AsyncDisposable {
-  readonly victims: Victims;
+interface Testbed extends AsyncDisposable {
+  readonly cluster: ProcessCluster;
   readonly access: Access;
   readonly links: Links | undefined;
 }
 
-async function startCluster(binary: ServerBinary, row: Row, variant: Variant): Promise<Cluster> {
+async function startTestbed(binary: ServerBinary, row: Row, variant: Variant): Promise<Testbed> {
   const users = variant.secure ? await Users.prepare("simple") : undefined;
   let links: Links | undefined;
-  let victims: Victims | undefined;
+  let cluster: ProcessCluster | undefined;
   const dispose = async (): Promise<void> => {
-    await victims?.destroy();
+    await cluster?.destroy();
     await users?.remove();
   };
   try {
-    const options = {
+    const options: ClusterOptions = {
       count: variant.members,
-      withTls: variant.secure,
+      tls: variant.secure ? "renewable" : undefined,
       // Tokens live as long as they do by default.
       extraArgs: users === undefined ? [] : [...users.args, "--auth-token-ttl=300"],
     };
-    if (row.needs === "relays") ({ victims, links } = await startBehindRelays(binary, options));
-    else victims = await Victims.start(binary, { ...options, ground: loopback });
-    await users?.add(victims, [user]);
+    if (row.needs === "relays") ({ cluster, links } = await startBehindRelays(binary, options));
+    else cluster = await ProcessCluster.start(binary, options);
+    await users?.add(cluster, [user]);
   } catch (error) {
     await dispose();
     throw error;
   }
-  const access = users?.accessOf(user, victims.access) ?? victims.access;
-  return { victims, access, links, [Symbol.asyncDispose]: dispose };
+  const access = users?.accessOf(user, cluster.access) ?? cluster.access;
+  return { cluster, access, links, [Symbol.asyncDispose]: dispose };
 }

@@ -1,6 +1,6 @@
 /** The rows of the table: a fault, the member that it hits, and the target for quorate. */
 
-import type { Victims } from "../../cluster/victims.js";
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import {
   delaySyncs,
   freeze,
@@ -39,7 +39,7 @@ interface Fault {
   readonly needs?: "strace" | "relays";
   /** True if the degraded member can still forward calls in time, which helps clients that cannot be redirected. */
   readonly canForward?: true;
-  begin(victims: Victims, at: number, links: Links | undefined): Promise<Heal> | Heal;
+  begin(cluster: ProcessCluster, at: number, links: Links | undefined): Promise<Heal> | Heal;
 }
 
 export interface Row extends Fault {
@@ -54,16 +54,16 @@ export interface Row extends Fault {
 const slowDisk = (delayMs: number): Fault => ({
   needs: "strace",
   canForward: true,
-  begin: (victims, at) => delaySyncs(victims, at, delayMs),
+  begin: (cluster, at) => delaySyncs(cluster, at, delayMs),
 });
 const stalledDisk = slowDisk(stalledSyncMs);
 const flappingDisk: Fault = {
   ...stalledDisk,
-  begin: (victims, at) =>
-    intermittently(() => delaySyncs(victims, at, stalledSyncMs), { onMs: 1_000, offMs: 2_000 }),
+  begin: (cluster, at) =>
+    intermittently(() => delaySyncs(cluster, at, stalledSyncMs), { onMs: 1_000, offMs: 2_000 }),
 };
-const cutOff: Fault = { needs: "relays", begin: (victims, at, links) => links!.cut(routesOf(victims, at)) };
-const killed: Fault = { begin: (victims, at) => victims.kill(at).then(() => () => {}) };
+const cutOff: Fault = { needs: "relays", begin: (cluster, at, links) => links!.cut(routesOf(cluster, at)) };
+const killed: Fault = { begin: (cluster, at) => cluster.kill(at).then(() => () => {}) };
 
 const unnoticed: Target = { felt: 1, failed: 0 };
 

@@ -1,7 +1,7 @@
 /** One of the two programs, as a single member. Answers come in a form in which those of both can be equal. */
 import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
 import { RpcStatus } from "../../../src/http2/rpc.js";
-import { type RunningCluster, startCluster } from "../../../test/support/processes/cluster.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { isAtLeast, type ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { type Drawn, password } from "./draw.js";
 import { decodeResponse, encodeRequest, type Fields, type Method } from "./methods.js";
@@ -20,7 +20,7 @@ export class Program {
   private members = new Map<string, bigint>();
 
   private constructor(
-    private readonly cluster: RunningCluster,
+    private readonly cluster: ProcessCluster,
     private readonly channel: GrpcChannel,
   ) {}
 
@@ -28,9 +28,9 @@ export class Program {
     const own = binary.ours ? ["--quota-auto-disarm=false"] : [];
     // etcd 3.5 has no such flag: it takes one.
     const learners = isAtLeast(binary.version, 3, 6) ? [`--max-learners=${learnersMax}`] : [];
-    const cluster = await startCluster(binary, 1, {
+    const cluster = await ProcessCluster.start(binary, {
+      count: 1,
       extraArgs: [...extraArgs, ...learners, ...own],
-      withTls: false,
     });
     const [host, port] = cluster.endpoints[0]!.split(":");
     const channel = await connectGrpc({

@@ -6,10 +6,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { patienceMs } from "../../../test/support/patience.js";
 import { cpuSeconds } from "../../../test/support/processes/proc.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { KubernetesPrograms } from "../../../test/support/tools/kubernetes.js";
 import { within } from "../../../test/support/within.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { delaySyncs, stalledSyncMs, straceRefusal } from "../../faults/degradations.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
@@ -86,20 +86,20 @@ const serverArgs = [
 ];
 
 export async function runDay(options: DayOptions): Promise<DayReport> {
-  const victims = await Victims.start(options.first, { count: 3, extraArgs: [], ground: loopback });
+  const cluster = await ProcessCluster.start(options.first, { count: 3 });
   try {
     const program = options.kubernetes.paths["kube-apiserver"];
-    const server = await KubeApiServer.start(program, victims.endpoints, { args: serverArgs });
+    const server = await KubeApiServer.start(program, cluster.endpoints, { args: serverArgs });
     let report: Omit<DayReport, "revision">;
     try {
-      report = await new Day(victims, server, await server.writeKubeconfig(), options).run();
+      report = await new Day(cluster, server, await server.writeKubeconfig(), options).run();
     } finally {
       // It compacts the store, which would change the hashes.
       await server.stop();
     }
-    return { ...report, revision: await agree(victims) };
+    return { ...report, revision: await agree(cluster) };
   } finally {
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
@@ -111,7 +111,7 @@ class Day {
   private readonly upgradedMembers = new Set<number>();
 
   constructor(
-    private readonly victims: Victims,
+    private readonly cluster: ProcessCluster,
     private readonly server: KubeApiServer,
     kubeconfig: string,
     private readonly options: DayOptions,
@@ -134,7 +134,7 @@ class Day {
       const leads = controllers.figures();
       const lossesInStall = await this.stallLeader();
       await Promise.all([controllers.stop(), kwok.stop()]);
-      await using store = this.victims.connect();
+      await using store = this.cluster.connect();
       checkOutcome(await within(patienceMs, "the last events", fleet.outcome(store)));
       const counts = { rolls: fleet.rolled, changes, relists: fleet.relists, kwokReminders: kwok.reminders };
       return { ...cost, leads, lossesInStall, ...counts };
@@ -146,7 +146,7 @@ class Day {
 
   /** Returns the number of acknowledged changes of ConfigMaps. Throws if one is lost. */
   private async rollWithFaults(): Promise<number> {
-    const { victims, fleet } = this;
+    const { cluster, fleet } = this;
     const maps = await ConfigMaps.start(this.server, 1);
     let isOver = false;
     const rolling = fleet.rollWhile(() => !isOver);
@@ -158,8 +158,8 @@ class Day {
         const at = await this.takeDown(fault);
         await this.wait("changes without a member", maps.write(`fault-${step}`, changesWhileDown), at);
         await this.wait("renewals without a member", this.controllers.renewed(), at);
-        victims.restart(at);
-        await victims.healthy(at);
+        cluster.restart(at);
+        await cluster.healthy(at);
         await progress();
       }
       isOver = true;
@@ -175,7 +175,7 @@ class Day {
 
   /** Returns how often controllers gave up their lead meanwhile. */
   private async stallLeader(): Promise<number | undefined> {
-    const { victims, controllers } = this;
+    const { cluster, controllers } = this;
     const refusal = straceRefusal();
     if (refusal !== undefined) {
       this.log(`no disk stalls: ${refusal}`);
@@ -184,9 +184,9 @@ class Day {
     const losses = (): number =>
       Object.values(controllers.figures()).reduce((sum, one) => sum + one.losses, 0);
     const before = losses();
-    const leader = await victims.leader();
-    this.log(`the disk of ${victims.member(leader).name} stalls, the leader`);
-    const heal = await delaySyncs(victims, leader, stalledSyncMs);
+    const leader = await cluster.leader();
+    this.log(`the disk of ${cluster.plan(leader).name} stalls, the leader`);
+    const heal = await delaySyncs(cluster, leader, stalledSyncMs);
     try {
       await this.wait("the end of the stall", delay(stallMs));
     } finally {
@@ -198,17 +198,17 @@ class Day {
 
   /** Returns the member, which has ended. */
   private async takeDown({ kind, role }: Fault): Promise<number> {
-    const { victims, upgradedMembers } = this;
-    const leader = await victims.leader();
+    const { cluster, upgradedMembers } = this;
+    const leader = await cluster.leader();
     const preferred =
-      role === "leader" ? [leader, ...victims.others(leader)] : [...victims.others(leader), leader];
+      role === "leader" ? [leader, ...cluster.others(leader)] : [...cluster.others(leader), leader];
     const at = preferred.find((member) => kind !== "upgraded" || !upgradedMembers.has(member))!;
-    this.log(`${victims.member(at).name} is ${kind}, ${at === leader ? "the leader" : "a follower"}`);
-    if (kind === "killed") await victims.kill(at);
-    else await victims.stop(at);
+    this.log(`${cluster.plan(at).name} is ${kind}, ${at === leader ? "the leader" : "a follower"}`);
+    if (kind === "killed") await cluster.kill(at);
+    else await cluster.stop(at);
     if (kind === "upgraded") {
       upgradedMembers.add(at);
-      victims.replaceBinary(at, this.options.upgraded);
+      cluster.replaceBinary(at, this.options.upgraded);
     }
     return at;
   }
@@ -225,19 +225,19 @@ class Day {
   }
 
   private async totals(): Promise<{ readonly requests: number; readonly cpuMs: number }> {
-    const { victims } = this;
+    const { cluster } = this;
     const { body } = await this.server.insist("GET", "/metrics");
     const counts = [...String(body).matchAll(/^etcd_request_duration_seconds_count\{.*\} (\S+)$/gm)];
     return {
       requests: counts.reduce((sum, [, count]) => sum + Number(count), 0),
-      cpuMs: victims.endpoints.reduce((sum, _, at) => sum + 1_000 * cpuSeconds(victims.process(at).pid), 0),
+      cpuMs: cluster.endpoints.reduce((sum, _, at) => sum + 1_000 * cpuSeconds(cluster.process(at).pid), 0),
     };
   }
 
   /** Rejects at once if a program or a watch fails meanwhile, or if a member other than `down` has ended. */
   private async wait(what: string, done: Promise<void>, down?: number): Promise<void> {
-    const { victims, controllers, kwok, fleet } = this;
-    const members = victims.endpoints.flatMap((_, at) => (at === down ? [] : [victims.process(at)]));
+    const { cluster, controllers, kwok, fleet } = this;
+    const members = cluster.endpoints.flatMap((_, at) => (at === down ? [] : [cluster.process(at)]));
     const deaths = members.map(async ({ exited, stderr }) => {
       await exited;
       throw new Error(`a member has ended:\n${stderr.tail(20)}`);

@@ -4,9 +4,9 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { type SeenSpan, TraceCollector } from "../../../test/support/network/trace-collector.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { verifyHashes, verifyRevision } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
 
@@ -39,11 +39,11 @@ export async function runKubernetes(
 ): Promise<KubernetesReport> {
   const collector = await TraceCollector.start();
   const extraArgs = ["--enable-distributed-tracing", `--distributed-tracing-address=${collector.address}`];
-  const victims = await Victims.start(binary, { count: 3, extraArgs, ground: loopback });
+  const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
   let server: KubeApiServer | undefined;
   let maps: ConfigMaps | undefined;
   try {
-    server = await KubeApiServer.start(program, victims.endpoints, {
+    server = await KubeApiServer.start(program, cluster.endpoints, {
       args: [`--event-ttl=${eventSeconds}s`, "--etcd-compaction-interval=20s"],
       collector: collector.address,
     });
@@ -52,13 +52,13 @@ export async function runKubernetes(
     log(`a request and its way through a member: ${(await untilTraced(collector)).join(" > ")}`);
     maps = await ConfigMaps.start(server, clients);
     for (let round = 0; round < rounds; round++) {
-      const leader = await victims.leader();
-      const at = round % 2 === 0 ? leader : victims.others(leader)[0]!;
-      await victims.kill(at);
-      log(`${victims.member(at).name} was killed${at === leader ? ", the leader" : ""}`);
+      const leader = await cluster.leader();
+      const at = round % 2 === 0 ? leader : cluster.others(leader)[0]!;
+      await cluster.kill(at);
+      log(`${cluster.plan(at).name} was killed${at === leader ? ", the leader" : ""}`);
       await maps.write(`round-${round}-without-a-member`, changesBetween);
-      victims.restart(at);
-      await victims.healthy(at);
+      cluster.restart(at);
+      await cluster.healthy(at);
       await maps.write(`round-${round}-with-all`, changesBetween);
     }
     const changes = await maps.check();
@@ -66,11 +66,11 @@ export async function runKubernetes(
     // It compacts the store, which would change the hashes.
     await server.stop();
     server = undefined;
-    return { changes, revision: await agree(victims) };
+    return { changes, revision: await agree(cluster) };
   } finally {
     maps?.stop();
     await server?.stop();
-    await victims.destroy();
+    await cluster.destroy();
     await collector.close();
   }
 }
@@ -115,9 +115,9 @@ async function untilGone(server: KubeApiServer, path: string): Promise<void> {
 }
 
 /** Returns the revision at which all members have the same data. */
-export async function agree(victims: Victims): Promise<number> {
-  await using client = victims.connect();
+export async function agree(cluster: ProcessCluster): Promise<number> {
+  await using client = cluster.connect();
   const revision = await verifyRevision(client, 0);
-  await verifyHashes(client, victims.endpoints, revision);
+  await verifyHashes(client, cluster.endpoints, revision);
   return revision;
 }

@@ -4,10 +4,10 @@
  * seen. After each, the compactor of the API server must compact again.
  */
 import type { QuorateClient } from "../../../src/client/index.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
 import { Etcd3Writer } from "../../clients/etcd3-writer.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { caughtUp, switchOver } from "../standby/standby.js";
 import { KubeApiServer } from "./api-server.js";
 import { ConfigMaps } from "./config-maps.js";
@@ -37,7 +37,7 @@ export interface TwoSitesReport {
 }
 
 interface Site {
-  readonly members: Victims;
+  readonly members: ProcessCluster;
   readonly client: QuorateClient;
 }
 
@@ -54,10 +54,9 @@ export async function runTwoSites(binary: ServerBinary, options: TwoSitesOptions
       ...(primary ? [`--standby-of=${primary.members.urls.join()}`] : []),
     ];
     // Either site may be the standby when it starts again.
-    const members = await Victims.start(binary, {
+    const members = await ProcessCluster.start(binary, {
       count: options.members,
       extraArgs,
-      ground: loopback,
       isStandby: true,
     });
     const client = members.connect();

@@ -3,9 +3,14 @@
  * lead, and leaders are killed, paused and cut off. Then it goes back to etcd in the same way.
  */
 import { connect, type QuorateClient } from "../../../src/client/index.js";
-import { clientEndpoint, type MemberPlan } from "../../../test/support/processes/cluster.js";
+import {
+  type ClusterPlan,
+  clientEndpoint,
+  type MemberPlan,
+} from "../../../test/support/processes/cluster.js";
 import { corruptionCheckFlags, shortLogFlags } from "../../../test/support/processes/etcd-flags.js";
-import { idOf, lead, MixedCluster } from "../../../test/support/processes/mixed-cluster.js";
+import { addLearner, idOf, lead, startMixed } from "../../../test/support/processes/mixed-cluster.js";
+import type { Environment, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { EtcdRelease } from "../../../test/support/tools/go-tools.js";
 import { within } from "../../../test/support/within.js";
@@ -53,12 +58,19 @@ export async function runMixed(ours: ServerBinary, options: MixedOptions): Promi
   const quorate = { binary: ours, flags: flagsOf("3.7") };
   const comers = [quorate, quorate, quorate, ...(andBack ? [etcd, etcd, etcd] : [])];
   let links: Links | undefined;
-  const relays = async ({ members, running }: MixedCluster): Promise<Links> => {
-    links = await Links.openShared(members, (member) => running.get(member)?.process.pid);
-    return links;
+  const relays = async ({ members }: ClusterPlan): Promise<Environment> => {
+    // The relays ask for processes only during a cut, when the cluster has started.
+    links = await Links.openShared(members, (member) => cluster.running.get(member)?.process.pid);
+    return { remove: async () => links?.close() };
   };
-  const ground = options.faults.includes("cut") ? { relays } : {};
-  const cluster = await MixedCluster.found(etcd.binary, size, size + comers.length, etcd.flags, ground);
+  const network = options.faults.includes("cut") ? { behindRelays: true, environment: relays } : {};
+  const cluster: ProcessCluster = await startMixed(
+    etcd.binary,
+    size,
+    size + comers.length,
+    etcd.flags,
+    network,
+  );
   const run = new MixedRun(cluster, links, etcd, options);
   try {
     await run.fill();
@@ -79,13 +91,13 @@ class MixedRun {
   private members: readonly MemberPlan[];
 
   constructor(
-    private readonly cluster: MixedCluster,
+    private readonly cluster: ProcessCluster,
     /** There if `faults` have cuts. */
     private readonly links: Links | undefined,
     initialKind: Kind,
     private readonly options: MixedOptions,
   ) {
-    this.members = cluster.members.slice(0, size);
+    this.members = cluster.plans.slice(0, size);
     this.kinds = new Map(this.members.map((member) => [member, initialKind]));
   }
 
@@ -106,7 +118,7 @@ class MixedRun {
   async replaceOldest(kind: Kind): Promise<void> {
     const { report, options, cluster } = this;
     const [leaver, ...staying] = this.members as [MemberPlan, ...MemberPlan[]];
-    const comer = cluster.members[size + report.replaced]!;
+    const comer = cluster.plans[size + report.replaced]!;
     this.kinds.set(comer, kind);
     const load = await UpgradeLoad.begin(staying.map(clientEndpoint));
     try {
@@ -127,7 +139,7 @@ class MixedRun {
   private async join(comer: MemberPlan, at: MemberPlan, load: UpgradeLoad): Promise<void> {
     const { binary, flags } = this.kinds.get(comer)!;
     await using client = connectTo([at]);
-    const joined = await accepted(() => this.cluster.join(binary, comer, at, flags));
+    const joined = await accepted(() => addLearner(this.cluster, binary, comer, at, flags));
     await load.progress(this.options.writesBetween);
     const { members } = await client.cluster.memberList();
     const { ID } = members.find(({ isLearner }) => isLearner)!;
@@ -181,8 +193,8 @@ class MixedRun {
         process.signal("SIGSTOP");
         return () => process.signal("SIGCONT");
       case "cut": {
-        const one = this.cluster.members.indexOf(member);
-        const others = [...this.cluster.members.keys()].filter((at) => at !== one);
+        const one = this.cluster.plans.indexOf(member);
+        const others = [...this.cluster.plans.keys()].filter((at) => at !== one);
         return this.links!.cut(
           others.flatMap((other): readonly Route[] => [
             [one, other],
@@ -195,7 +207,7 @@ class MixedRun {
 
   private restart(member: MemberPlan): void {
     const { binary, flags } = this.kinds.get(member)!;
-    this.cluster.start(binary, member, this.members, ["--initial-cluster-state=existing", ...flags]);
+    this.cluster.startMember(binary, member, this.members, ["--initial-cluster-state=existing", ...flags]);
   }
 
   private async lead(member: MemberPlan): Promise<void> {

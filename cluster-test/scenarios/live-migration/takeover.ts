@@ -5,14 +5,16 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import type { QuorateClient } from "../../../src/client/index.js";
+import type { Access } from "../../../test/support/clients/access.js";
+import { accessTo } from "../../../test/support/clients/access.js";
 import { run } from "../../../test/support/fakes/fake-host.js";
 import { advertisedPeerUrl, clientUrl, type MemberPlan } from "../../../test/support/processes/cluster.js";
-import { accessTo, eventually, MixedCluster } from "../../../test/support/processes/mixed-cluster.js";
+import { eventually, startMixed } from "../../../test/support/processes/mixed-cluster.js";
 import { addUsers, app, root, signedTokens } from "../../../test/support/processes/mixed-users.js";
+import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../../test/support/temp-dir.js";
 import { verifySameState } from "../../checkers/same-state.js";
-import type { Access } from "../../cluster/access.js";
 import { type LoadReport, OwnClientLoad } from "../../workloads/steady-load.js";
 
 export interface TakeoverOptions {
@@ -76,9 +78,11 @@ export async function runTakeover(
   const tokens = guards === "jwt" ? await signedTokens(directory.path) : "--auth-token=simple";
   const flags = [quotaFlag, ...(guards === undefined ? [] : ["--peer-cert-allowed-cn=server", tokens])];
   const withTls = guards !== undefined;
-  const cluster = await MixedCluster.found(etcd, size, (1 + route.length) * size, flags, { withTls });
+  const cluster = await startMixed(etcd, size, (1 + route.length) * size, flags, {
+    tls: withTls ? "mutual" : undefined,
+  });
   const [admin, user] = withTls ? [root, app] : [];
-  const group = (number: number) => cluster.members.slice(number * size, (number + 1) * size);
+  const group = (number: number) => cluster.plans.slice(number * size, (number + 1) * size);
   const targets: Readonly<Record<Program, Target>> = {
     quorate: { program: "quorate server", binary: ours, flags: [] },
     etcd: { program: "etcd", binary: etcd, flags: ["--back"] },
@@ -175,15 +179,15 @@ export async function runStayingTakeover(
   ours: ServerBinary,
   { etcd, log }: Pick<TakeoverOptions, "etcd" | "log">,
 ): Promise<void> {
-  const cluster = await MixedCluster.found(etcd, size, size);
+  const cluster = await startMixed(etcd, size, size);
   try {
-    const client = cluster.clientOf(cluster.members[0]!);
+    const client = cluster.clientOf(cluster.plans[0]!);
     for (let round = 0; round < 2; round++) {
       for (let key = 0; key < 100; key++) await client.kv.put(`key/${key}`, `${round}`);
       const { header } = await client.kv.delete("key/0");
       await client.kv.compact(header!.revision, { physical: true });
     }
-    const comers = cluster.members.map((member, at) => ({
+    const comers = cluster.plans.map((member, at) => ({
       ...member,
       name: `q${at + 1}`,
       dataDir: `${member.dataDir}-new`,
@@ -194,8 +198,8 @@ export async function runStayingTakeover(
       lines.push(line);
       log(line);
     };
-    await take(cluster, [cluster.members, comers], to, { log: noted });
-    for (const { name } of cluster.members)
+    await take(cluster, [cluster.plans, comers], to, { log: noted });
+    for (const { name } of cluster.plans)
       if (!lines.some((line) => line.startsWith(`Comparing the data of ${name} and `)))
         throw new Error(`${name} left before its data was compared`);
     const { kv } = cluster.clientOf(comers[0]!);
@@ -233,7 +237,7 @@ interface Target {
 }
 
 async function take(
-  cluster: MixedCluster,
+  cluster: ProcessCluster,
   [old, comers]: readonly [readonly MemberPlan[], readonly MemberPlan[]],
   { program, binary, flags, memberFlags }: Target & { readonly memberFlags: readonly string[] },
   { log, isInterrupted = false }: Pick<TakeoverOptions, "log" | "isInterrupted">,
@@ -249,7 +253,7 @@ async function take(
     const members = [...old, ...comers].filter((member) => listed.includes(member.name));
     const start = (): void => {
       const args = ["--initial-cluster-state", "existing", ...memberFlags];
-      const { process } = cluster.start(binary, comer, members, args);
+      const { process } = cluster.startMember(binary, comer, members, args);
       // As a service manager does: on a busy machine, the others can answer too late for its start.
       void process.exited.then(({ code }) => {
         if (code === 0 || code === null) return;

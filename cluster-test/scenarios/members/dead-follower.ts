@@ -4,9 +4,9 @@
  */
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { verifyCluster } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { Writers } from "../../workloads/writers.js";
 
 export interface DeadFollowerOptions {
@@ -38,37 +38,37 @@ export async function runDeadFollower(
   options: DeadFollowerOptions,
 ): Promise<DeadFollowerReport> {
   const { rounds, measureMs } = options;
-  const victims = await Victims.start(binary, { count: 3, extraArgs: [], ground: loopback });
+  const cluster = await ProcessCluster.start(binary, { count: 3 });
   let writers: Writers | undefined;
   try {
-    const leader = await victims.leader();
-    const [dead, alive] = victims.others(leader);
+    const leader = await cluster.leader();
+    const [dead, alive] = cluster.others(leader);
     // All writers use the leader, so that they need not reconnect when the follower is killed.
-    writers = new Writers({ endpoints: [victims.endpoint(leader)] }, { count: 32, valueBytes: 256 });
+    writers = new Writers({ endpoints: [cluster.endpoint(leader)] }, { count: 32, valueBytes: 256 });
     await writers.acknowledge(warmUpPuts);
     const allUp: number[] = [];
     const oneDead: number[] = [];
     let memoryBefore = 0;
     for (let round = 1; round <= rounds; round++) {
       allUp.push(await putsPerSecond(writers, measureMs));
-      await victims.kill(dead!);
+      await cluster.kill(dead!);
       oneDead.push(await putsPerSecond(writers, measureMs));
-      const memory = await residentMib(victims.process(alive!).pid);
+      const memory = await residentMib(cluster.process(alive!).pid);
       if (round === 1) memoryBefore = memory;
       options.log(`round ${round}: ${allUp.at(-1)} puts/s, one dead ${oneDead.at(-1)} puts/s, ${memory} MiB`);
-      victims.restart(dead!);
-      await victims.healthy(dead!);
+      cluster.restart(dead!);
+      await cluster.healthy(dead!);
     }
-    const growthMib = (await residentMib(victims.process(alive!).pid)) - memoryBefore;
+    const growthMib = (await residentMib(cluster.process(alive!).pid)) - memoryBefore;
     await writers.stop();
-    await verifyCluster(victims, writers, 0);
+    await verifyCluster(cluster, writers, 0);
     const ratio = middle(oneDead) / middle(allUp);
     const report = {
       putsPerSecondAllUp: middle(allUp),
       putsPerSecondOneDead: middle(oneDead),
       ratio,
       growthMib,
-      writesBackMs: await writesBackMs(victims),
+      writesBackMs: await writesBackMs(cluster),
     };
     if (ratio < options.throughputRatioMin)
       throw new Error(`a dead follower costs throughput: ${JSON.stringify(report)}`);
@@ -78,24 +78,24 @@ export async function runDeadFollower(
     return report;
   } finally {
     await writers?.stop();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
 /** The time from the death of the leader to the next acknowledged put. */
-async function writesBackMs(victims: Victims): Promise<number> {
-  const writers = new Writers(victims.access, { count: 8, valueBytes: 256 });
+async function writesBackMs(cluster: ProcessCluster): Promise<number> {
+  const writers = new Writers(cluster.access, { count: 8, valueBytes: 256 });
   try {
     await writers.acknowledge(putsBeforeDeath);
-    const leader = await victims.leader();
-    await victims.kill(leader);
+    const leader = await cluster.leader();
+    await cluster.kill(leader);
     const killedMs = performance.now();
     await writers.acknowledge(1);
     const backMs = Math.round(performance.now() - killedMs);
-    victims.restart(leader);
-    await victims.healthy(leader);
+    cluster.restart(leader);
+    await cluster.healthy(leader);
     await writers.stop();
-    await verifyCluster(victims, writers, 0);
+    await verifyCluster(cluster, writers, 0);
     return backMs;
   } finally {
     await writers.stop();

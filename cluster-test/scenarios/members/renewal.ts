@@ -2,9 +2,10 @@
  * The certificates of all members and clients, their authority and the key of the tokens are replaced while nothing else is wrong.
  * No client may notice: no call fails, no put is applied twice, no watch loses an event and no lease ends.
  */
+
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { type CleanRestartOptions, restartCleanly } from "../../cluster/clean-restart.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { type LoadReport, OwnClientLoad, type OwnLoadOptions } from "../../workloads/steady-load.js";
 import { Users } from "../../workloads/users.js";
 
@@ -21,24 +22,28 @@ export async function runRenewal(binary: ServerBinary, options: RenewalOptions):
   const users = await Users.prepare("signed");
   try {
     const { args: extraArgs } = users;
-    const victims = await Victims.start(binary, { count: 3, withTls: true, extraArgs, ground: loopback });
+    const cluster = await ProcessCluster.start(binary, { count: 3, tls: "renewable", extraArgs });
     try {
-      await users.add(victims, ["own"]);
-      return await renewUnderLoad(victims, users, options);
+      await users.add(cluster, ["own"]);
+      return await renewUnderLoad(cluster, users, options);
     } finally {
-      await victims.destroy();
+      await cluster.destroy();
     }
   } finally {
     await users.remove();
   }
 }
 
-async function renewUnderLoad(victims: Victims, users: Users, options: RenewalOptions): Promise<LoadReport> {
-  const load = new OwnClientLoad(users.accessOf("own", victims.access), options);
+async function renewUnderLoad(
+  cluster: ProcessCluster,
+  users: Users,
+  options: RenewalOptions,
+): Promise<LoadReport> {
+  const load = new OwnClientLoad(users.accessOf("own", cluster.access), options);
   try {
     for (let round = 1; round <= options.rounds; round++) {
       options.log(`round ${round}`);
-      await renewAll(victims, users, options);
+      await renewAll(cluster, users, options);
     }
   } catch (error) {
     await load.end().catch(() => {});
@@ -51,8 +56,8 @@ async function renewUnderLoad(victims: Victims, users: Users, options: RenewalOp
   return report;
 }
 
-async function renewAll(victims: Victims, users: Users, options: RenewalOptions): Promise<void> {
-  const certificates = victims.certificates!;
+async function renewAll(cluster: ProcessCluster, users: Users, options: RenewalOptions): Promise<void> {
+  const certificates = cluster.certificates!;
   for (const member of certificates.members) await certificates.renew(member);
   await certificates.verify();
   options.log("all members have new certificates");
@@ -61,5 +66,5 @@ async function renewAll(victims: Victims, users: Users, options: RenewalOptions)
   options.log("the old authority is trusted no longer");
   // All connections begin again, with the new certificates, and each member signs with the new key.
   await users.exchangeKey();
-  for (const at of victims.endpoints.keys()) await restartCleanly(victims, at, options);
+  for (const at of cluster.endpoints.keys()) await restartCleanly(cluster, at, options);
 }

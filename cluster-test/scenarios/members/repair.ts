@@ -7,10 +7,10 @@ import { rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { runToEnd } from "../../../test/support/processes/child-process.js";
 import { loseRevision } from "../../../test/support/processes/lose-revision.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import { repositoryRoot, type ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { within } from "../../../test/support/within.js";
 import { verifyCluster } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { Writers } from "../../workloads/writers.js";
 
 export const ailments = ["wrong data", "damaged files", "empty disk"] as const;
@@ -36,113 +36,112 @@ const repairMsMax = 120_000;
 const snapshotCount = "200";
 
 export async function runRepairs(binary: ServerBinary, options: RepairOptions): Promise<RepairReport> {
-  const victims = await Victims.start(binary, {
+  const cluster = await ProcessCluster.start(binary, {
     count: options.members,
     extraArgs: [
       "--corrupt-check-time=1s",
       `--snapshot-count=${snapshotCount}`,
       "--snapshot-catchup-entries=100",
     ],
-    ground: loopback,
   });
-  const writers = new Writers(victims.access, { count: 4, valueBytes: options.valueBytes });
+  const writers = new Writers(cluster.access, { count: 4, valueBytes: options.valueBytes });
   try {
     let revision = 0;
     for (const [round, ailment] of options.ailments.entries()) {
       await writers.acknowledge(options.putsBetween);
-      const at = round % victims.count;
+      const at = round % cluster.count;
       const startedMs = performance.now();
-      await new Patient(victims, writers, at).heal(ailment);
+      await new Patient(cluster, writers, at).heal(ailment);
       await writers.acknowledge(options.putsBetween);
-      revision = await verifyCluster(victims, writers, revision);
+      revision = await verifyCluster(cluster, writers, revision);
       const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
       options.log(
-        `${victims.member(at).name}, ${ailment}: rebuilt and checked in ${seconds} s, revision ${revision}`,
+        `${cluster.plan(at).name}, ${ailment}: rebuilt and checked in ${seconds} s, revision ${revision}`,
       );
     }
     await writers.stop();
-    revision = await verifyCluster(victims, writers, revision);
+    revision = await verifyCluster(cluster, writers, revision);
     return { acknowledged: writers.acknowledged.length, revision };
   } finally {
     await writers.stop();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
 class Patient {
   constructor(
-    private readonly victims: Victims,
+    private readonly cluster: ProcessCluster,
     private readonly writers: Writers,
     private readonly at: number,
   ) {}
 
   async heal(ailment: Ailment): Promise<void> {
-    const { victims, at } = this;
-    const others = victims.others(at).map((other) => victims.endpoint(other));
+    const { cluster, at } = this;
+    const others = cluster.others(at).map((other) => cluster.endpoint(other));
     const id = await this.id();
     let command = `member repair ${id}`;
     switch (ailment) {
       case "wrong data": {
         // A member that has missed much gets a snapshot, and with it the right data.
         this.writers.pause();
-        await victims.stop(at);
-        await loseRevision(victims.member(at), this.writers.acknowledged[10]!.revision);
-        victims.restart(at);
-        await victims.healthy(at);
+        await cluster.stop(at);
+        await loseRevision(cluster.plan(at), this.writers.acknowledged[10]!.revision);
+        cluster.restart(at);
+        await cluster.healthy(at);
         this.writers.resume();
         const advice = await this.advice((line) => line.includes("alarm CORRUPT: "));
         command = commandIn(advice);
         // The member itself takes the command, although that removes it. Its process comes back by itself.
-        await this.run(command, [victims.endpoint(at)]);
+        await this.run(command, [cluster.endpoint(at)]);
         break;
       }
       case "damaged files": {
-        await victims.kill(at);
-        await truncate(join(victims.member(at).dataDir, "member", "store", "active"), 3);
-        victims.restart(at);
+        await cluster.kill(at);
+        await truncate(join(cluster.plan(at).dataDir, "member", "store", "active"), 3);
+        cluster.restart(at);
         const advice = await this.advice((line) => line.includes('"fatal"'));
-        await victims.died(at, noticeMsMax);
+        await cluster.died(at, noticeMsMax);
         command = commandIn(advice);
-        victims.forgiveErrors(at);
+        cluster.forgiveErrors(at);
         const repaired = this.run(command, others);
         await this.isAdded(id);
-        victims.restart(at);
+        cluster.restart(at);
         await repaired;
         break;
       }
       case "empty disk": {
-        await victims.kill(at);
-        await rm(victims.member(at).dataDir, { recursive: true });
+        await cluster.kill(at);
+        await rm(cluster.plan(at).dataDir, { recursive: true });
         const repaired = this.run(command, others);
         await this.isAdded(id);
-        victims.restart(at);
+        cluster.restart(at);
         await repaired;
         break;
       }
     }
     if (!command.endsWith(id)) throw new Error(`the log of ${id} names another member: ${command}`);
     if ((await this.id()) === id) throw new Error(`${id} came back under its old id`);
-    victims.forgiveErrors(at);
+    cluster.forgiveErrors(at);
   }
 
   private async id(): Promise<string> {
-    await using client = this.victims.connect();
+    await using client = this.cluster.connect();
     const { members } = await client.cluster.memberList();
-    const { name } = this.victims.member(this.at);
+    const { name } = this.cluster.plan(this.at);
     return members.find((member) => member.name === name)!.ID.toString(16);
   }
 
   /** Resolves when the cluster no longer has the member `id`, so that its process can be started. */
   private async isAdded(id: string): Promise<void> {
-    const others = this.victims.others(this.at);
-    await using client = this.victims.connectTo(others[0]!);
+    const others = this.cluster.others(this.at);
+    await using client = this.cluster.connectTo(others[0]!);
     const deadline = Date.now() + noticeMsMax;
     while ((await client.cluster.memberList()).members.some(({ ID }) => ID.toString(16) === id))
       if (Date.now() > deadline) throw new Error(`${id} was not removed`);
   }
 
   private async advice(isAdvice: (line: string) => boolean): Promise<string> {
-    const { stderr } = this.victims.process(this.at);
+    const { stderr } = this.cluster.process(this.at);
     try {
       return await within(noticeMsMax, "the advice in the log", stderr.waitFor("the advice", isAdvice));
     } catch (error) {

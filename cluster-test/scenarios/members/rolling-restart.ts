@@ -3,10 +3,10 @@
  * no call fails, no put is applied twice, no watch loses an event and no lease ends.
  */
 import type { QuorateClient } from "../../../src/client/index.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { verifyHashes, verifyRevision } from "../../checkers/verify.js";
 import { type CleanRestartOptions, restartCleanly } from "../../cluster/clean-restart.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { type LoadReport, loadKey, type SteadyLoad } from "../../workloads/steady-load.js";
 
 export interface RollingRestartOptions extends CleanRestartOptions {
@@ -27,25 +27,25 @@ export async function runRollingRestart(
   binary: ServerBinary,
   options: RollingRestartOptions,
 ): Promise<RollingRestartReport> {
-  const victims = await Victims.start(binary, { count: 3, extraArgs: [], ground: loopback });
+  const cluster = await ProcessCluster.start(binary, { count: 3 });
   const exitMs: number[] = [];
   const clients: Record<string, LoadReport> = {};
   try {
-    const loads = await options.loads(victims.endpoints);
+    const loads = await options.loads(cluster.endpoints);
     // All of them end, also after a failure: a client in a process of its own would go on for ever.
     const endLoads = () => Promise.all(loads.map((load) => load.end()));
     try {
       for (let round = 0; round < options.rounds; round++) {
-        const leader = await victims.leader();
-        for (const at of [leader, ...victims.others(leader)])
-          exitMs.push(await restartCleanly(victims, at, options));
+        const leader = await cluster.leader();
+        for (const at of [leader, ...cluster.others(leader)])
+          exitMs.push(await restartCleanly(cluster, at, options));
       }
     } catch (error) {
       await endLoads().catch(() => {});
       throw error;
     }
     const reports = await endLoads();
-    await using client = victims.connect();
+    await using client = cluster.connect();
     for (const [at, load] of loads.entries()) {
       const report = reports[at]!;
       checkReport(load, report, options);
@@ -53,12 +53,12 @@ export async function runRollingRestart(
       clients[load.prefix] = report;
     }
     const revision = await verifyRevision(client, 0);
-    await verifyHashes(client, victims.endpoints, revision);
-    const errors = victims.errorLines();
+    await verifyHashes(client, cluster.endpoints, revision);
+    const errors = cluster.errorLines();
     if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
     return { exitMs, clients };
   } finally {
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 

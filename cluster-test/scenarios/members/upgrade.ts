@@ -4,9 +4,9 @@
  * snapshots.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { verifyHashes } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { verifyEqualRoles } from "../../workloads/equal-roles.js";
 import { SeededData } from "../../workloads/seeded-data.js";
 import { type LoadCounts, UpgradeLoad } from "../../workloads/upgrade-load.js";
@@ -45,22 +45,21 @@ const cutLogsArgs = ["--snapshot-count", "100", "--snapshot-catchup-entries", "1
 const forgottenAfterMs = 3_000;
 
 export async function runUpgrade(binary: ServerBinary, options: UpgradeOptions): Promise<UpgradeReport> {
-  const victims = await Victims.start(options.old, {
+  const cluster = await ProcessCluster.start(options.old, {
     count: 3,
     extraArgs: options.cutLogs ? cutLogsArgs : [],
-    ground: loopback,
   });
   try {
-    const data = await SeededData.write(victims);
-    const load = await UpgradeLoad.begin(victims.endpoints);
+    const data = await SeededData.write(cluster);
+    const load = await UpgradeLoad.begin(cluster.endpoints);
     try {
-      const run = new UpgradeRun(binary, victims, data, load, options);
+      const run = new UpgradeRun(binary, cluster, data, load, options);
       return await run.run();
     } finally {
       await load.abandon();
     }
   } finally {
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
@@ -70,16 +69,16 @@ class UpgradeRun {
 
   constructor(
     private readonly binary: ServerBinary,
-    private readonly victims: Victims,
+    private readonly cluster: ProcessCluster,
     private readonly data: SeededData,
     private readonly load: UpgradeLoad,
     private readonly options: UpgradeOptions,
   ) {}
 
   async run(): Promise<UpgradeReport> {
-    const { victims, load, options } = this;
-    const leader = await victims.leader();
-    const [one, other] = victims.others(leader) as [number, number];
+    const { cluster, load, options } = this;
+    const leader = await cluster.leader();
+    const [one, other] = cluster.others(leader) as [number, number];
     const order = options.leader === "first" ? [leader, one, other] : [one, other, leader];
     await load.progress(options.writesBetween);
     options.log(`before the upgrade, longest call ${load.takeLongestCallMs()} ms`);
@@ -88,10 +87,10 @@ class UpgradeRun {
     await this.restart(order[1]!, this.binary);
     await this.restart(order[2]!, this.binary);
     await load.progress(options.writesBetween);
-    await verifyEqualRoles(victims);
+    await verifyEqualRoles(cluster);
     const counts = await load.finish();
     const revision = await this.restartAll();
-    const errors = victims.errorLines();
+    const errors = cluster.errorLines();
     if (errors.length > 0) throw new Error(`a member logged an error: ${errors[0]}`);
     return {
       revision,
@@ -103,32 +102,32 @@ class UpgradeRun {
 
   /** Runs one new and two old members. The new one leads if the leader is upgraded first, otherwise an old one. */
   private async mixed(upgraded: number, old: number): Promise<void> {
-    const { victims, load, options } = this;
-    if (options.leader === "first") await victims.makeLeader(upgraded);
+    const { cluster, load, options } = this;
+    if (options.leader === "first") await cluster.makeLeader(upgraded);
     await load.progress(options.writesBetween);
-    await verifyEqualRoles(victims);
-    await this.data.compact(victims);
+    await verifyEqualRoles(cluster);
+    await this.data.compact(cluster);
     // The old member then needs a snapshot from the new leader.
     if (options.leader === "first" && options.cutLogs) await this.restart(old, options.old);
   }
 
   /** Stops member `at`, waits for `writesBetween` writes, and starts it with `binary`. */
   private async restart(at: number, binary: ServerBinary): Promise<void> {
-    const { victims, load, options } = this;
-    const { name } = victims.member(at);
+    const { cluster, load, options } = this;
+    const { name } = cluster.plan(at);
     load.takeLongestCallMs();
-    const { code, signal } = await victims.stop(at);
+    const { code, signal } = await cluster.stop(at);
     if (signal !== "SIGTERM") throw new Error(`${name} ended by ${signal ?? `code ${code}`}`);
     if (options.cutLogs) await delay(forgottenAfterMs);
     await load.progress(options.writesBetween);
-    victims.replaceBinary(at, binary);
-    victims.restart(at);
-    await victims.healthy(at);
+    cluster.replaceBinary(at, binary);
+    cluster.restart(at);
+    await cluster.healthy(at);
     if (options.cutLogs) {
-      await victims.logged(at, "applied snapshot");
+      await cluster.logged(at, "applied snapshot");
       this.images++;
     }
-    await this.data.verify(victims, at);
+    await this.data.verify(cluster, at);
     const longestMs = load.takeLongestCallMs();
     this.longestCallMs.push(longestMs);
     options.log(
@@ -141,18 +140,18 @@ class UpgradeRun {
 
   /** Stops all members and starts them again. Returns the store's revision. */
   private async restartAll(): Promise<number> {
-    const { victims } = this;
-    await using client = victims.connect();
+    const { cluster } = this;
+    await using client = cluster.connect();
     const { header } = await client.kv.get("any", { countOnly: true });
     const revision = Number(header!.revision);
-    const before = await verifyHashes(client, victims.endpoints, revision);
-    const members = victims.endpoints.map((_, index) => index);
-    await Promise.all(members.map((member) => victims.stop(member)));
-    for (const member of members) victims.restart(member);
-    await victims.allHealthy();
-    const after = await verifyHashes(client, victims.endpoints, revision);
+    const before = await verifyHashes(client, cluster.endpoints, revision);
+    const members = cluster.endpoints.map((_, index) => index);
+    await Promise.all(members.map((member) => cluster.stop(member)));
+    for (const member of members) cluster.restart(member);
+    await cluster.allHealthy();
+    const after = await verifyHashes(client, cluster.endpoints, revision);
     if (after !== before) throw new Error(`the hash at revision ${revision} was ${before} and is ${after}`);
-    for (const member of members) await this.data.verify(victims, member);
+    for (const member of members) await this.data.verify(cluster, member);
     return revision;
   }
 }

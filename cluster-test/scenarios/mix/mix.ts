@@ -2,13 +2,13 @@
 
 import { writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import type { Access } from "../../../test/support/clients/access.js";
+import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { Availability, windowOf } from "../../checkers/availability.js";
 import { verifyCluster } from "../../checkers/verify.js";
-import type { Access } from "../../cluster/access.js";
-import { MixGround } from "../../cluster/ground.js";
+import { FaultEnvironment } from "../../cluster/fault-environment.js";
 import { argsToFollow, StandbyFailure, StandbySite } from "../../cluster/standby-site.js";
-import { type VictimOptions, Victims } from "../../cluster/victims.js";
 import { routesOf } from "../../faults/degradations.js";
 import type { Field } from "../../faults/kinds/kind.js";
 import { Restores } from "../../faults/kinds/restores.js";
@@ -94,7 +94,7 @@ async function runWith(
     ...["--snapshot-count", "300", "--snapshot-catchup-entries", "50"],
     ...["--max-request-bytes", String(requestBytesMax), ...(users?.args ?? [])],
   ];
-  const both = { binary, users, withTls: setting.tls === true };
+  const both = { binary, users, tls: setting.tls === true ? ("renewable" as const) : undefined };
   const isSelfManaged = setting.selfManaged === true;
   await using field = await startField(options.old ?? binary, {
     ...both,
@@ -103,28 +103,29 @@ async function runWith(
     isSelfManaged,
     extraArgs: [...extraArgs, ...(isSelfManaged ? selfManagedArgs(options.plan) : [])],
   });
-  const { victims, ground } = field;
-  if (ground.disks === undefined) options.log("no disk will be full: this system cannot mount small ones");
-  if (ground.faultyDisks === undefined)
+  const { cluster, environment } = field;
+  if (environment.disks === undefined)
+    options.log("no disk will be full: this system cannot mount small ones");
+  if (environment.faultyDisks === undefined)
     options.log("no write will fail, and a power failure takes no data: that needs Linux and cc");
   if (linkDelayMs !== undefined) {
-    const routes = victims.endpoints.flatMap((_, at) => routesOf(victims, at));
-    ground.links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
+    const routes = cluster.endpoints.flatMap((_, at) => routesOf(cluster, at));
+    environment.links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
   }
-  await users?.add(victims, workloadUsers);
+  await users?.add(cluster, workloadUsers);
   // Where releases differ, the standby is upgraded first.
   await using second =
     standby &&
     (await startField(binary, {
       ...both,
       clockRates: [standby.clockRate],
-      extraArgs: [...extraArgs, ...argsToFollow(victims)],
+      extraArgs: [...extraArgs, ...argsToFollow(cluster)],
       isStandby: true,
       isSelfManaged: false,
     }));
-  const { auth } = victims.access;
-  if (auth !== undefined) second?.victims.logInAs(auth);
-  const run = new MixRun(field, second && new StandbySite(standby, second, victims), options);
+  const { auth } = cluster.access;
+  if (auth !== undefined) second?.cluster.logInAs(auth);
+  const run = new MixRun(field, second && new StandbySite(standby, second, cluster), options);
   try {
     return await run.run();
   } catch (error) {
@@ -141,7 +142,7 @@ function selfManagedArgs({ setting, clockRates }: MixPlan): readonly string[] {
 
 interface FieldOptions
   extends Pick<Field, "binary" | "users" | "isSelfManaged">,
-    Pick<VictimOptions, "extraArgs" | "other" | "withTls" | "isStandby"> {
+    Pick<ClusterOptions, "extraArgs" | "other" | "tls" | "isStandby"> {
   readonly clockRates: readonly number[];
 }
 
@@ -150,28 +151,28 @@ async function startField(
   first: ServerBinary,
   { binary, users, isSelfManaged, clockRates, ...options }: FieldOptions,
 ): Promise<Field & AsyncDisposable> {
-  let ground: MixGround | undefined;
-  let running: Victims | undefined;
-  const victims = await Victims.start(first, {
+  let environment: FaultEnvironment | undefined;
+  let running: ProcessCluster | undefined;
+  const cluster = await ProcessCluster.start(first, {
     ...options,
     count: clockRates.length,
     behindRelays: true,
-    ground: async (cluster) => {
+    environment: async (plan) => {
       const pidOf = (at: number) => running?.process(at).pid;
-      ground = await MixGround.build(cluster, { clockRates, pidOf: options.other && pidOf });
-      return ground;
+      environment = await FaultEnvironment.build(plan, { clockRates, pidOf: options.other && pidOf });
+      return environment;
     },
   });
-  running = victims;
+  running = cluster;
   const records = { restores: new Restores(), compactions: { before: 0 }, keptDown: new Set<number>() };
   return {
-    victims,
-    ground: ground!,
+    cluster,
+    environment: environment!,
     users,
     binary,
     isSelfManaged,
     ...records,
-    [Symbol.asyncDispose]: () => victims.destroy(),
+    [Symbol.asyncDispose]: () => cluster.destroy(),
   };
 }
 
@@ -179,7 +180,7 @@ class MixRun {
   private readonly startedMs = performance.now();
   private readonly boutsBegunMs: number[] = [];
   private readonly writers: Writers;
-  private readonly victims: Victims;
+  private readonly cluster: ProcessCluster;
   private readonly nemesis: Nemesis;
   private readonly history: HistoryFile;
   private workloads: Workloads | undefined;
@@ -189,7 +190,7 @@ class MixRun {
     private readonly standby: StandbySite | undefined,
     private readonly options: MixOptions,
   ) {
-    this.victims = field.victims;
+    this.cluster = field.cluster;
     this.nemesis = new Nemesis(field);
     const { title, reportPath } = options;
     this.history = new HistoryFile(historyPathOf(reportPath), { title, startedMs: this.startedMs });
@@ -198,7 +199,7 @@ class MixRun {
   }
 
   async run(): Promise<MixReport> {
-    await using client = this.victims.connect();
+    await using client = this.cluster.connect();
     const { compactions } = this.field;
     const { history, standby } = this;
     const prefixes = workloadUsers.filter((name) => name !== "availability").map((name) => `${name}/`);
@@ -210,7 +211,7 @@ class MixRun {
     try {
       await this.bouts(availability);
       await this.stop();
-      revision = await verifyCluster(this.victims, this.writers, 0);
+      revision = await verifyCluster(this.cluster, this.writers, 0);
     } catch (error) {
       failure = error;
       await this.stopAfterFailure();
@@ -228,7 +229,7 @@ class MixRun {
       cluster: describeCluster(this.options.plan),
       minutes: Math.round((endedMs - (this.boutsBegunMs[0] ?? endedMs)) / 6_000) / 10,
       faults: this.spans.length,
-      lostDisks: this.field.ground.lostDisks,
+      lostDisks: this.field.environment.lostDisks,
       revision,
       restores: this.field.restores.operations.length,
       judgedRequests: availability.timeline.total,
@@ -252,10 +253,10 @@ class MixRun {
   }
 
   private accessOf(user: string): Access {
-    const { victims, users } = this.field;
+    const { cluster, users } = this.field;
     // Its reads are compared with the keys of all workloads.
-    if (user === "standby") return victims.access;
-    return users?.accessOf(user, victims.access) ?? victims.access;
+    if (user === "standby") return cluster.access;
+    return users?.accessOf(user, cluster.access) ?? cluster.access;
   }
 
   private async bouts(availability: Availability): Promise<void> {

@@ -2,10 +2,10 @@
 
 import { patienceMs, within } from "../../../test/support/within.js";
 import type { Client, StreamRequest } from "./client.js";
-import { retried } from "./cluster.js";
 import { ttlSeconds } from "./disturbances.js";
 import type { Outcome, Subject } from "./judge.js";
 import { StreamRecord } from "./stream-record.js";
+import { retried } from "./testbed.js";
 
 const loginError = /invalid auth token|user name is empty|permission denied|unauthenticated/i;
 

@@ -1,5 +1,5 @@
 /** The client libraries under one interface. Each retries, resumes and logs in again as it does for its users, and no more. */
-import type { Access } from "../../cluster/access.js";
+import type { Access } from "../../../test/support/clients/access.js";
 
 /** Long enough for an election, so that a call which waits for a short fault succeeds. */
 export const callTimeoutMs = 5_000;

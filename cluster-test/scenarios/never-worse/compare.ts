@@ -2,20 +2,20 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import type { Library } from "./client.js";
-import {
-  type Cluster,
-  delayLinks,
-  type Login,
-  restoreRoles,
-  type Server,
-  startCluster,
-  user,
-} from "./cluster.js";
 import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
 import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
 import { clientPrograms, libraryIn } from "./libraries.js";
 import { describeDifference } from "./report.js";
+import {
+  delayLinks,
+  type Login,
+  restoreRoles,
+  type Server,
+  startTestbed,
+  type Testbed,
+  user,
+} from "./testbed.js";
 import { Workload } from "./workload.js";
 
 export interface Comparison {
@@ -52,14 +52,14 @@ export async function* compare(
     "no mitigation": { binary, args: [...args, "--degraded-mitigation=false"] },
     etcd: { binary: etcd, args },
   };
-  const clusters = new Map<Contender, Cluster>();
+  const testbeds = new Map<Contender, Testbed>();
   let runs = 0;
   const measure = async (name: Contender, disturbance: Disturbance): Promise<Outcomes> => {
-    const cluster = clusters.get(name) ?? (await startCluster(servers[name], login));
-    clusters.set(name, cluster);
+    const testbed = testbeds.get(name) ?? (await startTestbed(servers[name], login));
+    testbeds.set(name, testbed);
     const limitMs = name === "quorate" ? settleMs : controlSettleMs;
     for (let attempt = 1; ; attempt++) {
-      const run = await runOnce(cluster, disturbance, { prefix: `${user}/${++runs}/`, limitMs, linkDelayMs });
+      const run = await runOnce(testbed, disturbance, { prefix: `${user}/${++runs}/`, limitMs, linkDelayMs });
       if (!(run instanceof Error)) return run;
       const message = `the clients of ${name} did not start: ${run.message}`;
       if (attempt === attemptsMax) throw new Error(message, { cause: run });
@@ -81,7 +81,7 @@ export async function* compare(
       yield { ...verdict, disturbance };
     }
   } finally {
-    await Promise.all([...clusters.values()].map((cluster) => cluster[Symbol.asyncDispose]()));
+    await Promise.all([...testbeds.values()].map((testbed) => testbed[Symbol.asyncDispose]()));
   }
 }
 
@@ -95,7 +95,7 @@ interface RunOptions {
 
 /** Each run has new clients and a new nginx, so that it inherits no loss. Returns the error if the clients did not start. */
 async function runOnce(
-  cluster: Cluster,
+  testbed: Testbed,
   disturbance: Disturbance,
   { prefix, limitMs, linkDelayMs }: RunOptions,
 ): Promise<Outcomes | Error> {
@@ -107,8 +107,8 @@ async function runOnce(
   );
   const libraries = new Map<string, Library>(programs.map(({ name, program }) => [name, libraryIn(program)]));
   libraries.set("json", (access, signal) => new JsonScript(access, signal));
-  await restoreRoles(cluster);
-  await using workload = await Workload.create(cluster, disturbance, libraries, prefix);
+  await restoreRoles(testbed);
+  await using workload = await Workload.create(testbed, disturbance, libraries, prefix);
   try {
     await workload.connect();
   } catch (error) {
@@ -117,7 +117,7 @@ async function runOnce(
   workload.startCalls();
   if (disturbance.compacts) await workload.compact();
   // Only now, because at a distance the logins of so many streams take longer than their tokens live.
-  using _ = linkDelayMs > 0 ? delayLinks(cluster, linkDelayMs) : undefined;
+  using _ = linkDelayMs > 0 ? delayLinks(testbed, linkDelayMs) : undefined;
   await delay(linkDelayMs > 0 ? beforeAtDistanceMs : beforeMs);
   await workload.disturb();
   await delay(afterMs);

@@ -13,7 +13,7 @@ export interface Fault {
   readonly kills?: "leader" | "follower";
   /** The leader runs and has its clients, but no quorum. */
   readonly isolatesLeader?: boolean;
-  begin(cluster: RelayedCluster): Promise<Heal> | Heal;
+  begin(relayed: RelayedCluster): Promise<Heal> | Heal;
 }
 
 export interface Disturbance {
@@ -35,20 +35,20 @@ function faultsOf(role: "leader" | "follower"): readonly Fault[] {
   const disk = (name: string, delayMs: number): Fault => ({
     name: `${name}-${role}`,
     needsStrace: true,
-    begin: ({ victims }) => delaySyncs(victims, at, delayMs),
+    begin: ({ cluster }) => delaySyncs(cluster, at, delayMs),
   });
   return [
     {
       name: `cut-off-${role}`,
       isolatesLeader: role === "leader",
-      begin: ({ victims, links }) => links.cut(routesOf(victims, at)),
+      begin: ({ cluster, links }) => links.cut(routesOf(cluster, at)),
     },
     { name: `one-way-from-${role}`, begin: ({ links }) => links.cut([[at, leader + follower - at]]) },
-    { name: `frozen-${role}`, begin: ({ victims }) => freeze(victims, at) },
+    { name: `frozen-${role}`, begin: ({ cluster }) => freeze(cluster, at) },
     {
       name: `killed-${role}`,
       kills: role,
-      begin: ({ victims }) => victims.kill(at).then(() => () => victims.restart(at)),
+      begin: ({ cluster }) => cluster.kill(at).then(() => () => cluster.restart(at)),
     },
     disk("slow-disk", slowSyncMs),
     disk("stalled-disk", stalledSyncMs),
@@ -58,13 +58,13 @@ function faultsOf(role: "leader" | "follower"): readonly Fault[] {
 const faults: readonly Fault[] = [
   {
     name: "cut-link",
-    begin: ({ victims, links }) =>
-      links.cut(routesOf(victims, leader).filter((route) => route.includes(follower))),
+    begin: ({ cluster, links }) =>
+      links.cut(routesOf(cluster, leader).filter((route) => route.includes(follower))),
   },
   {
     name: "lost-quorum",
     isolatesLeader: true,
-    begin: ({ victims, links }) => links.cut([leader, follower].flatMap((at) => routesOf(victims, at))),
+    begin: ({ cluster, links }) => links.cut([leader, follower].flatMap((at) => routesOf(cluster, at))),
   },
   ...faultsOf("follower"),
   ...faultsOf("leader"),

@@ -1,9 +1,9 @@
 /** A script on the JSON API. Its calls and renewals use all endpoints. Its watches and locks stay at the first, as with curl. */
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
+import type { Access } from "../../../test/support/clients/access.js";
 import { jsonLines } from "../../../test/support/clients/http-post.js";
 import { base64, JsonKvClient } from "../../clients/json-client.js";
-import type { Access } from "../../cluster/access.js";
 import { ofOneMember } from "../../workloads/workload.js";
 import { jsonLibrary } from "../degraded/clients.js";
 import { type Call, type Client, callTimeoutMs, type Report, type StreamRequest } from "./client.js";

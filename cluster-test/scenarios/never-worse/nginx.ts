@@ -1,10 +1,10 @@
 /** nginx in front of a cluster, with its default balancing and failure detection. Its clients speak plain text. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { type Access, credentialsOf } from "../../../test/support/clients/access.js";
 import { freePorts } from "../../../test/support/network/ports.js";
 import { TestProcess } from "../../../test/support/processes/child-process.js";
 import { makeTempDir } from "../../../test/support/temp-dir.js";
-import { type Access, credentialsOf } from "../../cluster/access.js";
 
 export type Protocol = "grpc" | "json";
 

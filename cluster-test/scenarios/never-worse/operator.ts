@@ -3,8 +3,8 @@ import { put, type QuorateClient } from "../../../src/client/index.js";
 import { textOf } from "../../workloads/workload.js";
 import type { FinalState } from "./application.js";
 import { callTimeoutMs as timeoutMs } from "./client.js";
-import { type Cluster, retried } from "./cluster.js";
 import { roles } from "./disturbances.js";
+import { retried, type Testbed } from "./testbed.js";
 
 /** Longer than a run. */
 const holderSeconds = 3_600;
@@ -14,10 +14,10 @@ export class Operator implements AsyncDisposable {
   private holder = 0n;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly testbed: Testbed,
     private readonly prefix: string,
   ) {
-    this.client = cluster.victims.connectTo(roles.bystander);
+    this.client = testbed.cluster.connectTo(roles.bystander);
   }
 
   /** Takes the locks and creates the watched keys. Watches that start next would get this write if they started too early. */
@@ -31,7 +31,7 @@ export class Operator implements AsyncDisposable {
       .commit();
     // A watch starts at the revision of its member, which may lag. After a linearizable read it does not.
     const catchUp = async (at: number): Promise<void> => {
-      await using client = this.cluster.victims.connectTo(at);
+      await using client = this.testbed.cluster.connectTo(at);
       await retried(() => client.kv.get(this.prefix, { timeoutMs }));
     };
     await Promise.all([roles.leader, roles.follower].map(catchUp));

@@ -5,11 +5,11 @@ import { etcdOf } from "../../../test/support/tools/go-tools.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
-import { type Login, logins } from "./cluster.js";
 import { type Comparison, compare } from "./compare.js";
 import { type Disturbance, describeDisturbance, drawDisturbance, faultsNamed } from "./disturbances.js";
 import { controls } from "./judge.js";
 import { clientTable, describeDifference, totalsOf } from "./report.js";
+import { type Login, logins } from "./testbed.js";
 
 export type Plan = ReadonlyMap<Login, readonly Disturbance[]>;
 

@@ -1,15 +1,15 @@
 /** The applications of one cluster in one run: each library with one endpoint, with all, and behind nginx. */
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Access } from "../../cluster/access.js";
+import type { Access } from "../../../test/support/clients/access.js";
 import { ofOneMember } from "../../workloads/workload.js";
 import { Application } from "./application.js";
 import type { Library } from "./client.js";
-import { type Cluster, retried } from "./cluster.js";
 import { type Disturbance, roles, ttlSeconds } from "./disturbances.js";
 import type { Outcomes } from "./judge.js";
 import { type Nginx, type Protocol, startNginx } from "./nginx.js";
 import { Operator } from "./operator.js";
+import { retried, type Testbed } from "./testbed.js";
 
 /** Each application makes about so many calls during a fault. More would tell nothing new, and overload a small host. */
 const callsPerFault = 6;
@@ -28,14 +28,14 @@ export class Workload implements AsyncDisposable {
   private timer: NodeJS.Timeout | undefined;
 
   private constructor(
-    private readonly cluster: Cluster,
+    private readonly testbed: Testbed,
     private readonly disturbance: Disturbance,
     private readonly nginx: Nginx,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
   ) {
     setMaxListeners(0, this.ended.signal);
-    this.operator = new Operator(cluster, prefix);
+    this.operator = new Operator(testbed, prefix);
     this.applications = [...libraries].flatMap(([library, open]) =>
       Object.entries(this.routes(library === "json" ? "json" : "grpc")).map(([route, access]) => {
         const isBalanced = route === "nginx" || (route === "all" && ["go", "etcd3"].includes(library));
@@ -51,12 +51,12 @@ export class Workload implements AsyncDisposable {
   }
 
   static async create(
-    cluster: Cluster,
+    testbed: Testbed,
     disturbance: Disturbance,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
   ): Promise<Workload> {
-    return new Workload(cluster, disturbance, await startNginx(cluster.access), libraries, prefix);
+    return new Workload(testbed, disturbance, await startNginx(testbed.access), libraries, prefix);
   }
 
   /** Resolves when all applications have their watches and leases, and wait for their locks. */
@@ -88,7 +88,7 @@ export class Workload implements AsyncDisposable {
   /** Resolves when all members are healthy again, and the locks are released. */
   async disturb(): Promise<void> {
     const { fault, lastsMs, compacts } = this.disturbance;
-    const heal = await fault.begin(this.cluster);
+    const heal = await fault.begin(this.testbed);
     // Without a quorum, this completes after the fault.
     const upkeep = delay(lastsMs / 4).then(async () => {
       await this.operator.releaseLocks();
@@ -102,7 +102,7 @@ export class Workload implements AsyncDisposable {
       for (const application of this.applications) application.checkQueue(keys);
     }
     await heal();
-    await Promise.all([upkeep, this.cluster.victims.allHealthy()]);
+    await Promise.all([upkeep, this.testbed.cluster.allHealthy()]);
   }
 
   /** Stops the calls. A stream that has not caught up `settleMs` after the last write is lost. */
@@ -133,7 +133,7 @@ export class Workload implements AsyncDisposable {
   }
 
   private routes(protocol: Protocol): Readonly<Record<string, Access>> {
-    const access = this.cluster.access[protocol];
+    const access = this.testbed.access[protocol];
     const { leader, follower, bystander } = roles;
     // A client that knows only a killed member would measure how fast a process starts.
     const single = (["leader", "follower"] as const).filter((role) => role !== this.disturbance.fault.kills);

@@ -4,13 +4,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../../test/support/processes/proc.js";
 import { percentile } from "../../../test/support/statistics.js";
 import { delaySyncs, type Heal } from "../../faults/degradations.js";
-import type { Cluster } from "./cluster.js";
 import { PlainConnection } from "./connections.js";
 import type { Figures } from "./figures.js";
 import { Flooder } from "./flooder.js";
 import { LightClient } from "./light-client.js";
 import { deadlineMs, type Load } from "./loads.js";
 import { sendPut } from "./requests.js";
+import type { Testbed } from "./testbed.js";
 
 export interface Flood {
   readonly load: Load;
@@ -31,47 +31,47 @@ const recoveryMsMax = 20_000;
 const distantScale = 5;
 
 /** `isReusable`: the cluster is as it was before. */
-export async function measure(cluster: Cluster, flood: Flood): Promise<Figures & { isReusable: boolean }> {
+export async function measure(testbed: Testbed, flood: Flood): Promise<Figures & { isReusable: boolean }> {
   const { load } = flood;
-  const { victims, limits, setup } = cluster;
-  const requests = await load.kind(cluster.operator, Buffer.alloc(load.valueBytes, "v"));
-  const flooder = new Flooder(load, requests, await connectionsOf(cluster, load));
-  const bystanders = cluster.targets.map((target) => new PlainConnection(target));
+  const { cluster, limits, setup } = testbed;
+  const requests = await load.kind(testbed.operator, Buffer.alloc(load.valueBytes, "v"));
+  const flooder = new Flooder(load, requests, await connectionsOf(testbed, load));
+  const bystanders = testbed.targets.map((target) => new PlainConnection(target));
   const connections = [...flooder.connections, ...bystanders];
   const losses = (): number =>
-    [...connections, ...cluster.hosts.connections].reduce((sum, one) => sum + one.losses, 0);
+    [...connections, ...testbed.hosts.connections].reduce((sum, one) => sum + one.losses, 0);
   const heals: Heal[] = [];
   try {
     for (const connection of connections) await connection.open();
     const scale = setup.linkDelayMs === undefined ? 1 : distantScale;
-    for (const target of cluster.targets) await requests.open?.(target, scale * load.patientCallers);
-    await flooder.patiently(cluster.isWarm ? warmUpMs.later : warmUpMs.first, scale);
+    for (const target of testbed.targets) await requests.open?.(target, scale * load.patientCallers);
+    await flooder.patiently(testbed.isWarm ? warmUpMs.later : warmUpMs.first, scale);
     flooder.errors.clear();
-    cluster.isWarm = true;
+    testbed.isWarm = true;
     if (load.syncDelayMs > 0)
-      for (const at of cluster.targets.keys()) heals.push(await delaySyncs(victims, at, load.syncDelayMs));
-    const [termBefore, lossesBefore] = [await cluster.term(), losses()];
-    cluster.logged = { lines: 0, degraded: 0 };
+      for (const at of testbed.targets.keys()) heals.push(await delaySyncs(cluster, at, load.syncDelayMs));
+    const [termBefore, lossesBefore] = [await testbed.term(), losses()];
+    testbed.logged = { lines: 0, degraded: 0 };
     await limits.set(setup.cpuPercent);
     const patient = await flooder.patiently(capacityMs, scale);
     const capacity = flood.capacity ?? patient.perSecond;
     if (capacity === 0)
       throw new Error(`no patient call succeeded: ${[...flooder.errors.keys()].join("; ")}`);
     const felt = await floodAndRecover(
-      cluster,
+      testbed,
       flooder,
       bystanders,
       flood.times * capacity,
       1_000 * flood.seconds,
     );
     const figures = {
-      ...{ ...felt, ...cluster.logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
-      ...{ leasesLost: cluster.hosts.leasesLost, closedConnections: losses() - lossesBefore },
+      ...{ ...felt, ...testbed.logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
+      ...{ leasesLost: testbed.hosts.leasesLost, closedConnections: losses() - lossesBefore },
     };
     await limits.set(undefined);
-    const elections = (await cluster.term()) - termBefore;
+    const elections = (await testbed.term()) - termBefore;
     const refusedEffects = felt.hasRecovered ? await flooder.checkEffects() : "not checked";
-    const isReusable = felt.hasRecovered && cluster.hosts.leasesLost === 0 && requests.undo !== undefined;
+    const isReusable = felt.hasRecovered && testbed.hosts.leasesLost === 0 && requests.undo !== undefined;
     if (isReusable) await requests.undo?.();
     return { ...figures, elections, refusedEffects, isReusable };
   } finally {
@@ -81,9 +81,9 @@ export async function measure(cluster: Cluster, flood: Flood): Promise<Figures &
   }
 }
 
-async function connectionsOf({ victims, targets }: Cluster, load: Load): Promise<readonly PlainConnection[]> {
-  const leader = await victims.leader();
-  const followers = victims.others(leader);
+async function connectionsOf({ cluster, targets }: Testbed, load: Load): Promise<readonly PlainConnection[]> {
+  const leader = await cluster.leader();
+  const followers = cluster.others(leader);
   const members = { all: [...followers, leader], follower: followers.slice(0, 1), leader: [leader] }[
     load.only ?? "all"
   ];
@@ -94,7 +94,7 @@ async function connectionsOf({ victims, targets }: Cluster, load: Load): Promise
 }
 
 async function floodAndRecover(
-  { hosts, pids, setup }: Cluster,
+  { hosts, pids, setup }: Testbed,
   flooder: Flooder,
   bystanders: readonly PlainConnection[],
   perSecond: number,

@@ -5,12 +5,12 @@ import type { OldRelease } from "../../../test/support/processes/old-release.js"
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
-import { Cluster, type Setup } from "./cluster.js";
 import { cpuLimitRefusal } from "./cpu-limits.js";
 import { type Figures, judge, noisyHost, quietHost, type Targets } from "./figures.js";
 import { type Load, loadsNamed } from "./loads.js";
 import { measure } from "./measure.js";
 import { plot } from "./plot.js";
+import { type Setup, Testbed } from "./testbed.js";
 
 const sweep = "0.5,0.75,1,1.5,2,3,5";
 
@@ -107,10 +107,10 @@ async function* runFloods(
   plan: Plan,
   log: ScenarioContext["log"],
 ): AsyncGenerator<Result> {
-  let cluster: Cluster | undefined;
+  let testbed: Testbed | undefined;
   const run = async (load: Load, times: number, capacity: number | undefined): Promise<Result> => {
-    cluster ??= await Cluster.start(setup);
-    const figures = await measure(cluster, { load, times, capacity, seconds: plan.seconds });
+    testbed ??= await Testbed.start(setup);
+    const figures = await measure(testbed, { load, times, capacity, seconds: plan.seconds });
     const title = `${program}, ${load.name}, ${times} times`;
     const verdicts = judge(figures, load, plan.targets);
     const rows = verdicts.map(({ figure, value, target = "", isMissed }) => [
@@ -121,8 +121,8 @@ async function* runFloods(
     for (const line of alignedLines({ header: [title, "measured", "target"], rows })) log(line);
     for (const [kind, count] of figures.errors) log(`  ${count} errors, ${kind}`);
     if (!figures.isReusable) {
-      await cluster.destroy();
-      cluster = undefined;
+      await testbed.destroy();
+      testbed = undefined;
     }
     const missed = verdicts.filter(({ isMissed }) => isMissed);
     return { load, figures, misses: missed.map(({ figure, value }) => `${title}: ${figure}: ${value}`) };
@@ -143,6 +143,6 @@ async function* runFloods(
     }
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
-    await cluster?.destroy();
+    await testbed?.destroy();
   }
 }

@@ -5,10 +5,10 @@
  */
 import { cp, open, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { parseServerLogLine } from "../../../test/support/processes/server-log.js";
 import { verifyAcknowledged, verifyCluster } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { type Acknowledged, Writers } from "../../workloads/writers.js";
 
 export interface DamageOptions {
@@ -38,45 +38,44 @@ const putsBetween = 60;
 const advice = /member repair|give the --wal-dir|from a copy|from a backup|remove the cause/;
 
 export async function runDamages(binary: ServerBinary, options: DamageOptions): Promise<DamageReport> {
-  const victims = await Victims.start(binary, {
+  const cluster = await ProcessCluster.start(binary, {
     count: 3,
     extraArgs: ["--snapshot-count", "200"],
-    ground: loopback,
   });
-  const writers = new Writers(victims.access, { count: 4, valueBytes: 2_000 });
+  const writers = new Writers(cluster.access, { count: 4, valueBytes: 2_000 });
   let refused = 0;
   try {
     await writers.acknowledge(1_000);
-    const at = victims.others(await victims.leader())[0]!;
-    const directory = join(victims.member(at).dataDir, "member");
-    const sound = `${victims.member(at).dataDir}-sound`;
+    const at = cluster.others(await cluster.leader())[0]!;
+    const directory = join(cluster.plan(at).dataDir, "member");
+    const sound = `${cluster.plan(at).dataDir}-sound`;
     for (let round = 0; round < options.rounds; round++) {
       await writers.acknowledge(putsBetween);
-      await victims.kill(at);
+      await cluster.kill(at);
       await cp(directory, sound, { recursive: true });
       const known = writers.acknowledged.slice();
       const damage = await damageOne(directory, round);
-      const outcome = await startDamaged(victims, { at, known }, damage);
+      const outcome = await startDamaged(cluster, { at, known }, damage);
       options.log(`${damage.kind} ${relative(directory, damage.file)} at ${damage.at}: ${outcome}`);
       if (outcome !== "recovered") {
         refused++;
         await writers.acknowledge(putsBetween);
-        victims.forgiveErrors(at);
+        cluster.forgiveErrors(at);
         await rm(directory, { recursive: true });
         await cp(sound, directory, { recursive: true });
-        victims.restart(at);
-        await victims.healthy(at);
+        cluster.restart(at);
+        await cluster.healthy(at);
       }
       await rm(sound, { recursive: true });
-      await verifyCluster(victims, writers, 0);
+      await verifyCluster(cluster, writers, 0);
     }
     await writers.stop();
-    await verifyCluster(victims, writers, 0);
+    await verifyCluster(cluster, writers, 0);
     const recovered = options.rounds - refused;
     return { refused, recovered, acknowledged: writers.acknowledged.length };
   } finally {
     await writers.stop();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
@@ -129,32 +128,32 @@ async function flipBit(file: string, at: number): Promise<void> {
 
 /** Returns "recovered" or the error of the refused start. Throws if the member did neither properly. */
 async function startDamaged(
-  victims: Victims,
+  cluster: ProcessCluster,
   { at, known }: { readonly at: number; readonly known: readonly Acknowledged[] },
   damage: Damage,
 ): Promise<string> {
-  victims.restart(at);
+  cluster.restart(at);
   const outcome = await Promise.race([
-    victims.died(at, startTimeoutMs),
-    victims.healthy(at).then(
+    cluster.died(at, startTimeoutMs),
+    cluster.healthy(at).then(
       () => "up" as const,
-      () => victims.died(at, startTimeoutMs),
+      () => cluster.died(at, startTimeoutMs),
     ),
   ]);
   if (outcome === "up") {
     // After a successful start, its own data must be right: a serializable read answers from its own disk.
-    await using client = victims.connectTo(at);
+    await using client = cluster.connectTo(at);
     await verifyAcknowledged(client, known);
     return "recovered";
   }
-  const text = victims
+  const text = cluster
     .process(at)
     .stderr.lines.map(parseServerLogLine)
     .find((line) => line?.level === "fatal");
   const reason = String(text?.error);
   const what = `${damage.kind} ${damage.file}`;
   if (outcome.code !== 1) {
-    throw new Error(`${what}: ended by ${JSON.stringify(outcome)}:\n${victims.process(at).stderr.tail(10)}`);
+    throw new Error(`${what}: ended by ${JSON.stringify(outcome)}:\n${cluster.process(at).stderr.tail(10)}`);
   }
   if (!reason.includes("member/") || !advice.test(reason)) {
     throw new Error(`${what}: refused without saying where or what to do: ${reason}`);

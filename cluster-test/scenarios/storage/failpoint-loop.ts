@@ -5,9 +5,9 @@
 
 import type { FailpointName } from "../../../src/base/etcd/failpoint.js";
 import type { QuorateClient } from "../../../src/client/index.js";
+import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { verifyCluster } from "../../checkers/verify.js";
-import { loopback, Victims } from "../../cluster/victims.js";
 import { Writers } from "../../workloads/writers.js";
 
 export interface FailpointLoopOptions {
@@ -84,7 +84,6 @@ const afterSomePassages = "5*off->panic";
 const options = {
   count: 3,
   extraArgs: ["--snapshot-count", "50", "--snapshot-catchup-entries", "5"],
-  ground: loopback,
 };
 
 export async function runFailpointLoop(
@@ -93,69 +92,69 @@ export async function runFailpointLoop(
 ): Promise<FailpointLoopReport> {
   const died: FailpointName[] = [];
   const founding = names.filter((name) => approaches[name] === "founding");
-  const victims = await Victims.launch(binary, options, failpointEnv(founding, "panic"));
-  const writers = new Writers(victims.access, { count: 4, valueBytes: 200 });
+  const cluster = await ProcessCluster.launch(binary, options, failpointEnv(founding, "panic"));
+  const writers = new Writers(cluster.access, { count: 4, valueBytes: 200 });
   let revision = 0;
   try {
-    if (founding.length > 0) await reviveInitialMembers(victims);
+    if (founding.length > 0) await reviveInitialMembers(cluster);
     died.push(...founding);
-    await victims.allHealthy();
+    await cluster.allHealthy();
     for (const name of names) {
       if (founding.includes(name)) continue;
       await writers.acknowledge(putsBetween);
-      await dieAt(victims, writers, name);
+      await dieAt(cluster, writers, name);
       died.push(name);
       await writers.acknowledge(putsBetween);
-      revision = await verifyCluster(victims, writers, revision);
+      revision = await verifyCluster(cluster, writers, revision);
       log(`${name}: revision ${revision}`);
     }
     await writers.stop();
-    revision = await verifyCluster(victims, writers, revision);
+    revision = await verifyCluster(cluster, writers, revision);
     return { acknowledged: writers.acknowledged.length, revision, died };
   } finally {
     await writers.stop();
-    await victims.destroy();
+    await cluster.destroy();
   }
 }
 
 /** All members crash while they add the initial members. The next start must continue from what was written. */
-async function reviveInitialMembers(victims: Victims): Promise<void> {
-  for (let at = 0; at < victims.count; at++) {
-    await victims.died(at, deathTimeoutMs);
-    victims.restart(at);
+async function reviveInitialMembers(cluster: ProcessCluster): Promise<void> {
+  for (let at = 0; at < cluster.count; at++) {
+    await cluster.died(at, deathTimeoutMs);
+    cluster.restart(at);
   }
 }
 
 /** A member crashes at `name` and is restarted. */
-async function dieAt(victims: Victims, writers: Writers, name: FailpointName): Promise<void> {
+async function dieAt(cluster: ProcessCluster, writers: Writers, name: FailpointName): Promise<void> {
   const approach = approaches[name] ?? "load";
-  const at = victims.others(await victims.leader())[0]!;
-  await victims.kill(at);
+  const at = cluster.others(await cluster.leader())[0]!;
+  await cluster.kill(at);
   if (approach === "image") await writers.acknowledge(4 * putsBetween);
   const often = approach === "load" || approach === "leader";
-  victims.restart(at, failpointEnv([name], often ? afterSomePassages : "panic"));
-  const gone = victims.died(at, deathTimeoutMs);
+  cluster.restart(at, failpointEnv([name], often ? afterSomePassages : "panic"));
+  const gone = cluster.died(at, deathTimeoutMs);
   const over = new AbortController();
   // It may crash before its client has sent anything.
-  const brought = bring(victims, { at, approach, over: over.signal }).catch(() => undefined);
+  const brought = bring(cluster, { at, approach, over: over.signal }).catch(() => undefined);
   const exit = await gone.finally(() => over.abort());
   await brought;
   if (exit.signal !== "SIGKILL") throw new Error(`${name} ended the process by ${JSON.stringify(exit)}`);
-  victims.restart(at);
-  await victims.healthy(at);
+  cluster.restart(at);
+  await cluster.healthy(at);
 }
 
 /** Rejects when the member crashes. */
 async function bring(
-  victims: Victims,
+  cluster: ProcessCluster,
   { at, approach, over }: { readonly at: number; readonly approach: Approach; readonly over: AbortSignal },
 ): Promise<void> {
   if (byItself.has(approach)) return;
-  await victims.healthy(at);
+  await cluster.healthy(at);
   if (approach === "leader" || approach === "lease" || approach === "lease of another")
-    await victims.makeLeader(at);
+    await cluster.makeLeader(at);
   if (approach === "leader") return;
-  await using client = victims.connectTo(approach === "lease of another" ? victims.others(at)[0]! : at);
+  await using client = cluster.connectTo(approach === "lease of another" ? cluster.others(at)[0]! : at);
   if (approach === "lease" || approach === "lease of another") {
     await useLease(client, over);
     return;

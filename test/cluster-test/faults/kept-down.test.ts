@@ -12,10 +12,10 @@ test.for(["power-loss", "power-loss-all", "failed-writes", "empty-disk"])(
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
     const seen: string[] = [];
     let running = true;
-    const victims = {
+    const cluster = {
       count: 1,
       endpoints: ["m1"],
-      member: () => ({}),
+      plan: () => ({}),
       process: () => ({ running }),
       kill: async () => {
         running = false;
@@ -30,8 +30,12 @@ test.for(["power-loss", "power-loss-all", "failed-writes", "empty-disk"])(
       await vi.advanceTimersByTimeAsync(60_000);
       seen.push("files changed");
     };
-    const ground = { losePower: changeSlowly, loseData: changeSlowly, faultyDisks: { fail: async () => {} } };
-    const field = { victims, ground, keptDown: new Set() } as unknown as Field;
+    const environment = {
+      losePower: changeSlowly,
+      loseData: changeSlowly,
+      faultyDisks: { fail: async () => {} },
+    };
+    const field = { cluster, environment, keptDown: new Set() } as unknown as Field;
     // A new certificate can end a member, so the nemesis starts it again when the bout is over.
     const faults = [kind, "renew-certificate"].map((one) => ({ kind: one, member: 0, lost: 1 }));
     await new Nemesis(field).bout(faults.map((fault) => ({ fault, startMs: 0, lastsMs: 0 })));

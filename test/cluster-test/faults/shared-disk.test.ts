@@ -3,7 +3,7 @@ import { mkdir, readdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { MixGround } from "../../../cluster-test/cluster/ground.js";
+import { FaultEnvironment } from "../../../cluster-test/cluster/fault-environment.js";
 import { Dice } from "../../support/dice.js";
 import { runToEnd } from "../../support/processes/child-process.js";
 import { type ClusterPlan, type MemberPlan, planCluster } from "../../support/processes/cluster.js";
@@ -13,7 +13,7 @@ import { isLeftOut } from "../../support/vitest/leave-out.js";
 const refusal = await mountRefusal();
 
 let plan: ClusterPlan;
-let ground: MixGround;
+let environment: FaultEnvironment;
 let member: MemberPlan;
 /** The data directory, seen from here. */
 let directory: string;
@@ -21,34 +21,34 @@ let directory: string;
 describe.skipIf(isLeftOut(refusal))(`two faults at a time (${refusal ?? "on a small disk"})`, () => {
   beforeEach(async () => {
     plan = await planCluster(1, { withTls: false, behindRelays: true });
-    ground = await MixGround.build(plan, { clockRates: [1], pidOf: undefined });
+    environment = await FaultEnvironment.build(plan, { clockRates: [1], pidOf: undefined });
     member = plan.members[0]!;
-    directory = ground.disks!.directory(member);
+    directory = environment.disks!.directory(member);
   });
   afterEach(async () => {
-    await ground.remove();
+    await environment.remove();
     await plan.directory.remove();
   });
 
   test("a member loses its data while its disk fills up", async () => {
-    const filled = ground.fillDisk(member);
+    const filled = environment.fillDisk(member);
     while (!(await hasStarted(join(directory, "other")))) await delay(1);
-    await ground.loseData(member);
+    await environment.loseData(member);
     const empty = await filled;
     expect(await readdir(directory)).toEqual([]);
     await empty!();
   });
 
   test("a full disk gets its space back during a power failure", async ({ skip }) => {
-    if (ground.faultyDisks === undefined) skip(isLeftOut("needs cc"));
-    const [command, ...args] = ground.command(member, process.execPath, ["-e", ""]);
+    if (environment.faultyDisks === undefined) skip(isLeftOut("needs cc"));
+    const [command, ...args] = environment.command(member, process.execPath, ["-e", ""]);
     await runToEnd(command!, args);
     await mkdir(join(directory, "member"));
     // It takes a while to look at all of them.
     const names = Array.from({ length: 500 }, (_, at) => `member/${at}`);
     await Promise.all(names.map((name) => writeFile(join(directory, name), "")));
-    const empty = await ground.fillDisk(member);
-    const lost = ground.losePower(member, new Dice(1));
+    const empty = await environment.fillDisk(member);
+    const lost = environment.losePower(member, new Dice(1));
     await delay(10);
     await Promise.all([lost, empty!()]);
     expect(await readdir(directory)).toEqual(["member"]);

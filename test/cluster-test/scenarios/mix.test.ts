@@ -2,7 +2,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { loopback, Victims } from "../../../cluster-test/cluster/victims.js";
 import { otherKinds, stoppingKinds } from "../../../cluster-test/faults/kinds/all.js";
 import type { Fault } from "../../../cluster-test/faults/kinds/kind.js";
 import { describeCluster, describeFault, drawPlan, type MixPlan } from "../../../cluster-test/faults/plan.js";
@@ -13,6 +12,7 @@ import { type BankRead, checkBank } from "../../../cluster-test/workloads/bank.j
 import { checkHolds, type Hold } from "../../../cluster-test/workloads/locks.js";
 import { checkStandbyReads, type StandbyRead } from "../../../cluster-test/workloads/standby-reads.js";
 import { checkUnique, type TakenId } from "../../../cluster-test/workloads/unique-ids.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
@@ -217,16 +217,16 @@ test("a standby that has lost its disk catches up, and takes the place of the cl
 
 /** If this fails, two faults that end together start a member twice, and one of the processes is never ended. */
 test("a member that runs is not started again", async () => {
-  const victims = await Victims.start(requireOurBinary(), { count: 1, extraArgs: [], ground: loopback });
+  const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
   try {
-    const process = victims.process(0);
-    victims.restart(0);
-    expect(victims.process(0)).toBe(process);
-    await victims.kill(0);
-    victims.restart(0);
-    expect(victims.process(0)).not.toBe(process);
+    const process = cluster.process(0);
+    cluster.restart(0);
+    expect(cluster.process(0)).toBe(process);
+    await cluster.kill(0);
+    cluster.restart(0);
+    expect(cluster.process(0)).not.toBe(process);
   } finally {
-    await victims.destroy();
+    await cluster.destroy();
   }
 });
 

@@ -1,6 +1,5 @@
 /** A short form of the scenario `upgrade` of cluster-test/, and data of the releases that define the formats of the disk. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { loopback, Victims } from "../../../cluster-test/cluster/victims.js";
 import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
 import { caughtUp } from "../../../cluster-test/scenarios/standby/standby.js";
 import { connect } from "../../../src/client/index.js";
@@ -21,6 +20,7 @@ import {
   type OldRelease,
   upgradableCommits,
 } from "../../support/processes/old-release.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -74,68 +74,68 @@ const upgradeTests: Tests = {
   "deleted keys whose dead puts are on disk stay deleted in a snapshot for the old release, and after a rollback":
     async (old) => {
       const extraArgs = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
-      const victims = await Victims.start(requireOurBinary(), { count: 3, extraArgs, ground: loopback });
+      const cluster = await ProcessCluster.start(requireOurBinary(), { count: 3, extraArgs });
       const stateOf = async (at: number) => {
-        await victims.healthy(at);
-        await using client = victims.connectTo(at);
+        await cluster.healthy(at);
+        await using client = cluster.connectTo(at);
         return await keysAndHash(client);
       };
       try {
-        await victims.stop(2);
-        await victims.healthy(0);
-        await using client = victims.connectTo(0);
+        await cluster.stop(2);
+        await cluster.healthy(0);
+        await using client = cluster.connectTo(0);
         await leaveDeadSecret(client);
         const isLater = savesSnapshotAfter(Number((await client.maintenance.status()).raftIndex));
-        while (![0, 1].every((at) => victims.process(at).stderr.lines.some(isLater)))
+        while (![0, 1].every((at) => cluster.process(at).stderr.lines.some(isLater)))
           await client.kv.put("later", "");
         // A leader keeps entries for a follower that was active lately. After a start it has none below its snapshot record.
-        await Promise.all([0, 1].map((at) => victims.stop(at)));
-        for (const at of [0, 1]) victims.restart(at);
+        await Promise.all([0, 1].map((at) => cluster.stop(at)));
+        for (const at of [0, 1]) cluster.restart(at);
         const expected = await stateOf(0);
         for (const [at, binary] of [
           [2, old],
           [1, old],
           [1, requireOurBinary()],
         ] as const) {
-          if (at === 1) await victims.stop(at);
-          victims.replaceBinary(at, binary);
-          victims.restart(at);
+          if (at === 1) await cluster.stop(at);
+          cluster.replaceBinary(at, binary);
+          cluster.restart(at);
           expect(await stateOf(at)).toEqual(expected);
-          if (at === 2) await victims.logged(at, "applied snapshot");
+          if (at === 2) await cluster.logged(at, "applied snapshot");
         }
-        expect(victims.errorLines()).toEqual([]);
+        expect(cluster.errorLines()).toEqual([]);
       } finally {
-        await victims.destroy();
+        await cluster.destroy();
       }
     },
   "with TLS, a member that was down during the whole upgrade comes back, leads the others, and is upgraded too":
     async (old) => {
-      const victims = await Victims.start(old, { count: 3, extraArgs: [], ground: loopback, withTls: true });
+      const cluster = await ProcessCluster.start(old, { count: 3, tls: "renewable" });
       const upgrade = async (at: number): Promise<void> => {
-        victims.replaceBinary(at, requireOurBinary());
-        victims.restart(at);
+        cluster.replaceBinary(at, requireOurBinary());
+        cluster.restart(at);
       };
       try {
-        await Promise.all([0, 1, 2].map((at) => victims.stop(at)));
+        await Promise.all([0, 1, 2].map((at) => cluster.stop(at)));
         for (const at of [0, 1]) await upgrade(at);
-        await Promise.all([0, 1].map((at) => victims.healthy(at)));
-        await using upgraded = victims.connectTo(0);
+        await Promise.all([0, 1].map((at) => cluster.healthy(at)));
+        await using upgraded = cluster.connectTo(0);
         await upgraded.kv.put("a", "while it was down");
-        victims.restart(2);
-        await victims.healthy(2);
-        await using late = victims.connectTo(2);
+        cluster.restart(2);
+        await cluster.healthy(2);
+        await using late = cluster.connectTo(2);
         expect((await late.kv.get("a")).kvs[0]?.value.toString()).toBe("while it was down");
-        await victims.makeLeader(2);
-        expect(await victims.leader()).toBe(2);
+        await cluster.makeLeader(2);
+        expect(await cluster.leader()).toBe(2);
         // Only the leader renews leases and changes the members, so this member asks it.
         const { ID: lease } = await upgraded.leases.grant(60);
         expect((await upgraded.leases.keepAliveOnce(lease)).TTL).toBe(60n);
-        await victims.stop(2);
+        await cluster.stop(2);
         await upgrade(2);
-        await victims.allHealthy();
-        expect(victims.errorLines()).toEqual([]);
+        await cluster.allHealthy();
+        expect(cluster.errorLines()).toEqual([]);
       } finally {
-        await victims.destroy();
+        await cluster.destroy();
       }
     },
   "a standby that is upgraded while the store is on its way to it ends with the same store": async (old) => {

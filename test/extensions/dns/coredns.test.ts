@@ -11,7 +11,7 @@ import { connect } from "../../../src/client/index.js";
 import { type Asked, type AskOptions, DnsClient } from "../../support/clients/dns-client.js";
 import { freePorts } from "../../support/network/ports.js";
 import { TestProcess } from "../../support/processes/child-process.js";
-import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { goTool } from "../../support/tools/go-tools.js";
@@ -50,7 +50,7 @@ describe("DNS answers", () => {
     leaveOut([...Object.keys(titles), withLease, "over TCP"], "go is not in PATH");
     return;
   }
-  let cluster: RunningCluster;
+  let cluster: ProcessCluster;
   let directory: TempDir;
   let coredns: TestProcess;
   let ours: DnsClient;
@@ -59,7 +59,7 @@ describe("DNS answers", () => {
   beforeAll(async () => {
     const [ourPort, theirPort] = await freePorts(2);
     const extraArgs = [`--dns-listen=127.0.0.1:${ourPort}`, `--dns-zones=${zones}`];
-    cluster = await startCluster(requireOurBinary(), 1, { extraArgs, withTls: false });
+    cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs });
     const client = connect({ endpoints: cluster.endpoints });
     for (const [key, value] of records) await client.kv.put(key, value);
     const { ID: lease } = await client.leases.grant(leaseSeconds);

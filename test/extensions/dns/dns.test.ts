@@ -6,24 +6,20 @@ import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { freePorts } from "../../support/network/ports.js";
-import {
-  planCluster,
-  type RunningCluster,
-  startCluster,
-  startMember,
-} from "../../support/processes/cluster.js";
+import { planCluster, startMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 const path = "/skydns/local/skydns";
-let cluster: RunningCluster;
+let cluster: ProcessCluster;
 let client: QuorateClient;
 let resolver: Resolver;
 
 beforeAll(async () => {
   const [port] = await freePorts(1);
-  cluster = await startCluster(requireOurBinary(), 1, {
+  cluster = await ProcessCluster.start(requireOurBinary(), {
+    count: 1,
     extraArgs: [`--dns-listen=127.0.0.1:${port}`, "--bcrypt-cost=4"],
-    withTls: false,
   });
   client = connect({ endpoints: cluster.endpoints });
   resolver = new Resolver({ timeout: 5_000, tries: 4 });

@@ -4,13 +4,13 @@ import { expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { Services } from "../../../src/client/recipes/index.js";
 import { freePorts } from "../../support/network/ports.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 test("DNS finds a registered service while it exists", async () => {
   const [port] = await freePorts(1);
   const extraArgs = [`--dns-listen=127.0.0.1:${port}`];
-  const cluster = await startCluster(requireOurBinary(), 1, { extraArgs, withTls: false });
+  const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs });
   const client = connect({ endpoints: cluster.endpoints });
   try {
     const services = new Services(client);

@@ -2,11 +2,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect, GrpcCode, isClientError, type QuorateClient } from "../../../src/client/index.js";
 import { run } from "../../support/fakes/fake-host.js";
-import { type RunningCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { startMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 const binary = requireOurBinary();
-let cluster: RunningCluster;
+let cluster: ProcessCluster;
 const clients: QuorateClient[] = [];
 
 /** The defaults of a few seconds are too short for a log-in on a loaded machine. */
@@ -21,7 +22,7 @@ const limit = (line: string, user: string) =>
   );
 
 beforeAll(async () => {
-  cluster = await startCluster(binary, 3, { extraArgs: ["--bcrypt-cost=4"], withTls: false });
+  cluster = await ProcessCluster.start(binary, { count: 3, extraArgs: ["--bcrypt-cost=4"] });
   const root = connect({ endpoints: [...cluster.endpoints], auth: { user: "root", password: "pw" } });
   for (const name of ["root", "app"]) {
     await root.auth.userAdd(name, { password: "pw" });

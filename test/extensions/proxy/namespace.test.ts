@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "../../support/fakes/fake-host.js";
 import { runToEnd } from "../../support/processes/child-process.js";
-import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { goTestBinary } from "../../support/tools/interop-clients.js";
 import { ask, type RunningProxy, startProxy } from "./start-proxy.js";
 
-let cluster: RunningCluster;
+let cluster: ProcessCluster;
 let proxies: readonly RunningProxy[];
 /** For etcdctl. */
 let atMember: readonly string[];
@@ -15,7 +15,7 @@ let atProxy: readonly string[];
 
 beforeAll(async () => {
   const extraArgs = ["--watch-progress-notify-interval=500ms"];
-  cluster = await startCluster(requireOurBinary(), 1, { extraArgs, withTls: false });
+  cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, extraArgs });
   const flags = [`--endpoints=${cluster.endpoints[0]}`, "--namespace=app/"];
   const register = [...flags, "--resolver-prefix=proxies", "--resolver-ttl=60"];
   proxies = await Promise.all([

@@ -5,7 +5,8 @@ import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { RandomEncodings } from "../../core/apply/unusual-encoding.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { clientEndpoint, type MemberPlan } from "../../support/processes/cluster.js";
-import { MixedCluster, peerHash } from "../../support/processes/mixed-cluster.js";
+import { addLearner, peerHash, promoteLearner, startMixed } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -17,15 +18,15 @@ const title = "etcd 3.6 applies a request as our member does, however its client
 
 if ("missing" in etcd) leaveOut([title], etcd.missing);
 else {
-  let cluster: MixedCluster;
+  let cluster: ProcessCluster;
   afterEach(() => cluster.destroy());
 
   test(title, async () => {
-    cluster = await MixedCluster.found(etcd, 1, 2);
-    const [theirs, ours] = cluster.members as [MemberPlan, MemberPlan];
-    const joined = await cluster.join(requireOurBinary(), ours, theirs);
+    cluster = await startMixed(etcd, 1, 2);
+    const [theirs, ours] = cluster.plans as [MemberPlan, MemberPlan];
+    const joined = await addLearner(cluster, requireOurBinary(), ours, theirs);
     const { kv } = cluster.clientOf(theirs);
-    await cluster.promoteLearner(cluster.clientOf(theirs));
+    await promoteLearner(cluster.clientOf(theirs));
     await joined.healthy();
     for (const key of ["a", "b", "c", "d"]) await kv.put(key, "1");
     const channel = await openChannel(clientEndpoint(ours));

@@ -3,13 +3,14 @@ import { afterEach, expect, test } from "vitest";
 import { get, put } from "../../../src/client/index.js";
 import { advertisedPeerUrl, type MemberPlan } from "../../support/processes/cluster.js";
 import { lateElectionFlags } from "../../support/processes/etcd-flags.js";
-import { eventually, MixedCluster, peerHash } from "../../support/processes/mixed-cluster.js";
+import { eventually, peerHash, prepareMixed, startMixed } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 
 const [older, etcd] = [await etcdOf("3.5"), await etcdOf("3.7")];
-let cluster: MixedCluster;
+let cluster: ProcessCluster;
 const titles = {
   founded: "a new cluster of our members and etcd members works, with equal data",
   voter: "an etcd member that is added with a vote to a lone member of ours gets all data",
@@ -32,26 +33,26 @@ else {
     ["ours", lateElectionFlags, []],
     ["the etcd member", [], lateElectionFlags],
   ])(`${titles.founded}, if %s leads first`, async (_title, theirFlags, ourFlags) => {
-    cluster = await MixedCluster.plan(2);
-    const { members } = cluster;
+    cluster = await prepareMixed(2);
+    const members = cluster.plans;
     const [ours, theirs] = members as [MemberPlan, MemberPlan];
     const running = [
-      cluster.start(requireOurBinary(), ours, members, ourFlags),
-      cluster.start(etcd, theirs, members, theirFlags),
+      cluster.startMember(requireOurBinary(), ours, members, ourFlags),
+      cluster.startMember(etcd, theirs, members, theirFlags),
     ];
     await Promise.all(running.map((member) => member.healthy()));
     await expectEqualData(ours, theirs);
   });
 
   test(titles.voter, async () => {
-    cluster = await MixedCluster.found(requireOurBinary(), 1, 2);
-    const [ours, theirs] = cluster.members as [MemberPlan, MemberPlan];
+    cluster = await startMixed(requireOurBinary(), 1, 2);
+    const [ours, theirs] = cluster.plans as [MemberPlan, MemberPlan];
     const client = cluster.clientOf(ours);
     await client.kv.put("before", "value");
     await client.cluster.memberAdd([advertisedPeerUrl(theirs)]);
     // It is in the log of our member, which cannot commit it alone any more. As with etcd, its caller may not wait so long.
     const asked = client.kv.put("meanwhile", "value").catch(() => {});
-    await cluster.start(etcd, theirs, cluster.members, ["--initial-cluster-state", "existing"]).healthy();
+    await cluster.startMember(etcd, theirs, cluster.plans, ["--initial-cluster-state", "existing"]).healthy();
     await asked;
     for (const key of ["before", "meanwhile"])
       expect((await cluster.clientOf(theirs).kv.get(key)).kvs[0]!.value.toString()).toBe("value");
@@ -59,11 +60,11 @@ else {
   });
 
   test(titles.refused, async () => {
-    cluster = await MixedCluster.plan(3);
-    const { members } = cluster;
+    cluster = await prepareMixed(3);
+    const members = cluster.plans;
     const [ours, theirs] = members as [MemberPlan, MemberPlan];
-    const running = cluster.start(requireOurBinary(), ours, members, lateElectionFlags);
-    await cluster.start(etcd, theirs, members, []).healthy();
+    const running = cluster.startMember(requireOurBinary(), ours, members, lateElectionFlags);
+    await cluster.startMember(etcd, theirs, members, []).healthy();
     await eventually("cluster version", async () =>
       expect((await running.get("/version")).body).toContain('"etcdcluster":"3.0.0"'),
     );
@@ -76,15 +77,17 @@ else {
   });
 
   test(titles.tooOld, async () => {
-    cluster = await MixedCluster.plan(3);
-    const { members } = cluster;
+    cluster = await prepareMixed(3);
+    const members = cluster.plans;
     const [late, ...initialMembers] = members as [MemberPlan, ...MemberPlan[]];
-    const [one] = initialMembers.map((member) => cluster.start(requireOurBinary(), member, members, []));
+    const [one] = initialMembers.map((member) =>
+      cluster.startMember(requireOurBinary(), member, members, []),
+    );
     await eventually("cluster version", async () =>
       expect((await one!.get("/version")).body).toContain('"etcdcluster":"3.7.0"'),
     );
     const named = one!.process.stderr.waitFor("the advice", (line) => line.includes("too old for"));
-    await cluster.start(older, late, members, []).process.exited;
+    await cluster.startMember(older, late, members, []).process.exited;
     expect(await named).toContain("--cluster-version-max=3.5");
   });
 }

@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
-import { eventually, MixedCluster, peerHash } from "../../support/processes/mixed-cluster.js";
+import { addLearner, eventually, peerHash, startMixed } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -15,18 +16,18 @@ describe("a learner that joins an etcd cluster with the flags that etcd itself w
     return;
   }
   const ours = requireOurBinary();
-  let cluster: MixedCluster;
+  let cluster: ProcessCluster;
   let old: MemberPlan;
   let learner: MemberPlan;
   let client: QuorateClient;
 
   beforeAll(async () => {
-    cluster = await MixedCluster.found(etcd, 1, 2);
-    [old, learner] = cluster.members as [MemberPlan, MemberPlan];
+    cluster = await startMixed(etcd, 1, 2);
+    [old, learner] = cluster.plans as [MemberPlan, MemberPlan];
     client = cluster.clientOf(old);
     await write(0);
     await client.kv.compact(8);
-    await cluster.join(ours, learner, old);
+    await addLearner(cluster, ours, learner, old);
   });
   afterAll(() => cluster.destroy());
 
@@ -68,7 +69,7 @@ describe("a learner that joins an etcd cluster with the flags that etcd itself w
   test("follows again after its process was killed", async () => {
     await cluster.running.get(learner)!.process.kill();
     await write(2);
-    cluster.start(ours, learner, [old, learner], ["--initial-cluster-state", "existing"]);
+    cluster.startMember(ours, learner, [old, learner], ["--initial-cluster-state", "existing"]);
     // A member that starts again has lost the hash that the compaction at 15 made, as in etcd.
     await expectEqualHashes(16);
   });

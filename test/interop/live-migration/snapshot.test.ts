@@ -8,7 +8,16 @@ import { run } from "../../support/made-once.js";
 import { patienceMs } from "../../support/patience.js";
 import { advertisedPeerUrl, type MemberPlan, type RunningMember } from "../../support/processes/cluster.js";
 import { lateElectionFlags, shortLogFlags } from "../../support/processes/etcd-flags.js";
-import { eventually, lead, MixedCluster, peerHash } from "../../support/processes/mixed-cluster.js";
+import {
+  addLearner,
+  eventually,
+  lead,
+  peerHash,
+  prepareMixed,
+  promoteLearner,
+  startMixed,
+} from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -26,8 +35,8 @@ async function binaryOf(release: EtcdRelease): Promise<ServerBinary> {
 }
 
 /** Writes to the only member, lets a learner join it, and compares. */
-async function expectEqualLearner(cluster: MixedCluster): Promise<void> {
-  const [old, learner] = cluster.members;
+async function expectEqualLearner(cluster: ProcessCluster): Promise<void> {
+  const [old, learner] = cluster.plans;
   const client = cluster.clientOf(old!);
   const write = async (count: number): Promise<number> => {
     for (let at = 0; at < count; at++) await client.kv.put(`key ${at % 7}`, `value ${at}`);
@@ -39,7 +48,7 @@ async function expectEqualLearner(cluster: MixedCluster): Promise<void> {
     );
   await client.leases.grant(600, { id: 5n });
   await write(300);
-  const running = await cluster.join(requireOurBinary(), learner!, old!);
+  const running = await addLearner(cluster, requireOurBinary(), learner!, old!);
   await appliesSnapshot(running);
   const revision = await write(10);
   await expectEqualHash(revision);
@@ -48,8 +57,8 @@ async function expectEqualLearner(cluster: MixedCluster): Promise<void> {
 }
 
 /** The data of the stopped member are replaced by those that an operator of etcd restores from them. */
-async function restoreAsOperator(cluster: MixedCluster): Promise<void> {
-  const [member] = cluster.members;
+async function restoreAsOperator(cluster: ProcessCluster): Promise<void> {
+  const [member] = cluster.plans;
   const { name, dataDir } = member!;
   await cluster.running.get(member!)!.stop();
   const peer = advertisedPeerUrl(member!);
@@ -98,15 +107,15 @@ async function appliesSnapshot({ process: { stderr } }: RunningMember): Promise<
 async function expectLateStart(
   release: EtcdRelease,
   first: (typeof firstLeaders)[number],
-  cluster: MixedCluster,
+  cluster: ProcessCluster,
 ): Promise<void> {
-  const { members } = cluster;
+  const members = cluster.plans;
   const [theirs, ours, late] = members as [MemberPlan, MemberPlan, MemberPlan];
   const [etcd, flags] = [await binaryOf(release), shortLogFlags(release)];
   const waits = (who: typeof first) => (who === first ? [] : lateElectionFlags);
   const initialMembers = [
-    cluster.start(etcd, theirs, members, [...flags, ...waits("etcd")]),
-    cluster.start(requireOurBinary(), ours, members, [...shortLogFlags("3.7"), ...waits("ours")]),
+    cluster.startMember(etcd, theirs, members, [...flags, ...waits("etcd")]),
+    cluster.startMember(requireOurBinary(), ours, members, [...shortLogFlags("3.7"), ...waits("ours")]),
   ];
   await Promise.all(initialMembers.map((member) => member.healthy()));
   if (first === "etcd")
@@ -116,11 +125,11 @@ async function expectLateStart(
   const client = cluster.clientOf(ours);
   await lead(ours, [client, cluster.clientOf(theirs)]);
   await writeUntilCut(client);
-  const joined = cluster.start(etcd, late, members, flags);
+  const joined = cluster.startMember(etcd, late, members, flags);
   await appliesSnapshot(joined);
   await joined.healthy();
   await joined.stop();
-  const again = cluster.start(etcd, late, members, flags);
+  const again = cluster.startMember(etcd, late, members, flags);
   await again.healthy();
   await eventually("the version of its release", async () =>
     expect((await again.get("/version")).body).toContain(`"etcdcluster":"${release}.0"`),
@@ -130,21 +139,21 @@ async function expectLateStart(
 }
 
 /** One etcd is away while ours leads and the log is cut. */
-async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedCluster): Promise<void> {
-  const [old, away, ours] = cluster.members;
-  const clients = cluster.members.map((member) => cluster.clientOf(member));
+async function expectEqualAfterAbsence(release: EtcdRelease, cluster: ProcessCluster): Promise<void> {
+  const [old, away, ours] = cluster.plans;
+  const clients = cluster.plans.map((member) => cluster.clientOf(member));
   const client = clients[0]!;
   const [etcd, flags] = [await binaryOf(release), shortLogFlags(release)];
   const restart = () =>
-    cluster.start(etcd, away!, cluster.members, ["--initial-cluster-state=existing", ...flags]);
+    cluster.startMember(etcd, away!, cluster.plans, ["--initial-cluster-state=existing", ...flags]);
   const expectEqualHashes = async () => {
     const { header } = await client.kv.put("a", "");
-    const hashes = cluster.members.map((member) => peerHash(member, Number(header!.revision)));
+    const hashes = cluster.plans.map((member) => peerHash(member, Number(header!.revision)));
     const [first, ...others] = await Promise.all(hashes);
     for (const other of others) expect(other).toEqual(first);
   };
-  const joined = await cluster.join(requireOurBinary(), ours!, old!, shortLogFlags("3.7"));
-  await cluster.promoteLearner(client);
+  const joined = await addLearner(cluster, requireOurBinary(), ours!, old!, shortLogFlags("3.7"));
+  await promoteLearner(client);
   await joined.healthy();
   await lead(ours!, clients);
   await cluster.running.get(away!)!.process.kill();
@@ -183,12 +192,12 @@ describe.concurrent("a snapshot from our leader", () => {
   }
   for (const release of absences)
     test(outTitleOf(release), async () => {
-      const cluster = await MixedCluster.found(await binaryOf(release), 2, 3, shortLogFlags(release));
+      const cluster = await startMixed(await binaryOf(release), 2, 3, shortLogFlags(release));
       await expectEqualAfterAbsence(release, cluster).finally(() => cluster.destroy());
     });
   for (const [release, first] of lateStarts)
     test(lateTitleOf(release, first), async () => {
-      const cluster = await MixedCluster.plan(3);
+      const cluster = await prepareMixed(3);
       await expectLateStart(release, first, cluster).finally(() => cluster.destroy());
     });
 });
@@ -200,19 +209,19 @@ describe.concurrent("a snapshot from an etcd leader", () => {
   }
   for (const release of releases) {
     test(titleOf(release), async () => {
-      const cluster = await MixedCluster.found(await binaryOf(release), 1, 2, shortLogFlags(release));
+      const cluster = await startMixed(await binaryOf(release), 1, 2, shortLogFlags(release));
       await expectEqualLearner(cluster).finally(() => cluster.destroy());
     });
   }
 
   test(bumpedTitle, async () => {
     const [etcd, flags] = [await binaryOf("3.7"), shortLogFlags("3.7")];
-    const cluster = await MixedCluster.found(etcd, 1, 2, flags);
+    const cluster = await startMixed(etcd, 1, 2, flags);
     try {
-      const [member] = cluster.members;
+      const [member] = cluster.plans;
       await cluster.clientOf(member!).kv.put("before", "");
       await restoreAsOperator(cluster);
-      await cluster.start(etcd, member!, [member!], flags).healthy();
+      await cluster.startMember(etcd, member!, [member!], flags).healthy();
       await expectEqualLearner(cluster);
     } finally {
       await cluster.destroy();

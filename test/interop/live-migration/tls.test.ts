@@ -2,7 +2,13 @@
 import { expect, test } from "vitest";
 import { type Outcome, run } from "../../support/fakes/fake-host.js";
 import { clientUrl, type MemberPlan } from "../../support/processes/cluster.js";
-import { lead, MixedCluster, tokenFrom } from "../../support/processes/mixed-cluster.js";
+import {
+  addLearner,
+  lead,
+  promoteLearner,
+  startMixed,
+  tokenFrom,
+} from "../../support/processes/mixed-cluster.js";
 import { addUsers, app, root, signedTokens } from "../../support/processes/mixed-users.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
@@ -26,17 +32,17 @@ else
   test(title, async () => {
     const directory = await makeTempDir("tokens");
     const flags = ["--peer-cert-allowed-cn=server", "--bcrypt-cost=4", await signedTokens(directory.path)];
-    const cluster = await MixedCluster.found(etcd, 1, 2, flags, { withTls: true });
+    const cluster = await startMixed(etcd, 1, 2, flags, { tls: "mutual" });
     try {
-      const [old, ours] = cluster.members;
+      const [old, ours] = cluster.plans;
       await addUsers(cluster.clientOf(old!), "app/");
       const admins = [old!, ours!].map((member) => cluster.clientOf(member, root));
       expect((await checkAs(old!)).error).toContain("log in as an administrator with --user");
       expect((await checkAs(old!, "--user=root:secret")).out.toString()).toContain(
         "Nothing blocks a migration",
       );
-      const joined = await cluster.join(requireOurBinary(), ours!, old!, flags, root);
-      await cluster.promoteLearner(admins[0]!);
+      const joined = await addLearner(cluster, requireOurBinary(), ours!, old!, flags, root);
+      await promoteLearner(admins[0]!);
       await joined.healthy();
       for (const leader of [old!, ours!]) {
         await lead(leader, admins);

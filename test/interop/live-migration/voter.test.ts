@@ -3,12 +3,15 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
 import {
+  addLearner,
   eventually,
   lead,
-  MixedCluster,
   peerHash,
+  promoteLearner,
+  startMixed,
   tokenFrom,
 } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -21,17 +24,17 @@ describe("two etcd members and one of ours", () => {
     return;
   }
   const ours = requireOurBinary();
-  let cluster: MixedCluster;
+  let cluster: ProcessCluster;
   let names: readonly MemberPlan[];
   let clients: readonly QuorateClient[];
   const admin = { user: "root", password: "secret" };
 
   beforeAll(async () => {
-    cluster = await MixedCluster.found(etcd, 2, 3);
-    names = cluster.members;
+    cluster = await startMixed(etcd, 2, 3);
+    names = cluster.plans;
     clients = names.map((member) => cluster.clientOf(member));
-    const joined = await cluster.join(ours, names[2]!, names[0]!);
-    await cluster.promoteLearner(clients[0]!);
+    const joined = await addLearner(cluster, ours, names[2]!, names[0]!);
+    await promoteLearner(clients[0]!);
     await joined.healthy();
     await clients[0]!.auth.userAdd(admin.user, admin);
     await clients[0]!.auth.userGrantRole(admin.user, "root");

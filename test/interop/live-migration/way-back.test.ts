@@ -2,7 +2,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import type { MemberPlan } from "../../support/processes/cluster.js";
-import { eventually, MixedCluster, peerHash } from "../../support/processes/mixed-cluster.js";
+import { addLearner, eventually, peerHash, startMixed } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -14,7 +15,7 @@ describe.each(["3.5", "3.7"] as const)(
       leaveOut(["takes over from it"], "go is not in PATH");
       return;
     }
-    let cluster: MixedCluster;
+    let cluster: ProcessCluster;
     let old: MemberPlan;
     let joining: MemberPlan;
     let client: QuorateClient;
@@ -22,8 +23,8 @@ describe.each(["3.5", "3.7"] as const)(
 
     beforeAll(async () => {
       // An etcd member joins no cluster that works at a higher version than its own.
-      cluster = await MixedCluster.found(requireOurBinary(), 1, 2, [`--cluster-version-max=${release}`]);
-      [old, joining] = cluster.members as [MemberPlan, MemberPlan];
+      cluster = await startMixed(requireOurBinary(), 1, 2, [`--cluster-version-max=${release}`]);
+      [old, joining] = cluster.plans as [MemberPlan, MemberPlan];
       client = cluster.clientOf(old);
       // etcd would end on this entry, and raise the time to live of the lease.
       await client.limits.set(limited, { keys: 5 });
@@ -43,7 +44,7 @@ describe.each(["3.5", "3.7"] as const)(
       const waits = process.stderr.waitFor("the reason", (line) => line.includes("an etcd member waits"));
       const etcd = await etcdOf(release);
       if ("missing" in etcd) throw new Error(etcd.missing);
-      await cluster.join(etcd, joining, old);
+      await addLearner(cluster, etcd, joining, old);
       expect(await waits).toContain("usage limits");
     });
 

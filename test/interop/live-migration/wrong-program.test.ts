@@ -3,7 +3,8 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { MemberPlan } from "../../support/processes/cluster.js";
-import { MixedCluster } from "../../support/processes/mixed-cluster.js";
+import { startMixed } from "../../support/processes/mixed-cluster.js";
+import type { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { etcdOf } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -13,7 +14,7 @@ const titles = {
   kept: "an etcd that is started in the data directory of a quorate member ends, and the data stay",
   older: "a member names what etcd has left in a directory without that guard, and has its data without it",
 };
-let cluster: MixedCluster;
+let cluster: ProcessCluster;
 
 if ("missing" in etcd) leaveOut(Object.values(titles), etcd.missing);
 else {
@@ -22,14 +23,14 @@ else {
 
   /** A member that has stopped, with one key. */
   const stopped = async () => {
-    cluster = await MixedCluster.found(ours, 1, 1);
-    const [member] = cluster.members;
+    cluster = await startMixed(ours, 1, 1);
+    const [member] = cluster.plans;
     await cluster.clientOf(member!).kv.put("key", "value");
     await cluster.running.get(member!)!.stop();
     return { member: member!, snap: join(member!.dataDir, "member", "snap") };
   };
   const start = (binary: typeof ours, member: MemberPlan) =>
-    cluster.start(binary, member, cluster.members, []);
+    cluster.startMember(binary, member, cluster.plans, []);
   const keyOf = async (member: MemberPlan) =>
     (await cluster.clientOf(member).kv.get("key")).kvs[0]?.value.toString();
 

@@ -7,13 +7,13 @@ import { text } from "node:stream/consumers";
 import { Etcd3 } from "etcd3";
 import { expect } from "vitest";
 import { openPost } from "../../support/clients/http-post.js";
-import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { describeBinaries } from "./binaries.js";
 
 const rootPassword = "root's password";
 
 /** With the certificate of "alice"; a password comes before that. */
-function connect({ members: [member], tls }: RunningCluster, username?: string): Etcd3 {
+function connect({ members: [member], tls }: ProcessCluster, username?: string): Etcd3 {
   const [rootCertificate, certChain, privateKey] = [tls!.ca, tls!.client.cert, tls!.client.key].map((path) =>
     readFileSync(path),
   );
@@ -41,7 +41,7 @@ describeBinaries([
   {
     title: "the name in a client's certificate is its user, except for JSON callers",
     run: async (binary) => {
-      const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: true });
+      const cluster = await ProcessCluster.start(binary, { count: 1, tls: "mutual" });
       const alice = connect(cluster);
       const root = connect(cluster, "root");
       try {

@@ -1,7 +1,7 @@
 /** Plain HTTP on the client port. Probes, load balancers and scripts depend on the exact responses. */
 import { describe, expect } from "vitest";
 import { type HttpAnswer, httpGet } from "../../support/clients/http-get.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { isAtLeast, type ServerBinary } from "../../support/processes/server-binary.js";
 import { describeBinaries, type ProcessCase } from "./binaries.js";
 
@@ -12,7 +12,7 @@ async function withMember(
   binary: ServerBinary,
   use: (get: (path: string) => Promise<HttpAnswer>) => Promise<void>,
 ): Promise<void> {
-  const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+  const cluster = await ProcessCluster.start(binary, { count: 1 });
   try {
     await use((path) => httpGet(cluster.members[0]!.url(path)));
   } finally {

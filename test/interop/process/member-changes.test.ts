@@ -2,7 +2,7 @@
 import { expect } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { freePorts } from "../../support/network/ports.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { describeBinaries, type ProcessCase } from "./binaries.js";
 
 const tooFewStarted = "re-configuration failed due to not enough started members";
@@ -11,7 +11,7 @@ const cases: readonly ProcessCase[] = [
   {
     title: "a lone member that has just added one refuses the next change, and does not wait for a quorum",
     run: async (binary) => {
-      const cluster = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+      const cluster = await ProcessCluster.start(binary, { count: 1 });
       const client = connect({ endpoints: cluster.endpoints });
       try {
         const [first, second] = (await freePorts(2)).map((port) => [`http://127.0.0.1:${port}`]);

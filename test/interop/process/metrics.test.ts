@@ -16,7 +16,7 @@ import {
 } from "../../../src/gen/etcdserver.js";
 import { httpGet } from "../../support/clients/http-get.js";
 import { RawClient } from "../../support/clients/raw-client.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import type { ServerBinary } from "../../support/processes/server-binary.js";
 import { describeBinaries, type ProcessCase } from "./binaries.js";
 
@@ -61,7 +61,7 @@ function growth(before: string, after: string): (series: string) => number {
 }
 
 async function countsOfWork(binary: ServerBinary): Promise<void> {
-  const cluster = await startCluster(binary, 1, { extraArgs: ["--metrics=extensive"], withTls: false });
+  const cluster = await ProcessCluster.start(binary, { count: 1, extraArgs: ["--metrics=extensive"] });
   try {
     const [member] = cluster.members;
     const scrape = async (): Promise<string> => (await httpGet(member!.url("/metrics"))).body;

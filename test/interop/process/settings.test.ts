@@ -7,13 +7,8 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { PutRequest, PutResponse } from "../../../src/gen/etcdserver.js";
 import { RawClient } from "../../support/clients/raw-client.js";
 import { runToEnd, TestProcess } from "../../support/processes/child-process.js";
-import {
-  clientUrl,
-  type MemberPlan,
-  planCluster,
-  RunningMember,
-  startCluster,
-} from "../../support/processes/cluster.js";
+import { clientUrl, type MemberPlan, planCluster, RunningMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import type { ServerBinary } from "../../support/processes/server-binary.js";
 import { logMessage, parseServerLogLine } from "../../support/processes/server-log.js";
 import { describeBinaries, type ProcessCase } from "./binaries.js";
@@ -81,7 +76,7 @@ const flags: readonly ProcessCase[] = [
     run: async (binary) => {
       const compaction = ["--auto-compaction-mode=revision", "--auto-compaction-retention=1h"];
       const extraArgs = ["--quota-backend-bytes=-1", ...compaction];
-      const cluster = await startCluster(binary, 1, { extraArgs, withTls: false });
+      const cluster = await ProcessCluster.start(binary, { count: 1, extraArgs });
       try {
         const { body } = await cluster.members[0]!.get("/metrics");
         expect(body).toMatch(/^etcd_server_quota_backend_bytes -1$/m);
@@ -95,14 +90,14 @@ const flags: readonly ProcessCase[] = [
     since: [3, 6],
     run: async (binary) => {
       const zeros = ["grpc-keepalive-interval", "grpc-keepalive-timeout", "watch-progress-notify-interval"];
-      const cluster = await startCluster(binary, 1, {
+      const cluster = await ProcessCluster.start(binary, {
+        count: 1,
         extraArgs: [
           ...zeros.map((flag) => `--${flag}=0s`),
           "--max-concurrent-streams=0",
           "--snapshot-count=0",
           "--log-level=INFO",
         ],
-        withTls: false,
       });
       try {
         const client = await RawClient.connect(cluster.endpoints[0]!);
@@ -122,7 +117,7 @@ const sizes: readonly ProcessCase[] = [
     since: [3, 6],
     run: async (binary) => {
       const extraArgs = ["--max-request-bytes=3000000"];
-      const cluster = await startCluster(binary, 3, { extraArgs, withTls: false });
+      const cluster = await ProcessCluster.start(binary, { count: 3, extraArgs });
       try {
         // At least one of them is a follower, which would pass the request on.
         for (const endpoint of cluster.endpoints.slice(0, 2)) {

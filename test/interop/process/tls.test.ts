@@ -19,11 +19,10 @@ import {
   clientUrl,
   memberArgs,
   planCluster,
-  type RunningCluster,
   type RunningMember,
-  startCluster,
   startMember,
 } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { isAtLeast, type ServerBinary } from "../../support/processes/server-binary.js";
 import { parseServerLogLine } from "../../support/processes/server-log.js";
 import { describeBinaries, type ProcessCase } from "./binaries.js";
@@ -34,9 +33,9 @@ const silenceMs = 3_000;
 async function withCluster(
   binary: ServerBinary,
   count: number,
-  use: (cluster: RunningCluster, tls: TlsFiles) => Promise<void>,
+  use: (cluster: ProcessCluster, tls: TlsFiles) => Promise<void>,
 ): Promise<void> {
-  const cluster = await startCluster(binary, count, { extraArgs: [], withTls: true });
+  const cluster = await ProcessCluster.start(binary, { count, tls: "mutual" });
   try {
     await use(cluster, cluster.tls!);
   } finally {

@@ -2,12 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { httpGet } from "../../support/clients/http-get.js";
 import { inParallel, RawClient, until } from "../../support/clients/raw-client.js";
-import {
-  type RunningCluster,
-  type RunningMember,
-  startCluster,
-  startMember,
-} from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { ourBinary } from "../../support/processes/server-binary.js";
 
 const binary = ourBinary();
@@ -17,13 +12,13 @@ const title = (text: string): string => (missing === undefined ? text : `${text}
 /** Between two puts of a load, so that it leaves time to the member and to other tests. */
 const rest = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 10));
 
-function start(count: number): Promise<RunningCluster> {
+function start(count: number): Promise<ProcessCluster> {
   if ("missing" in binary) throw new Error(binary.missing);
-  return startCluster(binary, count, { extraArgs: [], withTls: false });
+  return ProcessCluster.start(binary, { count });
 }
 
 describe.skipIf(missing !== undefined)(title("one member"), () => {
-  let cluster: RunningCluster;
+  let cluster: ProcessCluster;
   let client: RawClient;
 
   beforeAll(async () => {
@@ -149,7 +144,7 @@ describe.skipIf(missing !== undefined)(title("one member"), () => {
 });
 
 describe.skipIf(missing !== undefined)(title("three members"), () => {
-  let cluster: RunningCluster;
+  let cluster: ProcessCluster;
   let clients: RawClient[];
 
   beforeAll(async () => {
@@ -216,17 +211,10 @@ describe.skipIf(missing !== undefined)(title("three members"), () => {
     expect(Number(TTL)).toBeLessThanOrEqual(18);
     expect(await survivors[1]!.keepAlive([90n])).toEqual([20n]);
     const { plan } = cluster.members[killed]!;
-    await restart(cluster.members[killed]!);
+    cluster.restart(killed);
+    await cluster.healthy(killed);
     clients[killed]!.close();
     clients[killed] = await RawClient.connect(`127.0.0.1:${plan.clientPort}`);
     expect((await clients[killed]!.timeToLive(90n)).keys.map(String)).toEqual(["k"]);
   });
-
-  async function restart(member: RunningMember): Promise<void> {
-    if ("missing" in binary) throw new Error(binary.missing);
-    const members = cluster.members.map(({ plan }) => plan);
-    const started = startMember(binary, member.plan, { members, extraArgs: [] });
-    (cluster.members as RunningMember[])[cluster.members.indexOf(member)] = started;
-    await started.healthy();
-  }
 });

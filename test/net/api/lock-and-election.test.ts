@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import * as elections from "../../../src/gen/election.js";
 import * as locks from "../../../src/gen/lock.js";
 import { RawClient, until } from "../../support/clients/raw-client.js";
-import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { ourBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 
@@ -82,12 +82,12 @@ const targets: readonly (readonly [name: string, binary: ServerBinary | undefine
 
 describe.each(targets)("on %s", (name, binary, count) => {
   describe.skipIf(binary === undefined)(binary === undefined ? "skipped: it is not there" : name, () => {
-    let cluster: RunningCluster;
+    let cluster: ProcessCluster;
     let recipes: Recipes[];
     let nextLease = 100n;
 
     beforeAll(async () => {
-      cluster = await startCluster(binary!, count, { extraArgs: [], withTls: false });
+      cluster = await ProcessCluster.start(binary!, { count });
       const clients = await Promise.all(cluster.endpoints.map((endpoint) => RawClient.connect(endpoint)));
       recipes = clients.map((client) => new Recipes(client));
     });

@@ -5,7 +5,7 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import * as pb from "../../../src/gen/etcdserver.js";
 import { LockRequest, LockResponse } from "../../../src/gen/lock.js";
 import { RawClient } from "../../support/clients/raw-client.js";
-import { type RunningCluster, startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { ourBinary } from "../../support/processes/server-binary.js";
 
 const quotaBytes = 64 * 1024;
@@ -17,13 +17,13 @@ const callsMax = 500;
 const noSpace = { message: "etcdserver: mvcc: database space exceeded" };
 
 const binary = ourBinary();
-let cluster: RunningCluster;
+let cluster: ProcessCluster;
 let client: RawClient;
 
 beforeAll(async () => {
   if ("missing" in binary) return;
   const extraArgs = ["--quota-backend-bytes", String(quotaBytes)];
-  cluster = await startCluster(binary, 1, { extraArgs, withTls: false });
+  cluster = await ProcessCluster.start(binary, { count: 1, extraArgs });
   client = await RawClient.connect(cluster.endpoints[0]!);
 });
 afterAll(async () => {

@@ -6,14 +6,15 @@ import { checkWatches, type RecordedWatch } from "../../../cluster-test/checkers
 import { httpGet } from "../../support/clients/http-get.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { facts, RawClient, type WatchSession } from "../../support/clients/watch-session.js";
-import { type RunningCluster, type RunningMember, startCluster } from "../../support/processes/cluster.js";
+import type { RunningMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
 
 /** Entries that the leader keeps when it cuts its log (--snapshot-catchup-entries). */
 const keptEntries = 5;
 
-let cluster: RunningCluster | undefined;
+let cluster: ProcessCluster | undefined;
 const clients: RawClient[] = [];
 
 afterEach(async () => {
@@ -24,7 +25,7 @@ afterEach(async () => {
 
 async function start(count: number, extraArgs: readonly string[]): Promise<readonly RunningMember[]> {
   const binary = requireOurBinary();
-  cluster = await startCluster(binary, count, { extraArgs, withTls: false });
+  cluster = await ProcessCluster.start(binary, { count, extraArgs });
   return cluster.members;
 }
 

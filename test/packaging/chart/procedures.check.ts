@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { etcdBinary, repositoryRoot } from "../../support/processes/server-binary.js";
 import { asRoot, imageOf, plain, Release } from "./rig/release.js";
 
@@ -43,7 +43,7 @@ test("volumes grow, and no pod restarts", async () => {
 async function saveSnapshotOfEtcd(file: string): Promise<void> {
   const binary = etcdBinary();
   if ("missing" in binary) throw new Error(binary.missing);
-  const etcd = await startCluster(binary, 1, { extraArgs: [], withTls: false });
+  const etcd = await ProcessCluster.start(binary, { count: 1 });
   onTestFinished(() => etcd.destroy());
   const etcdctl = ["etcdctl", `--endpoints=${etcd.endpoints[0]}`];
   await release.namespace.run(...etcdctl, "put", "from", "etcd");

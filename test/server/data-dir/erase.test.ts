@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { loopback, Victims } from "../../../cluster-test/cluster/victims.js";
 import { keysAndHash, leaveDeadSecret, secret } from "../../support/dead-secret.js";
 import { run } from "../../support/fakes/fake-host.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
 
@@ -17,19 +17,19 @@ function hasSecret(directory: string): boolean {
 test.each(["running", "stopped"])(
   "a dead value is in no backup, and `defrag` of a %s member erases it",
   async (kind) => {
-    const victims = await Victims.start(requireOurBinary(), { count: 1, extraArgs: [], ground: loopback });
-    onTestFinished(() => victims.destroy());
-    const { dataDir } = victims.member(0);
+    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
+    onTestFinished(() => cluster.destroy());
+    const { dataDir } = cluster.plan(0);
     const store = join(dataDir, "member", "store");
     const restart = async () => {
-      victims.restart(0);
-      await victims.healthy(0);
-      return victims.connectTo(0);
+      cluster.restart(0);
+      await cluster.healthy(0);
+      return cluster.connectTo(0);
     };
-    await using first = victims.connectTo(0);
+    await using first = cluster.connectTo(0);
     await leaveDeadSecret(first);
     const expected = await keysAndHash(first);
-    await victims.kill(0);
+    await cluster.kill(0);
     expect(hasSecret(store)).toBe(true);
 
     await using second = await restart();
@@ -37,7 +37,7 @@ test.each(["running", "stopped"])(
     for await (const { blob } of second.maintenance.snapshot()) backup.push(Buffer.from(blob));
     expect(["key/59", secret].map((text) => Buffer.concat(backup).includes(text))).toEqual([true, false]);
     if (kind === "running") await second.maintenance.defragment();
-    await victims.stop(0);
+    await cluster.stop(0);
     if (kind === "stopped") await run(["defrag", "--data-dir", dataDir], { program: "etcdutl" });
     expect(hasSecret(store)).toBe(false);
 

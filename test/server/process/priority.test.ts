@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { postJson } from "../../support/clients/http-post.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 
 /** The priority of each thread: the 19th field of its `stat` (proc_pid_stat(5)), the 17th after the name. */
@@ -19,7 +19,7 @@ function priorities(pid: number): readonly number[] {
 test.runIf(process.platform === "linux")(
   "all threads of a member have the same priority, also those that hash",
   async () => {
-    const cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [], withTls: false });
+    const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });
     try {
       const [member] = cluster.members;
       await postJson(member!.url("/v3/auth/user/add"), { name: "alice", password: "secret" });

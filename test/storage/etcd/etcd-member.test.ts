@@ -11,7 +11,7 @@ import { receiveEtcdSnapshot } from "../../../src/storage/etcd/receive-etcd-snap
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { positionOf } from "../../../src/storage/etcd/snapshot-position.js";
 import { run } from "../../support/made-once.js";
-import { startCluster } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram } from "../../support/processes/server-binary.js";
 import { deps, openIn, withDirectory } from "../../support/store-fixture.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../support/tools/go-tools.js";
@@ -26,7 +26,7 @@ const titleOf = (release: EtcdRelease): string => `nothing of etcd ${release} is
 async function databaseOf(release: EtcdRelease): Promise<Buffer> {
   const etcd = await etcdOf(release);
   if ("missing" in etcd) throw new Error(etcd.missing);
-  const cluster = await startCluster(etcd, 1, { extraArgs: [], withTls: false });
+  const cluster = await ProcessCluster.start(etcd, { count: 1 });
   try {
     const [member] = cluster.members;
     await using client = connect({ endpoints: cluster.endpoints });

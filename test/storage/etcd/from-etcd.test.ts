@@ -4,7 +4,8 @@ import { describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { run as runProgram } from "../../support/made-once.js";
-import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { etcdBinary, findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -33,7 +34,7 @@ describe("a backup of an etcd cluster", () => {
     test(titleOf(source), async () => {
       const etcd = await find();
       if ("missing" in etcd) throw new Error(etcd.missing);
-      const old = await startCluster(etcd, 1, { extraArgs: [], withTls: false });
+      const old = await ProcessCluster.start(etcd, { count: 1 });
       const target = await planCluster(3);
       const file = join(target.directory.path, "backup.db");
       const client = connect({ endpoints: old.endpoints });

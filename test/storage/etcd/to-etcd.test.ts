@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { run } from "../../support/made-once.js";
-import { clientEndpoint, planCluster, startCluster, startMember } from "../../support/processes/cluster.js";
+import { clientEndpoint, planCluster, startMember } from "../../support/processes/cluster.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
 import { goTool, pinnedEtcdBinary } from "../../support/tools/go-tools.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
@@ -21,7 +22,7 @@ describe("a backup of a quorate cluster", () => {
     const etcd = await pinnedEtcdBinary();
     if ("missing" in etcd) throw new Error(etcd.missing);
     const etcdutl = await goTool("etcdutl");
-    const ours = await startCluster(requireOurBinary(), 1, { extraArgs: [], withTls: false });
+    const ours = await ProcessCluster.start(requireOurBinary(), { count: 1 });
     const target = await planCluster(1);
     const [member] = target.members;
     const here = target.directory.path;

@@ -1,7 +1,7 @@
+/** The plan of a cluster, and the flags and the process of one member. process-cluster.ts runs whole clusters. */
 import { join } from "node:path";
 import { type MemberTlsFiles, type TlsFiles, writeTlsFiles } from "../certificates/certificates.js";
 import { type HttpAnswer, httpGet } from "../clients/http-get.js";
-import { type LateLink, startLateLink } from "../network/late-link.js";
 import { freePorts } from "../network/ports.js";
 import { patienceMs } from "../patience.js";
 import { makeTempDir, type TempDir } from "../temp-dir.js";
@@ -23,7 +23,7 @@ export interface MemberPlan {
   /** Absent: plain TCP. Present: TLS for clients and between members; both must have a certificate. */
   readonly tls?: MemberTlsFiles;
   /** With TLS, clients need no certificate. */
-  readonly anyClient?: true;
+  readonly anyClient?: boolean;
 }
 
 /** Names, ports and directories of the members of a cluster that is not running yet. */
@@ -34,11 +34,18 @@ export interface ClusterPlan {
   readonly directory: TempDir;
 }
 
+interface PlanOptions {
+  readonly withTls: boolean;
+  readonly anyClient?: boolean;
+  readonly behindRelays?: boolean;
+  readonly directory?: TempDir | undefined;
+}
+
 export async function planCluster(
   count: number,
-  options: { readonly withTls: boolean; readonly behindRelays?: boolean } = { withTls: false },
+  options: PlanOptions = { withTls: false },
 ): Promise<ClusterPlan> {
-  const directory = await makeTempDir("cluster");
+  const directory = options.directory ?? (await makeTempDir("cluster"));
   const tls = options.withTls ? await writeTlsFiles(directory.path) : undefined;
   const ports = await freePorts(3 * count);
   const members = Array.from({ length: count }, (_, index) => ({
@@ -48,6 +55,7 @@ export async function planCluster(
     peerPort: ports[3 * index + 1]!,
     advertisedPeerPort: ports[3 * index + (options.behindRelays ? 2 : 1)]!,
     ...(tls === undefined ? {} : { tls }),
+    ...(options.anyClient ? { anyClient: true } : {}),
   }));
   return { members, tls, directory };
 }
@@ -156,57 +164,4 @@ export function startMember(
 ): RunningMember {
   const args = [...memberArgs(binary, member, options.members), ...options.extraArgs];
   return new RunningMember(member, new TestProcess(binary.path, args));
-}
-
-export interface RunningCluster {
-  readonly members: readonly RunningMember[];
-  /** "host:port" of each member's client address. */
-  readonly endpoints: readonly string[];
-  /** Certificates that a client needs; undefined without TLS. */
-  readonly tls: TlsFiles | undefined;
-  /** Kills all members and removes their directories. It does not wait for a clean stop, which these tests do not check. */
-  destroy(): Promise<void>;
-}
-
-export interface ClusterOptions {
-  readonly extraArgs: readonly string[];
-  readonly withTls: boolean;
-  /** Delay of all data between members. Absent: no added delay. */
-  readonly linkDelayMs?: number | undefined;
-}
-
-/** Starts a relay in front of the peer port of each member. */
-export async function startLinks(
-  members: readonly MemberPlan[],
-  delayMs: number,
-): Promise<readonly LateLink[]> {
-  return Promise.all(
-    members.map((member) => startLateLink(member.advertisedPeerPort, member.peerPort, delayMs)),
-  );
-}
-
-/** Starts a new cluster of `count` members and waits until each of them answers linearizable reads. */
-export async function startCluster(
-  binary: ServerBinary,
-  count: number,
-  options: ClusterOptions,
-): Promise<RunningCluster> {
-  const { linkDelayMs } = options;
-  const plan = await planCluster(count, { ...options, behindRelays: linkDelayMs !== undefined });
-  const links = linkDelayMs === undefined ? [] : await startLinks(plan.members, linkDelayMs);
-  const members = plan.members.map((member) =>
-    startMember(binary, member, { members: plan.members, extraArgs: options.extraArgs }),
-  );
-  const destroy = async (): Promise<void> => {
-    await Promise.all(members.map((member) => member.process.kill()));
-    await Promise.all(links.map((link) => link.stop()));
-    await plan.directory.remove();
-  };
-  try {
-    await Promise.all(members.map((member) => member.healthy()));
-  } catch (error) {
-    await destroy();
-    throw error;
-  }
-  return { members, endpoints: members.map((member) => member.endpoint), tls: plan.tls, destroy };
 }

@@ -1,137 +1,67 @@
-/** A cluster of etcd members that our server joins, for tests. */
+/** Steps of a test whose cluster has members of etcd and of ours. */
 import { setTimeout as pause } from "node:timers/promises";
-import {
-  type AuthOptions,
-  type ConnectOptions,
-  connect,
-  type QuorateClient,
-} from "../../../src/client/index.js";
+import type { AuthOptions, QuorateClient } from "../../../src/client/index.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
 import { exchange } from "../../../src/net/etcd-peer/exchange.js";
 import { readClient } from "../clients/http-get.js";
 import { noDeadline, openChannel } from "../clients/open-channel.js";
 import { openRequest, openRequestWith } from "../clients/open-request.js";
 import { patienceMs } from "../patience.js";
-import {
-  advertisedPeerUrl,
-  type ClusterPlan,
-  clientEndpoint,
-  type MemberPlan,
-  planCluster,
-  type RunningMember,
-  startMember,
-} from "./cluster.js";
+import { advertisedPeerUrl, clientEndpoint, type MemberPlan, type RunningMember } from "./cluster.js";
+import { type ClusterOptions, ProcessCluster } from "./process-cluster.js";
 import type { ServerBinary } from "./server-binary.js";
 
 const pollMs = 20;
 /** Raft gives up a change of the leader after an election timeout, but etcd then waits for as long as its client does. */
 const moveMsMax = 3_000;
 
-export interface MixedOptions {
-  readonly withTls?: boolean;
-  /** Opens the relays at the advertised peer ports of the members. Absent: members reach each other directly. */
-  readonly relays?: (cluster: MixedCluster) => Promise<{ close(): void }>;
+type MixedOptions = Omit<ClusterOptions, "count" | "extraArgs">;
+
+/** A cluster of `count` planned members, which the test starts itself. */
+export function prepareMixed(count: number, options: MixedOptions = {}): Promise<ProcessCluster> {
+  // Otherwise members can only be added when all links have stood for 5 s.
+  return ProcessCluster.prepare({ ...options, count, extraArgs: ["--strict-reconfig-check=false"] });
 }
 
-export class MixedCluster {
-  readonly running = new Map<MemberPlan, RunningMember>();
-  private readonly clients: QuorateClient[] = [];
-  private relays: { close(): void } | undefined;
-
-  private constructor(private readonly plan: ClusterPlan) {}
-
-  /** Plans `count` members and starts the first `initialCount` of them with `binary`. */
-  static async found(
-    binary: ServerBinary,
-    initialCount: number,
-    count: number,
-    extraArgs: readonly string[] = [],
-    { withTls = false, relays }: MixedOptions = {},
-  ): Promise<MixedCluster> {
-    const cluster = await MixedCluster.plan(count, { withTls, behindRelays: relays !== undefined });
-    const members = cluster.members.slice(0, initialCount);
-    try {
-      cluster.relays = await relays?.(cluster);
-      const started = members.map((member) => cluster.start(binary, member, members, extraArgs));
-      await Promise.all(started.map((member) => member.healthy()));
-    } catch (error) {
-      await cluster.destroy();
-      throw error;
-    }
-    return cluster;
+/** Plans `count` members and starts the first `initialCount` of them with `binary` and `args`. */
+export async function startMixed(
+  binary: ServerBinary,
+  initialCount: number,
+  count: number,
+  args: readonly string[] = [],
+  options: MixedOptions = {},
+): Promise<ProcessCluster> {
+  const cluster = await prepareMixed(count, options);
+  const members = cluster.plans.slice(0, initialCount);
+  try {
+    await Promise.all(members.map((member) => cluster.startMember(binary, member, members, args).healthy()));
+  } catch (error) {
+    await cluster.destroy();
+    throw error;
   }
-
-  /** A cluster whose members the test starts itself. */
-  static async plan(count: number, options?: Parameters<typeof planCluster>[1]): Promise<MixedCluster> {
-    return new MixedCluster(await planCluster(count, options));
-  }
-
-  get members(): readonly MemberPlan[] {
-    return this.plan.members;
-  }
-
-  start(
-    binary: ServerBinary,
-    member: MemberPlan,
-    members: readonly MemberPlan[],
-    extraArgs: readonly string[],
-  ): RunningMember {
-    // Otherwise members can only be added when all links have stood for 5 s.
-    const args = ["--strict-reconfig-check=false", ...extraArgs];
-    const started = startMember(binary, member, { members, extraArgs: args });
-    this.running.set(member, started);
-    return started;
-  }
-
-  /** Adds `member` as a learner through a client of `at`, and starts it as etcd's documentation says. */
-  async join(
-    binary: ServerBinary,
-    member: MemberPlan,
-    at: MemberPlan,
-    extraArgs: readonly string[] = [],
-    auth?: AuthOptions,
-  ): Promise<RunningMember> {
-    await this.clientOf(at, auth).cluster.memberAdd([advertisedPeerUrl(member)], { learner: true });
-    const members = [...this.running.keys(), member];
-    return this.start(binary, member, members, ["--initial-cluster-state", "existing", ...extraArgs]);
-  }
-
-  clientOf(member: MemberPlan, auth?: AuthOptions): QuorateClient {
-    const client = connect({ ...accessTo([member]), auth });
-    this.clients.push(client);
-    return client;
-  }
-
-  /** Gives the learner that has joined a vote, as soon as it has caught up. `client` is one of another member. */
-  async promoteLearner({ cluster }: QuorateClient): Promise<void> {
-    await eventually("vote for the learner", async () => {
-      const { members } = await cluster.memberList();
-      await cluster.memberPromote(members.find(({ isLearner }) => isLearner)!.ID);
-    });
-  }
-
-  /** Throws the last log lines of a member that ended by itself: an entry can stop all etcd members. */
-  expectAllRun(): void {
-    for (const { plan, process } of this.running.values())
-      if (!process.running) throw new Error(`${plan.name} has ended:\n${process.stderr.tail(40)}`);
-  }
-
-  async destroy(): Promise<void> {
-    for (const client of this.clients) await client.close();
-    await Promise.all([...this.running.values()].map((member) => member.process.kill()));
-    this.relays?.close();
-    await this.plan.directory.remove();
-  }
+  return cluster;
 }
 
-/** How clients reach these members of one cluster. */
-export function accessTo(members: readonly MemberPlan[]): Pick<ConnectOptions, "endpoints" | "tls"> {
-  const [{ tls } = {}] = members;
-  const files = tls && readClient(tls);
-  return {
-    endpoints: members.map(clientEndpoint),
-    tls: files && { caPem: files.ca, certPem: files.cert, keyPem: files.key },
-  };
+/** Adds `member` as a learner through a client of `at`, and starts it as etcd's documentation says. */
+export async function addLearner(
+  cluster: ProcessCluster,
+  binary: ServerBinary,
+  member: MemberPlan,
+  at: MemberPlan,
+  args: readonly string[] = [],
+  auth?: AuthOptions,
+): Promise<RunningMember> {
+  await cluster.clientOf(at, auth).cluster.memberAdd([advertisedPeerUrl(member)], { learner: true });
+  const members = [...cluster.running.keys(), member];
+  return cluster.startMember(binary, member, members, ["--initial-cluster-state", "existing", ...args]);
+}
+
+/** Promotes the learner as soon as it has caught up. The client is one of another member. */
+export async function promoteLearner({ cluster }: QuorateClient): Promise<void> {
+  await eventually("vote for the learner", async () => {
+    const { members } = await cluster.memberList();
+    await cluster.memberPromote(members.find(({ isLearner }) => isLearner)!.ID);
+  });
 }
 
 /** The list has the names only after the members have published them. */

@@ -1,7 +1,19 @@
 /** How clients reach a cluster: its addresses, and the certificates and the user that they show to it. */
-import type { ConnectOptions } from "../../src/client/index.js";
+import type { ConnectOptions } from "../../../src/client/index.js";
+import { clientEndpoint, type MemberPlan } from "../processes/cluster.js";
+import { readClient } from "./http-get.js";
 
 export type Access = Pick<ConnectOptions, "endpoints" | "tls" | "auth">;
+
+/** How clients reach these members of one cluster. */
+export function accessTo(members: readonly MemberPlan[]): Access {
+  const [{ tls } = {}] = members;
+  const files = tls && readClient(tls);
+  return {
+    endpoints: members.map(clientEndpoint),
+    tls: files && { caPem: files.ca, certPem: files.cert, keyPem: files.key },
+  };
+}
 
 /** True without TLS and users. */
 export function isPlain({ tls, auth }: Access): boolean {

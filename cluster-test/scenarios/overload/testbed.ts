@@ -4,9 +4,8 @@ import { join } from "node:path";
 import { createSecureContext } from "node:tls";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { patienceMs } from "../../../test/support/patience.js";
-import { startLinks } from "../../../test/support/processes/cluster.js";
+import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import { loopback, type VictimOptions, Victims } from "../../cluster/victims.js";
 import type { Target } from "./connections.js";
 import { CpuLimits } from "./cpu-limits.js";
 import { Hosts } from "./hosts.js";
@@ -27,7 +26,7 @@ export interface Setup {
   readonly logs: string | undefined;
 }
 
-export class Cluster {
+export class Testbed {
   readonly targets: readonly Target[];
   readonly operator: QuorateClient;
   readonly hosts: Hosts;
@@ -38,38 +37,38 @@ export class Cluster {
 
   private constructor(
     readonly setup: Setup,
-    readonly victims: Victims,
+    readonly cluster: ProcessCluster,
   ) {
-    const { members } = victims.certificates!;
-    const tls = victims.certificates!.forUser("root");
+    const { members } = cluster.certificates!;
+    const tls = cluster.certificates!.forUser("root");
     const secureContext = createSecureContext({ ca: tls.caPem, cert: tls.certPem, key: tls.keyPem });
     this.targets = members.map(({ clientPort }) => ({ port: clientPort, secureContext }));
-    this.operator = connect({ endpoints: victims.endpoints, tls, timeouts: { callMs: patienceMs } });
+    this.operator = connect({ endpoints: cluster.endpoints, tls, timeouts: { callMs: patienceMs } });
     this.hosts = new Hosts(setup.hosts, setup.ttlSeconds);
     for (const at of members.keys()) {
-      victims.process(at).stderr.onLine((line) => {
+      cluster.process(at).stderr.onLine((line) => {
         this.logged.lines++;
         if (line.includes('"this member is degraded"')) this.logged.degraded++;
       });
     }
   }
 
-  static async start(setup: Setup): Promise<Cluster> {
-    const victims = await Victims.start(setup.binary, victimOptions(setup));
-    const cluster = new Cluster(setup, victims);
+  static async start(setup: Setup): Promise<Testbed> {
+    const cluster = await ProcessCluster.start(setup.binary, clusterOptions(setup));
+    const testbed = new Testbed(setup, cluster);
     try {
-      if (setup.cpuPercent !== undefined) for (const pid of cluster.pids) await cluster.limits.add(pid);
-      if (setup.beside !== undefined) await victims.makeLeader(0);
-      await cluster.hosts.start(cluster.targets);
-      return cluster;
+      if (setup.cpuPercent !== undefined) for (const pid of testbed.pids) await testbed.limits.add(pid);
+      if (setup.beside !== undefined) await cluster.makeLeader(0);
+      await testbed.hosts.start(testbed.targets);
+      return testbed;
     } catch (error) {
-      await cluster.destroy();
+      await testbed.destroy();
       throw error;
     }
   }
 
   get pids(): readonly number[] {
-    return this.targets.map((_, at) => this.victims.process(at).pid!);
+    return this.targets.map((_, at) => this.cluster.process(at).pid!);
   }
 
   async term(): Promise<number> {
@@ -77,36 +76,31 @@ export class Cluster {
   }
 
   async destroy(): Promise<void> {
-    const { victims, setup } = this;
+    const { cluster, setup } = this;
     this.hosts.close();
     await this.operator.close();
-    await victims.destroy();
+    await cluster.destroy();
     await this.limits.remove();
     if (setup.logs === undefined) return;
     await mkdir(setup.logs, { recursive: true });
     for (const at of this.targets.keys())
       await appendFile(
-        join(setup.logs, `${victims.member(at).name}.log`),
-        `${victims.process(at).stderr.text}\n`,
+        join(setup.logs, `${cluster.plan(at).name}.log`),
+        `${cluster.process(at).stderr.text}\n`,
       );
   }
 }
 
-function victimOptions({ binary, beside, flags, linkDelayMs }: Setup): VictimOptions {
+function clusterOptions({ binary, beside, flags, linkDelayMs }: Setup): ClusterOptions {
   return {
     count: 3,
-    withTls: true,
+    tls: "renewable",
     // At bcrypt's default cost, a quarter of a core checks too few passwords for a rate to be measured.
     extraArgs: [`--quota-backend-bytes=${2 ** 33}`, "--bcrypt-cost=6"],
     other: beside && { binary: beside, count: 1 },
-    behindRelays: linkDelayMs !== undefined,
-    async ground({ members }) {
-      const links = linkDelayMs === undefined ? [] : await startLinks(members, linkDelayMs);
-      return {
-        ...(await loopback()),
-        command: (_, path, args) => [path, ...args, ...(path === binary.path ? flags : [])],
-        remove: async () => void (await Promise.all(links.map((link) => link.stop()))),
-      };
-    },
+    linkDelayMs,
+    environment: () => ({
+      command: (_, path, args) => [path, ...args, ...(path === binary.path ? flags : [])],
+    }),
   };
 }

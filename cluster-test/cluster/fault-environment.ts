@@ -2,33 +2,33 @@
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { InOrder } from "../../src/base/async/in-order.js";
 import type { Dice } from "../../test/support/dice.js";
 import { freePorts } from "../../test/support/network/ports.js";
-import { type ClusterPlan, clientEndpoint, type MemberPlan } from "../../test/support/processes/cluster.js";
+import type { ClusterPlan, MemberPlan } from "../../test/support/processes/cluster.js";
+import type { Environment } from "../../test/support/processes/process-cluster.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../test/support/processes/small-disks.js";
 import { FaultyDisks } from "../faults/disks/faulty-disks.js";
 import { Links, memberRelaysOption } from "../faults/network/links.js";
-import { Turns } from "../faults/turns.js";
-import type { Ground } from "./victims.js";
 
 const skewedClock = `--import=${fileURLToPath(new URL("../../test/support/processes/skewed-clock.mjs", import.meta.url))}`;
 
 const diskMib = 256;
 
-interface GroundOptions {
+interface EnvironmentOptions {
   readonly clockRates: readonly number[];
   /** For members of any program: returns the process of a running member. Undefined if all members are ours. */
   readonly pidOf: ((member: number) => number | undefined) | undefined;
 }
 
-export class MixGround implements Ground {
+export class FaultEnvironment implements Environment {
   /** How often a member has lost all its data. */
   lostDisks = 0;
   /**
-   * For each member, the faults that change its files from outside. Without turns, a disk that is being filled and emptied at the
+   * For each member, the faults that change its files from outside. They run in order. Otherwise a disk that is being filled and emptied at the
    * same time would never be full, and a power failure would look for a file that is just removed.
    */
-  private readonly disturbances: readonly Turns[];
+  private readonly disturbances: readonly InOrder[];
 
   private constructor(
     private readonly members: readonly MemberPlan[],
@@ -40,10 +40,13 @@ export class MixGround implements Ground {
     readonly faultyDisks: FaultyDisks | undefined,
     private readonly failpointPorts: readonly number[],
   ) {
-    this.disturbances = members.map(() => new Turns());
+    this.disturbances = members.map(() => new InOrder());
   }
 
-  static async build({ members }: ClusterPlan, { clockRates, pidOf }: GroundOptions): Promise<MixGround> {
+  static async build(
+    { members }: ClusterPlan,
+    { clockRates, pidOf }: EnvironmentOptions,
+  ): Promise<FaultEnvironment> {
     const ports = await freePorts(members.length);
     const links =
       pidOf === undefined
@@ -52,11 +55,7 @@ export class MixGround implements Ground {
     // The log of an etcd member fills one by itself.
     const canMount = pidOf === undefined && (await mountRefusal()) === undefined;
     const disks = canMount ? await SmallDisks.mount(members, diskMib) : undefined;
-    return new MixGround(members, clockRates, links, disks, await FaultyDisks.build(members), ports);
-  }
-
-  endpoint(member: MemberPlan): string {
-    return clientEndpoint(member);
+    return new FaultEnvironment(members, clockRates, links, disks, await FaultyDisks.build(members), ports);
   }
 
   command(member: MemberPlan, path: string, args: readonly string[]): readonly string[] {
@@ -77,7 +76,7 @@ export class MixGround implements Ground {
     return [...(this.disks?.prefix ?? []), "env", ...environment, ...disk, path, ...args];
   }
 
-  /** For a member that is there for a while, without TLS. The faults of the ground do not reach it. */
+  /** For a member that is there for a while, without TLS. The faults of the environment do not reach it. */
   async planGuest(): Promise<MemberPlan> {
     const [clientPort, peerPort] = (await freePorts(2)) as [number, number];
     const name = `guest-${clientPort}`;
@@ -125,7 +124,7 @@ export class MixGround implements Ground {
   }
 
   private disturb(member: MemberPlan, change: () => Promise<void>): Promise<void> {
-    return this.disturbances[this.members.indexOf(member)]!.take(change);
+    return this.disturbances[this.members.indexOf(member)]!.run(change);
   }
 
   /** The data directory, seen from outside of the member. */

@@ -8,11 +8,11 @@ import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
-import { type Authority, type KeyPair, makeAuthority } from "../../test/support/certificates/certificates.js";
-import { until } from "../../test/support/clients/raw-client.js";
-import { patienceMs } from "../../test/support/patience.js";
-import type { ClusterPlan, MemberPlan } from "../../test/support/processes/cluster.js";
-import { Turns } from "../faults/turns.js";
+import { InOrder } from "../../../src/base/async/in-order.js";
+import { until } from "../clients/raw-client.js";
+import { patienceMs } from "../patience.js";
+import type { ClusterPlan, MemberPlan } from "../processes/cluster.js";
+import { type Authority, type KeyPair, makeAuthority } from "./certificates.js";
 
 const pieceGapMs = 50;
 const fileGapMs = 500;
@@ -22,7 +22,7 @@ const forServers = "subjectAltName=IP:127.0.0.1";
 const clientSubject = "/O=clients";
 const forClients = "extendedKeyUsage=clientAuth";
 
-export class Certificates {
+export class RenewableCertificates {
   /** The members, with their files. */
   readonly members: readonly MemberPlan[];
   private readonly newest = new Map<MemberPlan, KeyPair>();
@@ -30,7 +30,7 @@ export class Certificates {
   private trusted: readonly Authority[] = [this.authority];
   private client = this.authority.issue(clientSubject, forClients);
   /** Two renewals at once would mix the certificate of one with the key of the other. */
-  private readonly renewals = new Turns();
+  private readonly renewals = new InOrder();
 
   private constructor({ members, directory }: ClusterPlan) {
     this.members = members.map((member) => {
@@ -41,8 +41,8 @@ export class Certificates {
     });
   }
 
-  static async issue(plan: ClusterPlan): Promise<Certificates> {
-    const certificates = new Certificates(plan);
+  static async issue(plan: ClusterPlan): Promise<RenewableCertificates> {
+    const certificates = new RenewableCertificates(plan);
     for (const member of certificates.members) {
       await writeFile(member.tls!.ca, certificates.caPem);
       const pair = await certificates.issueServer(member);
@@ -59,14 +59,14 @@ export class Certificates {
   }
 
   /** The same with a common name, which the members take for the name of the user. */
-  forUser(name: string): Certificates["forClient"] {
+  forUser(name: string): RenewableCertificates["forClient"] {
     const { cert, key } = this.authority.issue(name, forClients);
     return { caPem: this.caPem, certPem: cert, keyPem: key };
   }
 
   /** Gives a member a certificate with a new key. Without `lifeMs` it outlives the run. */
   renew(member: MemberPlan, lifeMs?: number): Promise<void> {
-    return this.renewals.take(async () => {
+    return this.renewals.run(async () => {
       const pair = await this.issueServer(member, lifeMs);
       await copyOver(member.tls!.server.cert, pair.cert);
       await delay(fileGapMs);
@@ -79,7 +79,7 @@ export class Certificates {
    * `stepMs` lie between these steps.
    */
   replaceAuthority(stepMs: number): Promise<void> {
-    return this.renewals.take(async () => {
+    return this.renewals.run(async () => {
       const [old, next] = [this.authority, makeAuthority()];
       await this.trust([old, next]);
       await delay(stepMs);
@@ -100,7 +100,7 @@ export class Certificates {
 
   /** Throws unless each member soon shows its newest certificate to a new connection, at both ports. */
   verify(): Promise<void> {
-    return this.renewals.take(async () => {
+    return this.renewals.run(async () => {
       for (const member of this.members)
         for (const port of [member.clientPort, member.peerPort]) {
           const { fingerprint256 } = new X509Certificate(this.newest.get(member)!.cert);

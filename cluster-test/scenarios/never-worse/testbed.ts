@@ -1,8 +1,8 @@
 /** One of the compared clusters, with its users. */
 import { setTimeout as delay } from "node:timers/promises";
+import type { Access } from "../../../test/support/clients/access.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs } from "../../../test/support/within.js";
-import type { Access } from "../../cluster/access.js";
 import { type RelayedCluster, startBehindRelays } from "../../cluster/relayed-cluster.js";
 import { routesOf } from "../../faults/degradations.js";
 import { Users } from "../../workloads/users.js";
@@ -23,27 +23,31 @@ export interface Server {
   readonly args: readonly string[];
 }
 
-export interface Cluster extends RelayedCluster, AsyncDisposable {
+export interface Testbed extends RelayedCluster, AsyncDisposable {
   /** The JSON API refuses a certificate that names a user, so its clients always have a password. */
   readonly access: Readonly<Record<Protocol, Access>>;
 }
 
-export async function startCluster({ binary, args }: Server, login: Login): Promise<Cluster> {
+export async function startTestbed({ binary, args }: Server, login: Login): Promise<Testbed> {
   const users = await Users.prepare("simple");
   let started: RelayedCluster | undefined;
   const dispose = async (): Promise<void> => {
-    await started?.victims.destroy();
+    await started?.cluster.destroy();
     await users.remove();
   };
   try {
     const extraArgs = [...users.args, `--auth-token-ttl=${tokenSeconds}`, ...args];
-    started = await startBehindRelays(binary, { count: 3, withTls: login === "certificates", extraArgs });
-    const { victims, links } = started;
-    await users.add(victims, [user]);
-    const json = users.accessOf(user, victims.access);
-    const tls = victims.certificates?.forUser(user);
-    const grpc = tls === undefined ? json : { endpoints: victims.endpoints, tls };
-    return { victims, links, access: { grpc, json }, [Symbol.asyncDispose]: dispose };
+    started = await startBehindRelays(binary, {
+      count: 3,
+      tls: login === "certificates" ? "renewable" : undefined,
+      extraArgs,
+    });
+    const { cluster, links } = started;
+    await users.add(cluster, [user]);
+    const json = users.accessOf(user, cluster.access);
+    const tls = cluster.certificates?.forUser(user);
+    const grpc = tls === undefined ? json : { endpoints: cluster.endpoints, tls };
+    return { cluster, links, access: { grpc, json }, [Symbol.asyncDispose]: dispose };
   } catch (error) {
     await dispose();
     throw error;
@@ -51,17 +55,17 @@ export async function startCluster({ binary, args }: Server, login: Login): Prom
 }
 
 /** Delays all data between the members, until the result is disposed of. */
-export function delayLinks({ victims, links }: Cluster, delayMs: number): Disposable {
-  const routes = Object.values(roles).flatMap((at) => routesOf(victims, at));
+export function delayLinks({ cluster, links }: Testbed, delayMs: number): Disposable {
+  const routes = Object.values(roles).flatMap((at) => routesOf(cluster, at));
   return { [Symbol.dispose]: links.impose({ routes, cut: false, delayMs, jitterMs: 0, lossRate: 0 }) };
 }
 
 /** Gives each member the role that the faults expect. */
-export async function restoreRoles({ victims }: Cluster): Promise<void> {
-  await victims.allHealthy();
+export async function restoreRoles({ cluster }: Testbed): Promise<void> {
+  await cluster.allHealthy();
   await retried(async () => {
-    await victims.makeLeader(roles.leader);
-    if (!(await victims.leads(roles.leader))) throw new Error("leadership has moved again");
+    await cluster.makeLeader(roles.leader);
+    if (!(await cluster.leads(roles.leader))) throw new Error("leadership has moved again");
   });
 }
 
