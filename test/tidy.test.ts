@@ -13,6 +13,7 @@ const root = resolve(import.meta.dirname, "..");
 const layers = [
   "base",
   "memory",
+  "loop",
   "gen",
   "http2",
   "core",
@@ -30,13 +31,15 @@ const layers = [
 
 /** The port has only types, so the simulator decides what memory these layers get. */
 const beyondMemoryPort = "src/memory/(?!port\\.js)";
+/** These layers get their event loop through the port. Clients and their fair order need none. */
+const beyondLoopPort = "src/loop/(?!(?:port|client|fair-queue|figures)\\.js)";
 
 /** Folders that must also not see some of those above them. */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/base/": ["src/gen/", "src/base/runtime/"],
   "src/http2/": ["src/gen/"],
-  "src/core/": [beyondMemoryPort],
-  "src/member/": [beyondMemoryPort],
+  "src/core/": [beyondMemoryPort, beyondLoopPort],
+  "src/member/": [beyondMemoryPort, beyondLoopPort],
   "src/storage/": [beyondMemoryPort],
   "src/core/raft/": ["src/gen/", "src/base/etcd/", "src/core/(?!raft/)"],
   "src/core/lease/": ["src/core/(?!lease/)"],
@@ -75,7 +78,15 @@ const undocumentedInBase: Readonly<Record<string, string>> = {
 };
 
 /** Here, a duration is never taken from the date. */
-const steadyFolders = ["src/http2/", "src/core/", "src/member/", "src/storage/", "src/net/", "src/client/"];
+const steadyFolders = [
+  "src/loop/",
+  "src/http2/",
+  "src/core/",
+  "src/member/",
+  "src/storage/",
+  "src/net/",
+  "src/client/",
+];
 /** The end of a certificate is a date. */
 const needDate = ["src/client/connection/tls-settings.ts"];
 
@@ -86,7 +97,12 @@ const renamers: Readonly<Record<string, string>> = {
   "src/storage/replace-file.ts": "renames durably, for callers that cannot wait",
 };
 
-const pureFolders = ["src/core/", "src/extensions/reboots/rules/"];
+const pureFolders = [
+  "src/core/",
+  "src/loop/client.ts",
+  "src/loop/fair-queue.ts",
+  "src/extensions/reboots/rules/",
+];
 /** Interfaces of disk, network and clock. They have no code, but their methods return promises. */
 const interfaces = "src/core/ports/";
 

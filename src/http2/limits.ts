@@ -29,10 +29,6 @@ export const http2Limits = {
    * so this is time for all `connectionsForPeers`, however slow the host is.
    */
   peerHandshakeTurns: 50,
-  /** The most turns of the event loop between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
-  handshakeGapTurnsMax: 8,
-  /** No new connection has waited for longer, ms: gRPC's clients then give up, and dial again. */
-  dialMsMax: 20_000,
   /**
    * A gRPC call is ended so long after its deadline, ms. Clients end it themselves. If the server is first, because its clock is faster,
    * Go's clientv3 takes DeadlineExceeded for the end of one attempt and sends the call again, also a write that is in the log.
@@ -104,9 +100,6 @@ export const http2Limits = {
   readMsMax: 2,
   /** Frames between two looks at the clock: below half a millisecond. */
   framesPerLook: 64,
-  /** A connection that stays behind also gets this part of the time since then. All such connections share at most so many ms. */
-  catchUpReadPart: 1 / 16,
-  catchUpReadMsMax: 20,
   /** The time counts only after so many bytes, so that single requests cost no look at the clock. */
   untimedReadBytesMax: 4 * kib,
   /** A message that arrived in a chunk of up to this size is never copied out of the chunk. */

@@ -2,6 +2,7 @@
  * What exists before the parts of a member, and what each of them may use: ports, the core and its driver. A part that needs another part
  * imports it, so the imports show which one stands on which.
  */
+
 import type { Logger } from "../base/logger.js";
 import type { Random } from "../base/prng.js";
 import type { ApplyObserver } from "../core/apply/applier.js";
@@ -15,6 +16,7 @@ import type { DurableLog } from "../core/ports/durable-log.js";
 import type { AnswerOf, ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { Peer, PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
+import type { LoopPort } from "../loop/port.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { Driver } from "./driver.js";
 
@@ -37,14 +39,7 @@ export interface Surroundings {
   /** Asks whichever process listens at a peer URL, outside of any link. Rejects if none answers. */
   readonly describeAt: (url: string) => Promise<ClusterDirectory>;
   readonly clock: Clock;
-  /** CPU time that this process has used, ms. */
-  readonly cpuTimeMs: () => number;
-  /** Time in which its event loop has had nothing to do, ms. */
-  readonly idleMs: () => number;
-  /** Turns that its event loop has made. Always 0 where Node.js does not count them. */
-  readonly turnCount: () => number;
-  /** How long the oldest new connection has waited for its TLS handshake; 0 unless it waits behind clients that keep their connections. */
-  readonly handshakeBacklogMs: () => number;
+  readonly loop: LoopPort;
   /** Must give other numbers at each start. */
   readonly random: Random;
   readonly logger: Logger;

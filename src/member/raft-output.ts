@@ -24,7 +24,7 @@ export interface OutputPorts {
 
 export interface RaftOutputDeps
   extends OutputPorts,
-    PartContext<"core" | "driver" | "flush" | "clock" | "idleMs" | "turnCount"> {
+    PartContext<"core" | "driver" | "flush" | "clock" | "loop"> {
   readonly backlog: LogBacklog;
 }
 

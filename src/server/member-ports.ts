@@ -1,5 +1,5 @@
 /** The ports of a member (member/ports.ts) in a server: real disk, clock and sockets, and the metrics as its observer. */
-import { performance } from "node:perf_hooks";
+
 import type { MetricRegistry } from "../base/etcd/metrics.js";
 import { isTestedEtcd } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
@@ -8,7 +8,7 @@ import type { ApplyObserver } from "../core/apply/applier.js";
 import type { RequestTimes } from "../core/apply/request-times.js";
 import { leaseMetrics } from "../core/lease/lease-metrics.js";
 import { flushNow } from "../http2/frames/turn-flush.js";
-import { handshakeBacklogMs } from "../http2/tls/handshake-queue.js";
+import { processLoop } from "../loop/process-loop.js";
 import { type MemberObserver, type MemberPorts, noBackups } from "../member/ports.js";
 import { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { PeerLinks } from "../net/peer/peer-links.js";
@@ -76,14 +76,7 @@ export function memberPorts(
         },
       ),
     clock,
-    cpuTimeMs: () => {
-      const { user, system } = process.cpuUsage();
-      return (user + system) / 1_000;
-    },
-    idleMs: () => performance.nodeTiming.idleTime,
-    // Node.js 22 has it only from 22.8 on.
-    turnCount: () => performance.nodeTiming.uvMetricsInfo?.loopCount ?? 0,
-    handshakeBacklogMs,
+    loop: processLoop,
     random,
     logger,
     flush: flushNow,

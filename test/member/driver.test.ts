@@ -16,6 +16,7 @@ import { withFailpoints } from "../../src/member/failpoints.js";
 import { LogBacklog } from "../../src/member/log-backlog.js";
 import { RaftOutput } from "../../src/member/raft-output.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
+import { testLoop } from "../support/fakes/test-loop.js";
 import type { Parts } from "./fakes.js";
 
 /** The driver of a leader without other members. */
@@ -45,8 +46,7 @@ function drive(
     backlog: new LogBacklog(),
     peers: { send: () => {} },
     flush,
-    idleMs: () => 0,
-    turnCount: () => 0,
+    loop: testLoop(),
   } as unknown as Parts;
   new RaftOutput(options, { ...context, ...withFailpoints(context) });
   driver.on("answers", (effects) => turns.push(effects));

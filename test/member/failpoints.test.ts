@@ -1,4 +1,5 @@
 /** Where etcd's failpoints are in a member. If this fails, etcd's own fault tests stop members at the wrong moments. */
+
 import { afterEach, describe, expect, test } from "vitest";
 import { Later } from "../../src/base/async/later.js";
 import { type FailpointName, failpointNames, failpoints } from "../../src/base/etcd/failpoint.js";
@@ -18,6 +19,7 @@ import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/fakes/callers.js";
+import { testLoop } from "../support/fakes/test-loop.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 import { fakeDriver, type Parts } from "./fakes.js";
 
@@ -227,8 +229,7 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       clock: { monotonicMs: () => 0 },
       backlog: new LogBacklog(),
       flush: () => {},
-      idleMs: () => 0,
-      turnCount: () => 0,
+      loop: testLoop(),
       logger: silentLogger,
       headroom: ampleRoom,
       memory: testMemory,

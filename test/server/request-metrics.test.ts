@@ -19,6 +19,7 @@ import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
 import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/fakes/callers.js";
+import { testLoop } from "../support/fakes/test-loop.js";
 import { testMemory } from "../support/fakes/test-memory.js";
 
 let registry: MetricRegistry;
@@ -55,7 +56,7 @@ describe("requests that go through the log", () => {
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
       quorumDiskMs: () => 0,
-      idleMs: () => 0,
+      loop: testLoop(),
       random: seededRandom(1),
       memory: testMemory,
       space: ampleRoom as unknown as Parts["space"],

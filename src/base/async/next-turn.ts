@@ -39,20 +39,3 @@ export async function* inParts<Part>(items: {
     yield items.slice(from, from + limits.sliceKeysMax);
   }
 }
-
-const waiting: (() => void)[] = [];
-
-/**
- * Like `nextTurn`, for work that many clients can request at the same time. In each turn only one waiting caller
- * continues, the one that has waited longest. So a turn takes no longer than one slice, however many clients there are.
- */
-export function nextShare(): Promise<void> {
-  return new Promise((resolve) => {
-    if (waiting.push(resolve) === 1) setImmediate(resumeNext);
-  });
-}
-
-function resumeNext(): void {
-  waiting.shift()?.();
-  if (waiting.length > 0) setImmediate(resumeNext);
-}

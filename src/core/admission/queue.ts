@@ -1,14 +1,12 @@
 /**
- * Where calls wait while a member has more work than it can do. Clients get equal shares of the cost (self-clocked fair queueing), and the calls of
- * one client keep their order. The clients of one host share its part, so more connections gain nothing.
- * Without overload, a call passes through and leaves no state.
- *
- * Example: A and B have many calls waiting, which cost 5 and 1. So B starts five for each of A. C has used nothing lately, and its call
- * starts at once. Its next one waits until the others have had as much.
+ * Where calls wait while a member has more work than it can do. They start in a fair order (loop/fair-queue.ts), and are refused if they
+ * would miss their deadlines. Without overload, a call passes through and leaves no state. So does the call of a client that has used
+ * nothing lately.
  */
 import { assert } from "../../base/assert.js";
-import { MinHeap } from "../../base/collections/min-heap.js";
-import { type Caller, clientOf, hostOf } from "../auth/caller.js";
+import { clientOf, hostOf } from "../../loop/client.js";
+import { FairQueue, type Flow, type Link } from "../../loop/fair-queue.js";
+import type { Caller } from "../auth/caller.js";
 import { admissionFigures } from "./figures.js";
 import { type Deadline, type Misses, verdictOf } from "./verdict.js";
 
@@ -16,30 +14,6 @@ export interface QueuedCall<Call> extends Deadline {
   readonly caller: Caller;
   /** Undefined while it is in no queue. Only the queue writes it. */
   link: Link<Call> | undefined;
-}
-
-export interface Link<Call> {
-  readonly call: Call;
-  readonly flow: Flow<Call>;
-  /** `flow.starts` at its arrival. */
-  readonly starts: number;
-  before: Link<Call> | undefined;
-  after: Link<Call> | undefined;
-}
-
-/** The calls of one client. An empty flow stays until it is first, so that it is not taken for a light one. */
-interface Flow<Call> {
-  readonly client: unknown;
-  readonly host: string;
-  /** The cost that each client may have had before this one's next turn. */
-  rank: number;
-  queuePosition: number;
-  first: Link<Call> | undefined;
-  last: Link<Call> | undefined;
-  count: number;
-  starts: number;
-  /** The time between two starts, over the wait of the last call. */
-  paceMs: number;
 }
 
 /** What the calls wait for. */
@@ -60,13 +34,10 @@ export interface QueueEvents<Call> {
 }
 
 export class AdmissionQueue<Call extends QueuedCall<Call>> {
-  size = 0;
-  private readonly flows = new Map<unknown, Flow<Call>>();
-  private readonly flowsOfHost = new Map<string, number>();
+  private readonly queue = new FairQueue<Call>();
   private readonly misses = new Map<unknown, Misses>();
-  private readonly order = new MinHeap<Flow<Call>>();
-  /** The rank and the cost of the last turn. */
-  private readonly last = { rank: 0, cost: 0 };
+  /** Of the last call that had to wait. */
+  private lastCost = 0;
   private passes = 0;
 
   /** Without `admissionControl`, all calls wait in one line, and none is refused. */
@@ -76,9 +47,13 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     private readonly events: QueueEvents<Call>,
   ) {}
 
+  get size(): number {
+    return this.queue.size;
+  }
+
   /** True if `advance` has nothing to do. */
   get isIdle(): boolean {
-    return this.flows.size === 0;
+    return this.queue.flows.size === 0;
   }
 
   add(call: Call, nowMs: number): void {
@@ -88,8 +63,8 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
       this.capacity.start(call, nowMs);
       return;
     }
-    const client = this.options.admissionControl ? clientOf(call.caller) : undefined;
-    const flow = this.flows.get(client);
+    const client = this.options.admissionControl ? clientOf(call.caller.call, call.caller.way) : undefined;
+    const flow = this.queue.flows.get(client);
     if (
       flow !== undefined &&
       // A JSON call learns of no refusal before its timeout, so it keeps its chance until it is first.
@@ -101,7 +76,7 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
       return;
     }
     if (flow !== undefined || room === "none" || this.passes >= admissionFigures.passesMax) {
-      this.append(call, flow ?? this.open(client, call, this.last.cost));
+      call.link = this.queue.append(flow ?? this.open(client, call, this.lastCost), call);
       return;
     }
     this.passes++;
@@ -111,38 +86,24 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
   /** Does nothing for a call that does not wait. */
   remove(call: Call): void {
     if (call.link === undefined) return;
-    const { flow, before, after } = call.link;
-    if (before === undefined) flow.first = after;
-    else before.after = after;
-    if (after === undefined) flow.last = before;
-    else after.before = before;
-    // An old link must not keep young ones alive.
-    call.link.after = undefined;
+    this.queue.remove(call.link);
     call.link = undefined;
-    flow.count--;
-    this.size--;
   }
 
   /** Starts the calls for which there is room now. */
   advance(nowMs: number): void {
-    const { capacity, events, last } = this;
-    for (let flow = this.order.first; flow !== undefined; flow = this.order.first) {
-      const call = flow.first?.call;
-      if (call !== undefined && capacity.room(call, this.isUrgent(call, nowMs)) !== "any") return;
-      assert(flow.rank >= last.rank, "flows are served in the order of their ranks");
-      last.rank = flow.rank;
-      if (call === undefined) {
-        this.close(flow);
-        continue;
-      }
-      flow.paceMs = (nowMs - call.startedMs) / (1 + flow.starts - call.link!.starts);
-      this.remove(call);
+    const { capacity, events, queue } = this;
+    for (let link = queue.next(); link !== undefined; link = queue.next()) {
+      const { item: call, flow } = link;
+      if (capacity.room(call, this.isUrgent(call, nowMs)) !== "any") return;
+      flow.paceMs = (nowMs - call.startedMs) / (1 + flow.starts - link.starts);
+      queue.take(link);
+      call.link = undefined;
       this.passes = 0;
       events.waited(nowMs - call.startedMs);
       if (this.refuses(call, flow, nowMs, 0)) events.refused(call);
-      else last.cost = this.run(call, flow, nowMs);
+      else this.lastCost = this.run(call, flow, nowMs);
     }
-    assert(this.size === 0, "each waiting call has a flow");
     this.passes = 0;
   }
 
@@ -152,14 +113,14 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
 
   /** The number of calls that the client of `caller` has waiting. */
   countOf(caller: Caller): number {
-    return this.flows.get(clientOf(caller))?.count ?? 0;
+    return this.queue.flows.get(clientOf(caller.call, caller.way))?.count ?? 0;
   }
 
   /** The oldest call of the client that has the most waiting. */
   get busiest(): Call | undefined {
     let most: Flow<Call> | undefined;
-    for (const flow of this.flows.values()) if (flow.count > (most?.count ?? 0)) most = flow;
-    return most?.first?.call;
+    for (const flow of this.queue.flows.values()) if (flow.count > (most?.count ?? 0)) most = flow;
+    return most?.first?.item;
   }
 
   private isUrgent({ startedMs, untilMs }: Call, nowMs: number): boolean {
@@ -180,48 +141,12 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
 
   private run(call: Call, flow: Flow<Call>, nowMs: number): number {
     const cost = this.capacity.start(call, nowMs);
-    this.order.remove(flow);
-    flow.starts++;
     const factor = this.misses.has(flow.client) ? admissionFigures.refusedCostFactor : 1;
-    flow.rank += factor * cost * this.flowsOfHost.get(flow.host)!;
-    this.order.add(flow);
+    this.queue.charge(flow, factor * cost);
     return cost;
   }
 
   private open(client: unknown, { caller }: Call, cost: number): Flow<Call> {
-    const host = hostOf(caller.call);
-    const siblings = 1 + (this.flowsOfHost.get(host) ?? 0);
-    this.flowsOfHost.set(host, siblings);
-    const flow: Flow<Call> = {
-      client,
-      host,
-      rank: this.last.rank + cost * siblings,
-      queuePosition: -1,
-      first: undefined,
-      last: undefined,
-      count: 0,
-      starts: 0,
-      paceMs: 0,
-    };
-    this.flows.set(client, flow);
-    this.order.add(flow);
-    return flow;
-  }
-
-  private close(flow: Flow<Call>): void {
-    this.order.remove(flow);
-    this.flows.delete(flow.client);
-    const siblings = this.flowsOfHost.get(flow.host)! - 1;
-    if (siblings === 0) this.flowsOfHost.delete(flow.host);
-    else this.flowsOfHost.set(flow.host, siblings);
-  }
-
-  private append(call: Call, flow: Flow<Call>): void {
-    call.link = { call, flow, starts: flow.starts, before: flow.last, after: undefined };
-    if (flow.last === undefined) flow.first = call.link;
-    else flow.last.after = call.link;
-    flow.last = call.link;
-    flow.count++;
-    this.size++;
+    return this.queue.open(client, hostOf(caller.call), cost);
   }
 }

@@ -53,18 +53,6 @@ export function isCancelled({ call }: Caller): boolean {
   return call?.cancelled === true && call.isHalfClosed !== true;
 }
 
-/** The address of a client without its port. */
-export function hostOf(call: Pick<ClientCall, "peer"> | undefined): string {
-  return call?.peer?.slice(0, call.peer.lastIndexOf(":")) ?? "";
-}
-
-/** Who gets a share under overload: a connection. For JSON it is a host, because HTTP/1.1 needs a connection for each waiting call. */
-export function clientOf({ call, way }: Caller): unknown {
-  if (way === "json") return hostOf(call);
-  // A forwarded call has its client's address, but not its account. A unix socket has no address.
-  return call?.peer === ":0" ? call.account : call?.peer;
-}
-
 /** For a write that completes what the call has begun. It is proposed also if the client has gone. */
 export function withoutCancel(caller: Caller): Caller {
   return { ...caller, untilMs: Number.POSITIVE_INFINITY, call: undefined };

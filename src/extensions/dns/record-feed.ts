@@ -3,7 +3,7 @@
  * other keys cost it nothing.
  */
 
-import { nextShare, waitOver } from "../../base/async/next-turn.js";
+import { waitOver } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, latin1ToBytes, utf8Text } from "../../base/bytes.js";
 import { type KeySpan, prefixSpan } from "../../base/collections/key-interval.js";
@@ -14,6 +14,7 @@ import { decodeKeyValue, type KeyValue } from "../../core/mvcc/key-value.js";
 import { wholeRange } from "../../core/mvcc/requests.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { Event_EventType } from "../../gen/kv.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { Member } from "../../member/contract.js";
 import { unlimitedAccount } from "../../memory/budget.js";
 import { KeyEventReader } from "../../net/api/watch/key-events.js";
@@ -73,7 +74,7 @@ export class RecordFeed {
       done = cursor.nextInto({ take: (pair) => void changes.push(putChange(decodeKeyValue(pair))) });
       await send({ kind: "changes", changes });
       if (cursor.waitsFor !== undefined) await waitOver(cursor.waitsFor);
-      if (!done) await nextShare();
+      if (!done) await processLoop.nextStep(undefined);
     }
     if (!this.stopped) await send({ kind: "loaded" });
     return cursor.revision;

@@ -1,15 +1,15 @@
 /**
  * Handles received data for a few milliseconds in each turn of the event loop. One packet can have a thousand small requests, and
  * Node.js reads up to 32 of them in a row from a connection that has more. Other connections would wait until all are begun.
- *
- * A connection that stays behind gets more time. Its calls must reach the server's own queue, because in a socket their deadlines pass unseen.
+ * A connection that stays behind gets more time (loop/slow-reads.ts).
  */
+
 import type { Socket } from "node:net";
 import { keptBytes } from "../../base/runtime/shared-reads.js";
+import { hostOf } from "../../loop/client.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { http2Limits } from "../limits.js";
-
-/** Connections of this process that have used up their time in their last turn. */
-let behindCount = 0;
+import { formatRemoteAddress } from "../server/remote-address.js";
 
 export class ReadTurns {
   /** Data for the next turns. A socket that is just opened may read although it is paused. */
@@ -18,7 +18,8 @@ export class ReadTurns {
   private untimedBytes = 0;
   /** The time left in this turn; undefined for a connection that has received little. */
   private leftMs: number | undefined;
-  private behindSinceMs: number | undefined;
+  /** Set while it has used up its time in each turn. A closed socket has no address. */
+  private behind: { readonly host: string; readonly sinceMs: number } | undefined;
 
   constructor(
     private readonly socket: Socket,
@@ -57,17 +58,21 @@ export class ReadTurns {
 
   /** Returns its time. */
   private beginTurn(): number {
-    const { readMsMax, catchUpReadMsMax, catchUpReadPart } = http2Limits;
+    const { behind } = this;
     setImmediate(this.endTurn);
-    if (this.behindSinceMs === undefined) return readMsMax;
-    const behindMs = performance.now() - this.behindSinceMs;
-    return readMsMax + Math.min(catchUpReadPart * behindMs, catchUpReadMsMax / behindCount);
+    const extraMs = behind ? processLoop.reads.extraMs(behind.host, performance.now() - behind.sinceMs) : 0;
+    return http2Limits.readMsMax + extraMs;
   }
 
   private readonly endTurn = (): void => {
-    const { isTimeUp, behindSinceMs } = this;
-    behindCount += Number(isTimeUp) - Number(behindSinceMs !== undefined);
-    this.behindSinceMs = isTimeUp ? (behindSinceMs ?? performance.now()) : undefined;
+    const { isTimeUp, behind } = this;
+    if (isTimeUp && behind === undefined) {
+      this.behind = { host: hostOf({ peer: formatRemoteAddress(this.socket) }), sinceMs: performance.now() };
+      processLoop.reads.count(this.behind.host, 1);
+    } else if (!isTimeUp && behind !== undefined) {
+      this.behind = undefined;
+      processLoop.reads.count(behind.host, -1);
+    }
     this.untimedBytes = 0;
     this.leftMs = isTimeUp ? this.beginTurn() : undefined;
     if (!isTimeUp) return;

@@ -2,10 +2,12 @@
  * The server's side of a call: its deadline, its cancellation and its end. Calls with one request are in
  * grpc-unary-call.ts, calls with a stream of requests in grpc-stream-call.ts.
  */
+
 import { AssertionError } from "../../base/assert.js";
-import { nextShare, waitOver } from "../../base/async/next-turn.js";
+import { waitOver } from "../../base/async/next-turn.js";
 import { copyBytes, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { LongMessage } from "../../base/protobuf/long-message.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { MemoryAccount } from "../../memory/budget.js";
 import type { BufferPool } from "../../memory/port.js";
 import type { Connection } from "../connection/connection.js";
@@ -203,13 +205,14 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
       };
       while (left > 0) {
         // A sweep resumes answers on all connections at once.
-        while (sender.mustPause(this.stream) && !this.over) await sender.pause(this.stream).then(nextShare);
+        while (sender.mustPause(this.stream) && !this.over)
+          await sender.pause(this.stream).then(() => processLoop.nextStep(this));
         if (this.over) return;
         const keepsUp = sendStep();
         sender.resumeNext();
         if (!keepsUp) await this.room();
         if (response.waitsFor !== undefined) await waitOver(response.waitsFor);
-        await nextShare();
+        await processLoop.nextStep(this);
         if (this.over) return;
       }
     } finally {

@@ -1,18 +1,19 @@
 /** The server's side of a TLS handshake. Nothing is read from a client before its certificate is verified and admitted. */
+
 import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import { readCertificates } from "../../base/certificates/pem.js";
 import { type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import type { LogFields } from "../../base/logger.js";
-import { emitTlsErrors, opensslRefusal } from "../../base/runtime/tls-server.js";
+import { emitTlsErrors, hasPeerClosed, opensslRefusal } from "../../base/runtime/tls-server.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { formatRemoteAddress } from "../server/remote-address.js";
 import type { GrpcServerOptions, TlsListenOptions } from "../server/server-contract.js";
 import { alternativeNames } from "./certificate-name.js";
 import { recordVerifiedCertificate } from "./connection-identity.js";
-import { noteAccepted, queueHandshake } from "./handshake-queue.js";
 import { verifyAgain } from "./refused-chain.js";
 import { trustingContext } from "./tls-context.js";
 
@@ -37,13 +38,20 @@ export class ServerTls {
     // A client may reset the connection meanwhile. That is no error of the server.
     socket.on("error", () => {});
     // Members do not wait behind clients: their connections carry the heartbeats.
-    const sinceMs = endpoint === "client" ? noteAccepted() : undefined;
+    const sinceMs = endpoint === "client" ? processLoop.handshakes.noteAccepted() : undefined;
     const fresh = await this.options.refreshed();
     if (fresh !== undefined) this.credentials = credentialsOf(fresh);
     if (sinceMs === undefined) return this.secure(socket, endpoint);
-    return new Promise((resolve) =>
-      queueHandshake(socket, sinceMs, () => resolve(this.secure(socket, endpoint))),
-    );
+    return new Promise((resolve) => {
+      const begin = (closed: () => void): boolean => {
+        if (hasPeerClosed(socket)) socket.destroy();
+        const isOpen = !socket.destroyed;
+        socket.once("close", closed);
+        resolve(this.secure(socket, endpoint));
+        return isOpen;
+      };
+      processLoop.handshakes.add({ peer: formatRemoteAddress(socket), sinceMs, begin });
+    });
   }
 
   private async secure(

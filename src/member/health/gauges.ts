@@ -54,7 +54,7 @@ export class DiskGauge {
   private readonly samplesMs = new RecentSamples();
   private readonly began = { atMs: 0, idleMs: 0, turnCount: 0 };
 
-  constructor(private readonly deps: PartContext<"idleMs" | "turnCount">) {}
+  constructor(private readonly deps: PartContext<"loop">) {}
 
   /** Of a typical recent write. */
   diskMs(nowMs: number): number {
@@ -64,15 +64,15 @@ export class DiskGauge {
   begin(nowMs: number): void {
     const { began, deps } = this;
     began.atMs = nowMs;
-    began.idleMs = deps.idleMs();
-    began.turnCount = deps.turnCount();
+    began.idleMs = deps.loop.readings.idleMs();
+    began.turnCount = deps.loop.readings.turnCount();
   }
 
   end(nowMs: number): void {
     const { began, deps } = this;
     const tookMs = nowMs - began.atMs;
-    const busyMs = tookMs - (deps.idleMs() - began.idleMs);
-    const turns = Math.max(handovers, deps.turnCount() - began.turnCount);
+    const busyMs = tookMs - (deps.loop.readings.idleMs() - began.idleMs);
+    const turns = Math.max(handovers, deps.loop.readings.turnCount() - began.turnCount);
     this.samplesMs.add(tookMs - (handovers * busyMs) / turns, nowMs);
   }
 }
@@ -86,19 +86,19 @@ export class CpuWaitGauge {
   private cancel: (() => void) | undefined;
   private count = 0;
 
-  constructor(private readonly deps: PartContext<"clock" | "cpuTimeMs">) {}
+  constructor(private readonly deps: PartContext<"clock" | "loop">) {}
 
   /** Takes one sample, unless one is under way. Each ms of CPU time explains `ownFactor` ms of lateness. */
   sample(ownFactor = 1): void {
     if (this.cancel !== undefined) return;
-    const { clock, cpuTimeMs } = this.deps;
+    const { clock, loop } = this.deps;
     const delayMs = delaysMs[this.count++ % delaysMs.length]!;
     const dueMs = clock.monotonicMs() + delayMs;
-    const usedMs = cpuTimeMs();
+    const usedMs = loop.readings.cpuMs();
     this.cancel = clock.after(delayMs, () => {
       this.cancel = undefined;
       const nowMs = clock.monotonicMs();
-      this.waitsMs.add(Math.max(0, nowMs - dueMs - ownFactor * (cpuTimeMs() - usedMs)), nowMs);
+      this.waitsMs.add(Math.max(0, nowMs - dueMs - ownFactor * (loop.readings.cpuMs() - usedMs)), nowMs);
     });
   }
 

@@ -30,7 +30,7 @@ const busySteps = 10;
 const transferPauseMs = 10_000;
 
 export interface HealthMonitorDeps
-  extends PartContext<"core" | "driver" | "peers" | "clock" | "cpuTimeMs" | "memory" | "logger" | "fail"> {
+  extends PartContext<"core" | "driver" | "peers" | "clock" | "loop" | "memory" | "logger" | "fail"> {
   readonly health: MemberHealth;
   readonly backlog: LogBacklog;
   readonly output: RaftOutput;

@@ -18,7 +18,7 @@ export class LeaseTiming {
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs" | "electionTicks" | "renewalTimeoutMs">,
-    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "handshakeBacklogMs">,
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "loop">,
   ) {
     this.electionMs = options.electionTicks * options.heartbeatMs;
     deps.driver.onTick((nowMs) => this.tick(nowMs));
@@ -31,7 +31,7 @@ export class LeaseTiming {
   }
 
   private tick(nowMs: number): void {
-    const { core, handshakeBacklogMs } = this.deps;
+    const { core, loop } = this.deps;
     const turnMs = nowMs - this.tickedMs;
     this.tickedMs = nowMs;
     const hasLeases = core.state.leases.count > 0;
@@ -41,7 +41,8 @@ export class LeaseTiming {
     // Keep-alives wait at their clients during a handshake, and in their sockets during a long turn.
     // The shortest lease has an election timeout left when its client renews it. The wait for a handshake does not bound the delay that
     // its client needs: that may be its second attempt.
-    if (handshakeBacklogMs() > this.electionMs) this.reportBacklog(limits.leaseExpiryDelayMsMax, nowMs);
+    if (loop.handshakes.backlogMs() > this.electionMs)
+      this.reportBacklog(limits.leaseExpiryDelayMsMax, nowMs);
     else if (turnMs > this.electionMs)
       this.reportBacklog(Math.min(Math.ceil(keepAliveTurns * turnMs), limits.leaseExpiryDelayMsMax), nowMs);
   }

@@ -1,11 +1,11 @@
 /** What a member keeps of a request while its caller waits. */
 import type { Index, RequestId, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import type { Link } from "../../core/admission/queue.js";
 import { subjectOfEntry } from "../../core/apply/request-subject.js";
 import type { Measured, RequestSubject } from "../../core/apply/request-times.js";
 import type { ApplyResult } from "../../core/apply/result.js";
 import type { Caller } from "../../core/auth/caller.js";
+import type { Link } from "../../loop/fair-queue.js";
 import { Waiter, type WaitTicket } from "./waiters.js";
 
 export class Read extends Waiter<void> {

@@ -7,7 +7,8 @@ import { nextTurn } from "../../base/async/next-turn.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity, type QueuedCall } from "../../core/admission/queue.js";
-import { type Caller, clientOf, isCancelled } from "../../core/auth/caller.js";
+import { type Caller, isCancelled } from "../../core/auth/caller.js";
+import { clientOf } from "../../loop/client.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 import type { OverloadReport } from "./overload-report.js";
@@ -30,7 +31,7 @@ export class RunningLists {
     countKeys: () => number,
   ): Result | Promise<Awaited<Result>> {
     if (!this.options.admissionControl) return read();
-    const client = clientOf(caller);
+    const client = clientOf(caller.call, caller.way);
     let lists = this.clients.get(client);
     if (lists?.room() === "none" && countKeys() > admissionFigures.shortListKeysMax)
       return lists.wait(caller, read) as Promise<Awaited<Result>>;

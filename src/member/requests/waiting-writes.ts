@@ -33,7 +33,7 @@ import { WritesInFlight } from "./writes-in-flight.js";
 const unknownTerm = Number.POSITIVE_INFINITY;
 
 export interface WaitingWritesDeps
-  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "idleMs">,
+  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "loop">,
     Pick<SpaceHoldDeps, "space"> {
   readonly quorumDiskMs: (nowMs: number) => number;
   readonly leaders: LeaderWatch;

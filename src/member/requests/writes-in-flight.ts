@@ -19,7 +19,7 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   constructor(
     private readonly options: Settings<"admissionControl">,
-    private readonly deps: PartContext<"core" | "driver" | "memory" | "idleMs"> & {
+    private readonly deps: PartContext<"core" | "driver" | "memory" | "loop"> & {
       readonly quorumDiskMs: (nowMs: number) => number;
     },
   ) {}
@@ -101,7 +101,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     return this.bytes + this.count * admissionFigures.writeCost;
   }
 
-  private roundFrom(startedMs: number, idleMs = this.deps.idleMs()) {
+  private roundFrom(startedMs: number, idleMs = this.deps.loop.readings.idleMs()) {
     return { startedMs, idleMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
   }
 }

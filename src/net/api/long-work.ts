@@ -1,12 +1,14 @@
 /** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
 
-import { nextShare, waitOver } from "../../base/async/next-turn.js";
+import { waitOver } from "../../base/async/next-turn.js";
 import { type Steps, type Wait, waitIn } from "../../base/async/steps.js";
 import { limits } from "../../base/limits.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
+import type { Origin } from "../../loop/client.js";
+import { processLoop } from "../../loop/process-loop.js";
 
-export type Wanted = Pick<CallContext, "cancelled" | "account" | "reserve">;
+export type Wanted = Pick<CallContext, "cancelled" | "account" | "reserve"> & Origin;
 
 /**
  * Lets other work run, at least until `wait` is over, and during congestion waits for the call's turn. `heldBytes`: what the work keeps
@@ -14,7 +16,7 @@ export type Wanted = Pick<CallContext, "cancelled" | "account" | "reserve">;
  */
 export async function nextTurnOf(call: Wanted, wait: Wait | undefined, heldBytes = 0): Promise<void> {
   if (wait !== undefined) await waitOver(wait);
-  await nextShare();
+  await processLoop.nextStep(call);
   call.account.note(limits.answerStepBytes);
   await turnOf(call, call.account.isCongested ? heldBytes + limits.answerStepBytes : 0);
 }

@@ -1,6 +1,8 @@
 /** If this fails, admission control takes a slow disk for a queue, or the long turns of a flood for a slow disk. */
+
 import { expect, test } from "vitest";
 import { DiskGauge } from "../../../src/member/health/gauges.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 
 test.for([
   // name, idle time, turns, the disk's part
@@ -10,7 +12,9 @@ test.for([
   ["a member that cannot count its turns", 100, 0, 100],
 ] as const)("a write of 300 ms at %s", ([, idleMs, turnCount, diskMs]) => {
   let loop = { idleMs: 0, turnCount: 0 };
-  const gauge = new DiskGauge({ idleMs: () => loop.idleMs, turnCount: () => loop.turnCount });
+  const gauge = new DiskGauge({
+    loop: testLoop({ idleMs: () => loop.idleMs, turnCount: () => loop.turnCount }),
+  });
   gauge.begin(0);
   loop = { idleMs, turnCount };
   gauge.end(300);

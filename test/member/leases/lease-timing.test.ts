@@ -22,7 +22,7 @@ function start(about: (id: bigint) => Partial<PeerState> = () => ({})) {
       timings[Number(to) - 1]!.hearBacklog(delayMs);
     const peers = { about, ask };
     const clock = { monotonicMs: () => cluster.nowMs };
-    const deps = { core, driver, peers, clock, handshakeBacklogMs: () => waitsMs[at] };
+    const deps = { core, driver, peers, clock, loop: { handshakes: { backlogMs: () => waitsMs[at] } } };
     core.leases.window.noteClock(cluster.nowMs, 0);
     return new LeaseTiming({ ...defaultTimers, memberId: id, renewalTimeoutMs }, deps as unknown as Parts);
   });

@@ -1,4 +1,5 @@
 /** If these fail, a client gets the answer to another client's request. */
+
 import { describe, expect, test } from "vitest";
 import type { Later } from "../../../src/base/async/later.js";
 import type { RequestId } from "../../../src/base/brand.js";
@@ -11,6 +12,7 @@ import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { RequestIds } from "../../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../../src/member/requests/requests.js";
 import { patientClient } from "../../support/fakes/callers.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
 
@@ -83,7 +85,7 @@ function startMember(wallMs: number, random: Random): Started {
     clock,
     driver,
     quorumDiskMs: () => 0,
-    idleMs: () => 0,
+    loop: testLoop(),
     random,
     requestTimes,
     memory: testMemory,

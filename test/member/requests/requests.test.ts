@@ -20,6 +20,7 @@ import { LeaderWatch } from "../../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../../src/member/requests/requests.js";
 import { CoreCluster } from "../../core/lease/core-cluster.js";
 import { patientClient } from "../../support/fakes/callers.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
 
@@ -42,7 +43,7 @@ function setUp() {
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     quorumDiskMs: () => 0,
-    idleMs: () => 0,
+    loop: testLoop(),
     random: seededRandom(1),
     memory: testMemory,
     space: ampleRoom,

@@ -1,4 +1,5 @@
 /** If this fails, writes without a quorum fill the memory of a member, or a burst of writes is refused in a small container. */
+
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { noSpaceError, storeError } from "../../../src/base/etcd/errors.js";
@@ -18,6 +19,7 @@ import { LeaderWatch } from "../../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../../src/member/requests/requests.js";
 import { CoreCluster, type TestMember } from "../../core/lease/core-cluster.js";
 import { patientClient } from "../../support/fakes/callers.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { changeLimits, restoreLimits } from "../../support/vitest/changed-limits.js";
 import { defaultTimers, fakeDriver, type Parts } from "../fakes.js";
@@ -43,7 +45,7 @@ function writerAt(member: TestMember, space = ampleRoom) {
     clock: { monotonicMs: () => time.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     quorumDiskMs: () => 0,
-    idleMs: () => 0,
+    loop: testLoop(),
     random: seededRandom(member.id),
   } as unknown as Parts;
   const options = {

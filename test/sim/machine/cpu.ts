@@ -4,7 +4,9 @@
  *
  * The clock stands still within an event. Its cost delays what it sends, and the next event. Sockets have no flow control.
  */
+
 import { http2Limits } from "../../../src/http2/limits.js";
+import { loopFigures } from "../../../src/loop/figures.js";
 import type { Scheduler } from "../scheduler.js";
 
 export interface CpuCosts {
@@ -81,7 +83,8 @@ export class Cpu {
 
   /** As http2/connection/read-turns.ts. */
   private read(socket: string, unread: Unread[], hasPriority = false): void {
-    const { readMsMax, catchUpReadPart, catchUpReadMsMax } = http2Limits;
+    const { readMsMax } = http2Limits;
+    const { catchUpReadPart, catchUpReadMsMax } = loopFigures;
     const { nowUs } = this.scheduler;
     const sinceUs = this.behindSinceUs.get(socket) ?? nowUs;
     const catchUpUs = Math.min(

@@ -29,6 +29,7 @@ import { decodeIdentity, encodeIdentity } from "../../../src/member/start/log-id
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../../src/storage/leveldb/store-observer.js";
 import { Dice } from "../../support/dice.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import type { Sabotage } from "../../support/planted/sabotage.js";
 import type { Branch, Coverage } from "../checks/coverage.js";
@@ -239,10 +240,12 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
-      idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
-      turnCount: () => this.cpu?.turnCount ?? 0,
-      handshakeBacklogMs: () => 0,
-      cpuTimeMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
+      loop: testLoop({
+        nowMs: () => (this.deps.scheduler.nowUs + (this.cpu?.busyUs ?? 0)) / 1_000,
+        idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
+        turnCount: () => this.cpu?.turnCount ?? 0,
+        cpuMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
+      }),
       hashPassword: String,
       observer: this.observer(store, opened.recovered),
       // The machines see in `observed` that a member was removed, and switch it off.

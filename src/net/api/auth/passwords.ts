@@ -6,9 +6,9 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
-import { hostOf } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { hostOf } from "../../../loop/client.js";
 import { HashQueue, type HashQueueDeps } from "./hash-queue.js";
 import { WrongTries } from "./wrong-tries.js";
 

@@ -76,7 +76,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   ) {
     super(options.meter);
     // It is too late for a status, but the error is logged.
-    this.sender = new TextSender(response, (error) => void options.mapError(error), options.account);
+    this.sender = new TextSender(response, (error) => void options.mapError(error), options.account, this);
     response.on("close", () => {
       if (!this.over) this.cancel();
       super.endReservation();

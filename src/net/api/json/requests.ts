@@ -1,11 +1,13 @@
 /** Reads the requests of a body: JSON objects, one after the other. */
+
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
-import { nextShare } from "../../../base/async/next-turn.js";
 import { limits } from "../../../base/limits.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
+import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import { unlimitedAccount } from "../../../memory/budget.js";
 import { invalid } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
@@ -38,7 +40,7 @@ export async function* readRequests(
         if (step.done === true) yield step.value;
         else account.note(stepTextBytes);
         if (performance.now() > untilMs) {
-          await nextShare();
+          await processLoop.nextStep({ peer: formatRemoteAddress(request.socket) });
           // A request that was yielded may have had its effect.
           if (step.done !== true) await hold(heldBytes);
           untilMs = performance.now() + limits.jsonTurnMs;

@@ -7,10 +7,12 @@
  * for memory is sent in chunks there too.
  */
 
-import { nextShare, waitOver } from "../../../base/async/next-turn.js";
+import { waitOver } from "../../../base/async/next-turn.js";
 import type { Wait } from "../../../base/async/steps.js";
 import { limits } from "../../../base/limits.js";
 import type { HttpResponse } from "../../../http2/server/server-contract.js";
+import type { Origin } from "../../../loop/client.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import { MemoryUse, Tally, unlimitedAccount } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
 
@@ -43,6 +45,7 @@ export class TextSender {
     /** A text could not be made to its end. Its client gets JSON that is not complete. */
     private readonly failed: (error: unknown) => void,
     private readonly account = unlimitedAccount,
+    private readonly origin: Origin = {},
   ) {
     this.unsent = new Tally(account, MemoryUse.Answers);
     response.on("drain", () => this.count()).on("close", () => this.unsent.set(0));
@@ -113,7 +116,7 @@ export class TextSender {
       }
       if (text.waitsFor !== undefined) await waitOver(text.waitsFor);
       if (performance.now() > untilMs) {
-        await nextShare();
+        await processLoop.nextStep(this.origin);
         untilMs = performance.now() + limits.jsonTurnMs;
       }
       if (this.response.destroyed) return;

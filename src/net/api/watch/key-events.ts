@@ -1,6 +1,6 @@
 /** Lets a service of this member watch a few ranges of keys, and read their events batch by batch. */
 
-import { nextShare, waitOver } from "../../../base/async/next-turn.js";
+import { waitOver } from "../../../base/async/next-turn.js";
 import { finish } from "../../../base/async/steps.js";
 import type { Revision } from "../../../base/brand.js";
 import { concatBytes } from "../../../base/bytes.js";
@@ -14,6 +14,7 @@ import type { WatchOutlet, WatchStream } from "../../../core/mvcc/watch/watch-st
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import type { Event } from "../../../gen/kv.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
 
@@ -60,7 +61,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
       const [first] = this.waiting;
       if (first !== undefined && "long" in first) {
         if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
-        await nextShare();
+        await processLoop.nextStep(undefined);
         const events = decoded(first.long.next());
         const { isDone } = first.long;
         if (isDone) first.long.close();

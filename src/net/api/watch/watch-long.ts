@@ -1,6 +1,6 @@
 /** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to one watch. */
 
-import { nextShare, waitOver } from "../../../base/async/next-turn.js";
+import { waitOver } from "../../../base/async/next-turn.js";
 import type { Wait } from "../../../base/async/steps.js";
 import { partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -10,6 +10,8 @@ import type { EncodedEvents } from "../../../core/mvcc/watch/event-batch.js";
 import { type LongEvents, overtaken } from "../../../core/mvcc/watch/long-events.js";
 import type { WatchId } from "../../../core/mvcc/watch/watch.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
+import type { Origin } from "../../../loop/client.js";
+import { processLoop } from "../../../loop/process-loop.js";
 
 export type WatchResponseBytes = Uint8Array | readonly Uint8Array[] | LongMessage;
 
@@ -17,7 +19,7 @@ export interface LongDelivery {
   readonly header: ResponseHeader;
   readonly watchId: WatchId;
   readonly sink: ResponseSink<WatchResponseBytes>;
-  readonly call: Pick<CallContext, "cancelled">;
+  readonly call: Pick<CallContext, "cancelled"> & Origin;
 }
 
 /**
@@ -67,7 +69,7 @@ export async function sendFragments(
 async function* partsOf(events: LongEvents, call: LongDelivery["call"]): AsyncGenerator<EncodedEvents> {
   while (!events.isDone) {
     if (events.waitsFor !== undefined) await waitOver(events.waitsFor);
-    await nextShare();
+    await processLoop.nextStep(call);
     if (call.cancelled) return;
     yield events.next();
   }

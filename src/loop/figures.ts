@@ -1,0 +1,12 @@
+/** The figures by which the event loop is shared, each with its reason. */
+export const loopFigures = {
+  /** No step of long work takes longer. Requests that may take a step share so much of a turn. */
+  stepMs: 10,
+  /** The most turns between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
+  handshakeGapTurnsMax: 8,
+  /** No new connection has waited for longer: gRPC's clients then give up, and dial again. */
+  dialMsMax: 20_000,
+  /** A connection that stays behind is read for this part of the time since then. All such connections share at most so many ms. */
+  catchUpReadPart: 1 / 16,
+  catchUpReadMsMax: 20,
+} as const;

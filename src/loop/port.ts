@@ -1,0 +1,34 @@
+/** What the parts of a member see of their event loop (loop.ts), and what that needs of its process. */
+import type { Origin } from "./client.js";
+
+/** Each is a total since the start of the process. A reader takes the difference over the time that it cares about. */
+export interface LoopReadings {
+  /** CPU time of all threads. Costs a system call. */
+  cpuMs(): number;
+  /** Time in which the loop's thread was ready and had no CPU; 0 where the system does not tell. Costs a system call. */
+  cpuWaitMs(): number;
+  /** Time in which the loop had nothing to do. */
+  idleMs(): number;
+  /** Always 0 where Node.js does not count turns. */
+  turnCount(): number;
+}
+
+/** Node.js is one source (process-loop.ts), and the simulator another. */
+export interface LoopSource extends LoopReadings {
+  /** Monotonic, and includes the time that the running code has taken. */
+  nowMs(): number;
+  /** Resolves after the events that are ready now. */
+  nextTurn(): Promise<void>;
+  /** Resolves after the work that the running code has deferred, and before any other event. */
+  settled(): Promise<void>;
+}
+
+export interface LoopPort {
+  readonly readings: LoopReadings;
+  /** Long work awaits this between its steps. In each turn one step runs, however many clients have such work. */
+  nextStep(origin: Origin | undefined): Promise<void>;
+  readonly handshakes: {
+    /** How long the oldest new connection has waited for its TLS handshake; 0 unless it waits behind clients that keep their connections. */
+    backlogMs(): number;
+  };
+}

@@ -1,0 +1,36 @@
+/** The event loop of this thread. All members, servers and connections on it share this object. */
+import { openSync, readSync } from "node:fs";
+import * as perfHooks from "node:perf_hooks";
+import { nextTurn } from "../base/async/next-turn.js";
+import { Loop } from "./loop.js";
+
+export const processLoop = new Loop({
+  nowMs: () => performance.now(),
+  nextTurn,
+  settled: () => new Promise((resolve) => process.nextTick(resolve)),
+  cpuMs: () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  },
+  cpuWaitMs: cpuWaitReader(),
+  idleMs: () => perfHooks.performance.nodeTiming.idleTime,
+  // Node.js 22 has it only from 22.8 on.
+  turnCount: () => perfHooks.performance.nodeTiming.uvMetricsInfo?.loopCount ?? 0,
+});
+
+/** Reads the statistics of Linux' scheduler, in 5 µs. The first reading opens the file, which stays bound to this thread. */
+function cpuWaitReader(): () => number {
+  let file: number | "absent" | undefined;
+  const text = Buffer.alloc(64);
+  return () => {
+    try {
+      file ??= openSync("/proc/thread-self/schedstat", "r");
+    } catch {
+      file = "absent";
+    }
+    if (file === "absent") return 0;
+    // "<time on a CPU> <time waited for one> <number of turns>", in nanoseconds.
+    const length = readSync(file, text, 0, text.length, 0);
+    return Number(text.toString("latin1", 0, length).split(" ")[1]) / 1e6;
+  };
+}

@@ -1,0 +1,113 @@
+/** If these fail, clients that ask for much delay all others, and with them heartbeats and keep-alives. */
+import { expect, test } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
+import { clientOf, type Origin } from "../../src/loop/client.js";
+import { loopFigures } from "../../src/loop/figures.js";
+import { testLoop } from "../support/fakes/test-loop.js";
+
+const connection = (host: string, port = 1): Origin => ({ peer: `${host}:${port}`, way: "grpc" });
+const times = <Item>(length: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length }, (_, at) => make(at));
+
+/** Calls `eachTurn` until all `work` is done. */
+async function during(work: readonly unknown[], eachTurn: () => void): Promise<void> {
+  let isOver = false;
+  const all = Promise.all(work).finally(() => {
+    isOver = true;
+  });
+  while (!isOver) await nextTurn().then(eachTurn);
+  await all;
+}
+
+test("a client is a gRPC connection, or all other work of a host", () => {
+  const distinct = (...origins: Origin[]): number => new Set(origins.map((each) => clientOf(each))).size;
+  expect(distinct(connection("a", 1), connection("a", 2), connection("b", 1))).toBe(3);
+  expect(distinct({ peer: "a:1", way: "json" }, { peer: "a:2", way: "json" }, { peer: "a:3" })).toBe(1);
+  // Forwarded calls share the account of the member between, and unix sockets their address.
+  const account = {};
+  expect(distinct({ ...connection("a"), account }, { ...connection("b"), account })).toBe(2);
+  expect(distinct({ ...connection("", 0), account }, { ...connection("", 0), account: {} })).toBe(2);
+});
+
+/** The names of the clients in the order of their steps. Each has 50. */
+async function stepsOf(clients: readonly (readonly [name: string, Origin])[]): Promise<string[]> {
+  const loop = testLoop();
+  const order: string[] = [];
+  const work = clients.map(async ([name, origin]) => {
+    for (let step = 0; step < 50; step++) await loop.nextStep(origin).then(() => order.push(name));
+  });
+  let seen = 0;
+  await during(work, () => {
+    expect(order.length - seen).toBeLessThanOrEqual(1);
+    seen = order.length;
+  });
+  return order;
+}
+
+test.each([
+  ["another host with many connections", (at: number) => connection("b", at)],
+  ["a connection of its own host with many calls", () => connection("a", 2)],
+])("one step runs in each turn, and a client gets half of them beside %s", async (_name, heavy) => {
+  const order = await stepsOf([
+    ...times(20, (at) => ["heavy", heavy(at)] as const),
+    ["light", connection("a")],
+  ]);
+  expect(order.lastIndexOf("light")).toBeGreaterThan(80);
+  expect(order.lastIndexOf("light")).toBeLessThan(120);
+});
+
+/** Requests of 2 ms each. */
+function timedLoop() {
+  const time = { nowMs: 0 };
+  const loop = testLoop({ nowMs: () => time.nowMs });
+  const order: string[] = [];
+  const ask = (origin: Origin, name = "") =>
+    loop.begin(origin, () => {
+      time.nowMs += 2;
+      return order.push(name);
+    });
+  return { time, loop, order, ask };
+}
+
+test("requests begin at once while the turn has time, and again when none waits", async () => {
+  const { loop, ask } = timedLoop();
+  const answers = times(7, () => ask(connection("a")));
+  expect(answers.map((answer) => answer instanceof Promise).indexOf(true)).toBe(loopFigures.stepMs / 2);
+  const failed = loop.begin(connection("a"), () => expect.unreachable("its error"));
+  await expect(failed).rejects.toThrow("its error");
+  expect(await Promise.all(answers)).toEqual([1, 2, 3, 4, 5, 6, 7]);
+  await nextTurn();
+  expect(ask(connection("a"))).toBe(8);
+});
+
+test.each([
+  [0, loopFigures.stepMs],
+  [100, 100],
+])("beside other work of %i ms in each turn, requests that wait get %i ms", async (othersMs, ownMs) => {
+  const { time, order, ask } = timedLoop();
+  const seen: number[] = [];
+  await during(
+    times(300, (at) => ask({ peer: `a:${at}` })),
+    () => {
+      seen.push(order.length);
+      time.nowMs += othersMs;
+    },
+  );
+  expect(2 * (seen[3]! - seen[2]!)).toBe(ownMs);
+});
+
+test("a request passes those of another host, and of another client of its own", async () => {
+  const { order, ask } = timedLoop();
+  const flood = times(100, (at) => ask({ peer: `a:${at}` }));
+  await Promise.all([...flood, ask({ peer: "b:1" }, "host"), ask(connection("a"), "neighbour")]);
+  expect(Math.max(order.indexOf("host"), order.indexOf("neighbour"))).toBeLessThan(20);
+});
+
+test("hosts get equal shares of the time for sockets that are behind", () => {
+  const { reads } = testLoop();
+  for (const host of ["a", "a", "b"]) reads.count(host, 1);
+  const { catchUpReadMsMax } = loopFigures;
+  expect(["a", "b"].map((host) => reads.extraMs(host, 60_000) / catchUpReadMsMax)).toEqual([1 / 4, 1 / 2]);
+  for (const host of ["a", "a"]) reads.count(host, -1);
+  expect(reads.extraMs("b", 60_000)).toBe(catchUpReadMsMax);
+});

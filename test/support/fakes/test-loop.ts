@@ -1,0 +1,10 @@
+/** An event loop whose readings do not depend on the host: they stay 0, unless `source` has others. */
+import { nextTurn } from "../../../src/base/async/next-turn.js";
+import { Loop } from "../../../src/loop/loop.js";
+import type { LoopSource } from "../../../src/loop/port.js";
+
+export function testLoop(source: Partial<LoopSource> = {}): Loop {
+  const zero = (): number => 0;
+  const readings = { nowMs: zero, cpuMs: zero, cpuWaitMs: zero, idleMs: zero, turnCount: zero };
+  return new Loop({ ...readings, nextTurn, settled: async () => {}, ...source });
+}
