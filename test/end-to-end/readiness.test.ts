@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { advised } from "../support/manual/advice.js";
-import { startLateLink } from "../support/network/late-link.js";
+import { startRelayThread } from "../support/network/relay-thread.js";
 import { advertisedPeerUrl, type RunningMember } from "../support/processes/cluster.js";
 import { logged, planned, quorate } from "./self-managed.js";
 
@@ -42,7 +42,7 @@ test("a member waits until it is reached, and for a voter that runs, but not for
   const next = await restart(1);
   await next.healthy();
   await expect.poll(() => report(next)).toContain("direct connections to and from m3");
-  const link = await startLateLink(members[2]!.peerPort, members[3]!.peerPort, 0);
+  const link = await startRelayThread(members[2]!.peerPort, members[3]!.peerPort, 0);
   onTestFinished(() => link.stop());
   await ready();
 

@@ -12,6 +12,7 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "../../../test/support/network/ports.js";
+import { RelayFlow } from "../../../test/support/network/relay-flow.mjs";
 import type { MemberPlan } from "../../../test/support/processes/cluster.js";
 import { SocketOwners } from "./socket-owner.js";
 
@@ -39,7 +40,7 @@ const resendMs = 200;
 
 export class Links {
   private readonly rules = new Set<LinkRule>();
-  private readonly flows = new Set<Flow>();
+  private readonly flows = new Set<RelayFlow>();
   private readonly servers: Server[] = [];
   private readonly relays: (readonly string[])[] = [];
 
@@ -111,21 +112,39 @@ export class Links {
     for (const flow of this.flows) flow.destroy();
   }
 
-  forget(flow: Flow): void {
-    this.flows.delete(flow);
+  /** Relays one direction of a connection under the rules of its route. */
+  private carry(source: Socket, target: Socket, findRoute: FindRoute): void {
+    let known: Route | undefined;
+    let looksAgain = false;
+    // Without rules, it does not matter who calls.
+    const routeNow = (): Route | undefined => {
+      if (this.rules.size > 0) known ??= findRoute();
+      return known;
+    };
+    const flow: RelayFlow = new RelayFlow(source, target, {
+      latencyMs: () => {
+        const route = routeNow();
+        return route === undefined ? 0 : this.latency(route);
+      },
+      isHeld: () => {
+        if (this.rules.size === 0) return false;
+        const route = routeNow();
+        if (route !== undefined) return this.rulesOf(route).some((rule) => rule.cut);
+        if (looksAgain) return true;
+        looksAgain = true;
+        setTimeout(() => {
+          looksAgain = false;
+          flow.pump();
+        }, lookAgainMs);
+        return true;
+      },
+      ended: () => this.flows.delete(flow),
+    });
+    this.flows.add(flow);
   }
 
-  /** Without rules, it does not matter who calls. */
-  get hasRules(): boolean {
-    return this.rules.size > 0;
-  }
-
-  isCut(route: Route): boolean {
-    return this.rulesOf(route).some((rule) => rule.cut);
-  }
-
-  /** How long the next piece of data takes, in ms. */
-  latency(route: Route): number {
+  /** How long the next chunk takes, in ms. */
+  private latency(route: Route): number {
     let sum = 0;
     for (const { delayMs, jitterMs, lossRate } of this.rulesOf(route))
       sum += delayMs + Math.random() * jitterMs + (Math.random() < lossRate ? resendMs : 0);
@@ -152,11 +171,8 @@ export class Links {
         server.close();
         this.whenOpen(peerPort, () => server.listen(port, "127.0.0.1"));
       });
-      const there = new Flow(near, far, this, find);
-      const back = new Flow(far, near, this, findBack);
-      near.on("data", (chunk: Buffer) => there.send(chunk));
-      far.on("data", (chunk: Buffer) => back.send(chunk));
-      for (const flow of [there, back]) this.flows.add(flow);
+      this.carry(near, far, find);
+      this.carry(far, near, findBack);
     });
     this.servers.push(server);
     await new Promise<void>((resolve, reject) => {
@@ -171,79 +187,5 @@ export class Links {
       if (!this.isClosed) then();
     });
     probe.once("error", () => setTimeout(() => this.whenOpen(peerPort, then), reopenMs));
-  }
-}
-
-/** One direction of one connection. Raft bounds what waits here: a sender needs answers to go on. */
-class Flow {
-  private readonly waiting: { readonly chunk: Buffer; readonly dueMs: number }[] = [];
-  private timer: NodeJS.Timeout | undefined;
-  private ended = false;
-  private route: Route | undefined;
-
-  constructor(
-    private readonly source: Socket,
-    private readonly target: Socket,
-    private readonly links: Links,
-    private readonly findRoute: FindRoute,
-  ) {
-    source.setNoDelay(true);
-    source.on("error", () => {});
-    source.once("close", () => {
-      this.ended = true;
-      this.pump();
-    });
-  }
-
-  send(chunk: Buffer): void {
-    const route = this.routeNow();
-    this.waiting.push({ chunk, dueMs: performance.now() + (route ? this.links.latency(route) : 0) });
-    this.pump();
-  }
-
-  /** Passes on what is due. */
-  pump(): void {
-    while (!this.isHeld()) {
-      const next = this.waiting[0];
-      if (next === undefined) {
-        if (this.ended) {
-          this.target.end();
-          this.links.forget(this);
-        }
-        return;
-      }
-      const waitMs = next.dueMs - performance.now();
-      if (waitMs > 0) {
-        this.pumpAfter(waitMs);
-        return;
-      }
-      this.waiting.shift();
-      if (this.target.writable) this.target.write(next.chunk);
-    }
-  }
-
-  private isHeld(): boolean {
-    if (!this.links.hasRules) return false;
-    const route = this.routeNow();
-    if (route === undefined) this.pumpAfter(lookAgainMs);
-    return route === undefined || this.links.isCut(route);
-  }
-
-  private routeNow(): Route | undefined {
-    if (this.links.hasRules) this.route ??= this.findRoute();
-    return this.route;
-  }
-
-  private pumpAfter(ms: number): void {
-    this.timer ??= setTimeout(() => {
-      this.timer = undefined;
-      this.pump();
-    }, ms);
-  }
-
-  destroy(): void {
-    clearTimeout(this.timer);
-    this.source.destroy();
-    this.target.destroy();
   }
 }

@@ -4,7 +4,7 @@ import { type AuthOptions, connect, type QuorateClient } from "../../../src/clie
 import type { TlsFiles } from "../certificates/certificates.js";
 import { RenewableCertificates } from "../certificates/renewable-certificates.js";
 import { type Access, accessTo } from "../clients/access.js";
-import { type LateLink, startLateLink } from "../network/late-link.js";
+import { type RelayThread, startRelayThread } from "../network/relay-thread.js";
 import { patienceMs } from "../patience.js";
 import type { TempDir } from "../temp-dir.js";
 import { within } from "../within.js";
@@ -68,7 +68,7 @@ export class ProcessCluster {
   /** Error lines of processes that have been replaced. */
   private readonly endedErrors: string[] = [];
   private readonly clients: QuorateClient[] = [];
-  private readonly relays: LateLink[] = [];
+  private readonly relays: RelayThread[] = [];
   private environment: Environment = {};
   private operator: AuthOptions | undefined;
 
@@ -95,7 +95,7 @@ export class ProcessCluster {
       cluster = new ProcessCluster(layout, options, certificates);
       if (linkDelayMs !== undefined)
         for (const { advertisedPeerPort, peerPort } of layout.members)
-          cluster.relays.push(await startLateLink(advertisedPeerPort, peerPort, linkDelayMs));
+          cluster.relays.push(await startRelayThread(advertisedPeerPort, peerPort, linkDelayMs));
       cluster.environment = (await options.environment?.(layout)) ?? {};
       return cluster;
     } catch (error) {

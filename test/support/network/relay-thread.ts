@@ -1,8 +1,8 @@
-/** A TCP relay that delays all data, to test members that are far from each other. */
+/** A TCP relay with a fixed delay, for members that are far from each other. */
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 
-export interface LateLink {
+export interface RelayThread {
   stop(): Promise<void>;
 }
 
@@ -10,8 +10,12 @@ export interface LateLink {
  * Relays connections from the loopback port `port` to `targetPort`, with a delay of `delayMs` in each direction. It has its own
  * thread: members close a link that is silent for some seconds, and a test with many clients can keep its thread busy for so long.
  */
-export async function startLateLink(port: number, targetPort: number, delayMs: number): Promise<LateLink> {
-  const thread = new Worker(new URL("./late-link-thread.mjs", import.meta.url), {
+export async function startRelayThread(
+  port: number,
+  targetPort: number,
+  delayMs: number,
+): Promise<RelayThread> {
+  const thread = new Worker(new URL("./relay-thread-main.mjs", import.meta.url), {
     workerData: { port, targetPort, delayMs },
   });
   await once(thread, "message");
