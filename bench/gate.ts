@@ -3,7 +3,8 @@
  * slower is measured again, because other work on the machine can hit one of two servers.
  */
 
-import { type Metric, median, metrics } from "../test/support/statistics.js";
+import { median } from "../test/support/statistics.js";
+import { type Metric, metrics } from "./report/metrics.js";
 import { type RowResult, type Samples, sides } from "./report/results.js";
 import { type Row, rows } from "./suites/rows.js";
 import { steadyRows } from "./suites/steady-rows.js";

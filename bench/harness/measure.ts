@@ -1,8 +1,9 @@
 /** Measures one run of a load, and runs loads on both servers in turns. */
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds, writtenBytes } from "../../test/support/processes/proc.js";
-import { type Metric, percentile } from "../../test/support/statistics.js";
+import { percentile } from "../../test/support/statistics.js";
 import type { BenchOptions } from "../options.js";
+import type { Metric } from "../report/metrics.js";
 import type { RowResult, Samples, Side } from "../report/results.js";
 import type { FillPlan } from "../suites/row.js";
 import { loadKeys, valueBytes } from "../suites/rows.js";

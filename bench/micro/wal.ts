@@ -9,6 +9,7 @@ import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import { createWal, openWal } from "../../src/storage/wal/open.js";
+import { percentileOf } from "../../test/support/statistics.js";
 import { type Figure, type Timing, timeAsync } from "../harness/timing.js";
 
 const segmentBytes = limits.walSegmentBytes;
@@ -58,9 +59,4 @@ async function measure(directory: string, batch: number): Promise<(Figure | Timi
     { name: `${name}: CPU, kernel included`, value: (used.user + used.system) / index, unit: "µs/entry" },
     { name: `reading ${index} entries back`, value: (openMs * 1_000) / index, unit: "µs/entry" },
   ];
-}
-
-function percentileOf(values: readonly number[], share: number): number {
-  const sorted = [...values].sort((left, right) => left - right);
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }

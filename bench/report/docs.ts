@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
-import { type Metric, metrics } from "../../test/support/statistics.js";
 import { rows } from "../suites/rows.js";
+import { type Metric, metrics } from "./metrics.js";
 import { type PublishedFigure, published } from "./published.js";
 import { type RowResult, readResult, resultsDirectory, type TableResult } from "./results.js";
 import { type Cell, figure, formatFigure, machineLine, markdownTable, rowRatio } from "./table.js";

@@ -1,5 +1,5 @@
 /** The figures that docs/reference/performance.md shows. */
-import type { Metric } from "../../test/support/statistics.js";
+import type { Metric } from "./metrics.js";
 
 /** The bottleneck of a row. The document explains each word. */
 type Limit =

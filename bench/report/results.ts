@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { MachineFacts } from "../../test/support/processes/proc.js";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
-import type { Metric, Target } from "../../test/support/statistics.js";
+import type { Metric, Target } from "./metrics.js";
 
 export const sides = ["ours", "etcd"] as const;
 export type Side = (typeof sides)[number];

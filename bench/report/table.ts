@@ -1,6 +1,7 @@
 /** Formats results as tables. */
 
-import { type Metric, median, metrics, ratio, reaches, type Target } from "../../test/support/statistics.js";
+import { median } from "../../test/support/statistics.js";
+import { type Metric, metrics, ratio, reaches, type Target } from "./metrics.js";
 import type { Plot, RowResult, Side, TableResult } from "./results.js";
 
 export type Cell = string;

@@ -1,6 +1,6 @@
 /** Commit latency among three members, by their distance and by the member that the client asks. */
 
-import type { Target } from "../../test/support/statistics.js";
+import type { Target } from "../report/metrics.js";
 import type { LoadRow } from "./row.js";
 
 /** Round trips between members: one host, data centres of one region, and regions. The rate lets each put end before the next is due. */

@@ -1,6 +1,6 @@
 /** Rows of small requests beside one heavy request, with three members. */
 
-import type { Target } from "../../test/support/statistics.js";
+import type { Target } from "../report/metrics.js";
 import type { RowBase } from "./row.js";
 
 /** The longest wait of small gets, puts and keep-alives while the heavy request runs. */

@@ -2,10 +2,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { connect, put, type QuorateClient } from "../../src/client/index.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
-import type { Metric } from "../../test/support/statistics.js";
 import { goTool } from "../../test/support/tools/go-tools.js";
 import { addFigures, type Bench, type Clusters, startClusters } from "../harness/measure.js";
 import type { BenchCluster, Launches } from "../harness/servers.js";
+import type { Metric } from "../report/metrics.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { HeavyRow } from "./heavy-rows.js";
 

@@ -1,6 +1,6 @@
 /** Rows of stores that are larger than the memory of their member. Only `--only` chooses them: each store is written first. */
 
-import type { Target } from "../../test/support/statistics.js";
+import type { Target } from "../report/metrics.js";
 import type { RowBase } from "./row.js";
 
 export interface LargeRow extends RowBase {

@@ -5,11 +5,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { residentBytes } from "../../test/support/processes/proc.js";
-import type { Metric } from "../../test/support/statistics.js";
 import { goTool } from "../../test/support/tools/go-tools.js";
 import { addFigures, type Bench, type Clusters, interleave } from "../harness/measure.js";
 import type { BenchCluster } from "../harness/servers.js";
 import { sumOf } from "../harness/servers.js";
+import type { Metric } from "../report/metrics.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { OperationRow } from "./rows.js";
 

@@ -1,7 +1,7 @@
 /** Rows of servers as people run them: with TLS, with distance between members, with mixed work, and without a leader. */
 
-import type { Target } from "../../test/support/statistics.js";
 import type { Load } from "../harness/generator.js";
+import type { Target } from "../report/metrics.js";
 import { commitRows } from "./commit-rows.js";
 import type { LoadRow, RowBase } from "./row.js";
 

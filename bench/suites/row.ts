@@ -1,7 +1,7 @@
 /** What the rows of all kinds have, and the rows for load. */
 
-import type { Target } from "../../test/support/statistics.js";
 import type { Network } from "../harness/servers.js";
+import type { Target } from "../report/metrics.js";
 
 export interface RowBase {
   /** Chosen by `--only`. */

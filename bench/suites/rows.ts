@@ -1,6 +1,6 @@
 /** The rows of the table, with their targets. */
 
-import type { Target } from "../../test/support/statistics.js";
+import type { Target } from "../report/metrics.js";
 import { type HeavyRow, heavyRows } from "./heavy-rows.js";
 import { type LargeRow, largeRows, type PhaseRow, phaseRows } from "./large-rows.js";
 import { type ProductionRow, productionLoadRows, productionRows } from "./production-rows.js";

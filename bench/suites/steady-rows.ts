@@ -1,8 +1,8 @@
 /** The first rows: clusters as most people run them, with TLS and far from saturation, or at rest. */
 
-import type { Metric, Target } from "../../test/support/statistics.js";
 import type { Load } from "../harness/generator.js";
 import type { Network } from "../harness/servers.js";
+import type { Metric, Target } from "../report/metrics.js";
 import type { FillPlan, RowBase } from "./row.js";
 
 /** With `--warm`, the rows that have the same setup share a cluster. */

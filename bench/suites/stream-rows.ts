@@ -1,6 +1,6 @@
 /** The rows of watches and leases: events and keep-alives on open streams, and the memory of a watch or lease. */
 
-import type { Target } from "../../test/support/statistics.js";
+import type { Target } from "../report/metrics.js";
 import type { RowBase } from "./row.js";
 
 /** Events or keep-alives on open streams. */

@@ -13,8 +13,8 @@ import { kindNamed } from "../faults/kinds/all.js";
 import type { MixPlan, TimedFault } from "../faults/plan.js";
 import { Timeline } from "../reports/timeline.js";
 import { type ClientLibrary, goLibrary, ownLibrary } from "../scenarios/degraded/clients.js";
-import { runOpenLoop, type Sample } from "../scenarios/degraded/open-loop.js";
 import type { CheckedWorkload } from "../workloads/chapters.js";
+import { type Sample, timeRequests } from "../workloads/timed-requests.js";
 import { type Breach, ofOneMember, type Timed } from "../workloads/workload.js";
 
 /** For the cluster to notice a fault and to elect another leader, and for clients to move. */
@@ -127,7 +127,7 @@ export class Availability implements CheckedWorkload {
     const load = { prefix: `${this.name}/`, perSecond: requestsPerSecond, lastsMs: toMs };
     const samples = this.libraries.map(async ([name, library]) => {
       await using client = library.open(this.access);
-      return await runOpenLoop(client, { ...load, name });
+      return await timeRequests(client, { ...load, name });
     });
     return (await Promise.all(samples)).flat().filter(({ startedMs }) => startedMs >= judgedFromMs);
   }

@@ -1,6 +1,7 @@
 /** If these failed, the figures that are published would be wrong, and nobody would see it. */
 import { describe, expect, test } from "vitest";
-import { type LatencyBucket, median, percentile, ratio, reaches } from "../support/statistics.js";
+import { ratio, reaches } from "../../bench/report/metrics.js";
+import { type LatencyBucket, median, percentile, percentileOf } from "../support/statistics.js";
 
 describe("median", () => {
   test("is the middle of an odd number of runs, in whatever order they came", () => {
@@ -24,6 +25,10 @@ describe("median", () => {
 });
 
 describe("percentile", () => {
+  test("takes single values in any order", () => {
+    expect([0.5, 0.75, 0.76].map((share) => percentileOf([30, 100, 9, 20], share))).toEqual([20, 30, 100]);
+  });
+
   const buckets: readonly LatencyBucket[] = [
     [10, 50],
     [20, 49],

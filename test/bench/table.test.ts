@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { parseOptions } from "../../bench/options.js";
 import { replaceSection, tableText } from "../../bench/report/docs.js";
+import type { Target } from "../../bench/report/metrics.js";
 import { published } from "../../bench/report/published.js";
 import type { RowResult, TableResult } from "../../bench/report/results.js";
 import {
@@ -15,7 +16,6 @@ import {
   verdict,
 } from "../../bench/report/table.js";
 import { rows } from "../../bench/suites/rows.js";
-import type { Target } from "../support/statistics.js";
 
 const put: RowResult = {
   id: "put-1m-100c",

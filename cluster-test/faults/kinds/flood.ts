@@ -1,6 +1,6 @@
 /** A client offers one member more than the cluster can serve, without waiting for answers. */
 import { compare, put, type QuorateClient } from "../../../src/client/index.js";
-import { atRate } from "../../scenarios/overload/at-rate.js";
+import { atRate } from "../../clients/open-loop.js";
 import { unlessRefused } from "./calls.js";
 import { anyMember, type FaultKind, type OfMember } from "./kind.js";
 

@@ -3,11 +3,11 @@
  * key. Then clients that do not read ("sleepers"): the member's memory must stay bounded, and other clients must
  * not be delayed.
  */
-import { readFile } from "node:fs/promises";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
 import { RawClient } from "../../../test/support/clients/watch-session.js";
+import { residentMib } from "../../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { patienceMs, within } from "../../../test/support/within.js";
@@ -68,7 +68,7 @@ export async function runWatchCrowd(
   const cluster = await ProcessCluster.start(binary, { count: 1 });
   const client = connect({ endpoints: cluster.endpoints });
   const { log, watches, streams, puts } = options;
-  const resident = (): Promise<number> => residentMib(cluster.process(0).pid);
+  const resident = (): number => residentMib(cluster.process(0).pid);
   const few = Math.ceil(puts / 40);
   const crowd = async (what: string, plan: CrowdPlan): Promise<Crowd> => {
     const seen = await measureCrowd({ endpoint: cluster.endpoint(0), client, resident }, plan);
@@ -96,7 +96,7 @@ export async function runWatchCrowd(
 interface Target {
   readonly endpoint: string;
   readonly client: QuorateClient;
-  readonly resident: () => Promise<number>;
+  readonly resident: () => number;
 }
 
 interface CrowdPlan {
@@ -132,7 +132,7 @@ async function measureCrowd(target: Target, { streams, puts }: CrowdPlan): Promi
     return {
       watches: streams.flat().length,
       events: arrivals.events,
-      residentMib: await resident(),
+      residentMib: resident(),
       delayMs: spread(tookMs),
     };
   } finally {
@@ -242,7 +242,7 @@ async function runSleepers(
     const arrivals = new Arrivals();
     await watchAll(reader, keys, arrivals);
     const without = await putBig(client, { keys, puts, arrivals });
-    const before = await resident();
+    const before = resident();
     const sessions = clients.map((each) => each.watch());
     for (const session of sessions) {
       session.create("big/", range);
@@ -252,7 +252,7 @@ async function runSleepers(
     const first = await client.kv.get("big/0");
     const withThem = await putBig(client, { keys, puts, arrivals });
     arrivals.check();
-    const growthMib = (await resident()) - before;
+    const growthMib = resident() - before;
     // One of them reads again: it must have lost nothing.
     const [late] = sessions;
     late!.read();
@@ -315,11 +315,6 @@ function dial(endpoint: string): Promise<GrpcChannel> {
     keepaliveIntervalMs: 60_000,
     keepaliveTimeoutMs: 60_000,
   });
-}
-
-async function residentMib(pid: number): Promise<number> {
-  const status = await readFile(`/proc/${pid}/status`, "latin1");
-  return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)![1]) / 1024);
 }
 
 function spread(values: readonly number[]): Spread {

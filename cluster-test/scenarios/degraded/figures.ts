@@ -1,5 +1,5 @@
 /** What the clients of one row felt, and whether that meets its target. */
-import type { Sample } from "./open-loop.js";
+import type { Sample } from "../../workloads/timed-requests.js";
 import type { Target } from "./rows.js";
 
 /** A request that fails or takes longer is felt. */

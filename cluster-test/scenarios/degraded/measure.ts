@@ -5,11 +5,11 @@ import { type ClusterOptions, ProcessCluster } from "../../../test/support/proce
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { startBehindRelays } from "../../cluster/relayed-cluster.js";
 import type { Links } from "../../faults/network/links.js";
+import { timeRequests } from "../../workloads/timed-requests.js";
 import { Users } from "../../workloads/users.js";
 import { ofOneMember } from "../../workloads/workload.js";
 import type { ClientLibrary } from "./clients.js";
 import { type Figures, summarize } from "./figures.js";
-import { runOpenLoop } from "./open-loop.js";
 import type { Row } from "./rows.js";
 
 export interface Variant {
@@ -44,7 +44,7 @@ export async function measure(
   const access = variant.oneEndpoint ? ofOneMember(testbed.access, degraded[0]!) : testbed.access;
   await using client = library.open(access);
   const load = (lastsMs: number) =>
-    runOpenLoop(client, { name: user, prefix: `${user}/`, perSecond, lastsMs });
+    timeRequests(client, { name: user, prefix: `${user}/`, perSecond, lastsMs });
   const { holdLease } = library;
   const holders =
     holdLease &&

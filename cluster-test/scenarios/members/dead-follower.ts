@@ -2,10 +2,11 @@
  * One member is down for a long time: the others must keep their throughput, and their memory must not grow. Then the leader dies, and
  * writes must soon be possible again.
  */
-import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { residentMib } from "../../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { median } from "../../../test/support/statistics.js";
 import { verifyCluster } from "../../checkers/verify.js";
 import { Writers } from "../../workloads/writers.js";
 
@@ -53,19 +54,19 @@ export async function runDeadFollower(
       allUp.push(await putsPerSecond(writers, measureMs));
       await cluster.kill(dead!);
       oneDead.push(await putsPerSecond(writers, measureMs));
-      const memory = await residentMib(cluster.process(alive!).pid);
+      const memory = residentMib(cluster.process(alive!).pid);
       if (round === 1) memoryBefore = memory;
       options.log(`round ${round}: ${allUp.at(-1)} puts/s, one dead ${oneDead.at(-1)} puts/s, ${memory} MiB`);
       cluster.restart(dead!);
       await cluster.healthy(dead!);
     }
-    const growthMib = (await residentMib(cluster.process(alive!).pid)) - memoryBefore;
+    const growthMib = residentMib(cluster.process(alive!).pid) - memoryBefore;
     await writers.stop();
     await verifyCluster(cluster, writers, 0);
-    const ratio = middle(oneDead) / middle(allUp);
+    const ratio = median(oneDead) / median(allUp);
     const report = {
-      putsPerSecondAllUp: middle(allUp),
-      putsPerSecondOneDead: middle(oneDead),
+      putsPerSecondAllUp: Math.round(median(allUp)),
+      putsPerSecondOneDead: Math.round(median(oneDead)),
       ratio,
       growthMib,
       writesBackMs: await writesBackMs(cluster),
@@ -107,13 +108,4 @@ async function putsPerSecond(writers: Writers, measureMs: number): Promise<numbe
   const startedMs = performance.now();
   await delay(measureMs);
   return Math.round((1_000 * (writers.acknowledged.length - before)) / (performance.now() - startedMs));
-}
-
-function middle(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)]!;
-}
-
-async function residentMib(pid: number): Promise<number> {
-  const status = await readFile(`/proc/${pid}/status`, "latin1");
-  return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)![1]) / 1024);
 }

@@ -1,5 +1,5 @@
 /** A client that writes twenty times a second, and records what it feels. */
-import { atRate } from "./at-rate.js";
+import { atRate } from "../../clients/open-loop.js";
 import type { PlainConnection } from "./connections.js";
 
 const perSecond = 20;

@@ -2,7 +2,7 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../../test/support/processes/proc.js";
-import { percentile } from "../../../test/support/statistics.js";
+import { percentileOf } from "../../../test/support/statistics.js";
 import { delaySyncs, type Heal } from "../../faults/degradations.js";
 import { PlainConnection } from "./connections.js";
 import type { Figures } from "./figures.js";
@@ -126,16 +126,9 @@ async function floodAndRecover(
   return {
     ...{ ...rates, wanted: perSecond, travelMs, generatorLagMs: lag.percentile(99) / 1e6 },
     ...{ generatorCores: cores[0]!, memberCores: cores.slice(1) },
-    ...{ bystanderFailed: bystander.errors.length, bystanderP99Ms: p99(bystander.tookMs) },
-    eventP99Ms: p99(hosts.eventDelaysMs),
+    ...{ bystanderFailed: bystander.errors.length, bystanderP99Ms: percentileOf(bystander.tookMs, 0.99) },
+    eventP99Ms: percentileOf(hosts.eventDelaysMs, 0.99),
     hasRecovered: hasRecovered(),
     outageMs: hasRecovered() ? troubledUntilMs() - endedMs : recoveryMsMax,
   };
-}
-
-function p99(values: readonly number[]): number {
-  return percentile(
-    [...values].sort((a, b) => a - b).map((value) => [value, 1]),
-    0.99,
-  );
 }

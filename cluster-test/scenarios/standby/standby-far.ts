@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
-import { startLateLink } from "../../../test/support/network/late-link.js";
 import { freePorts } from "../../../test/support/network/ports.js";
+import { startRelayThread } from "../../../test/support/network/relay-thread.js";
 import {
   clientEndpoint,
   clientUrl,
@@ -37,7 +37,7 @@ export async function runStandbyFar(
   const { members, directory } = await planCluster(2);
   const [near, far] = [members[0]!, members[1]!];
   const [port] = await freePorts(1);
-  const link = await startLateLink(port!, near.clientPort, oneWayMs);
+  const link = await startRelayThread(port!, near.clientPort, oneWayMs);
   const url = `http://127.0.0.1:${port}`;
   // The standby reaches the primary only through the link.
   const advertised = ["--advertise-client-urls", url];

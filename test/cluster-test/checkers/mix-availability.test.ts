@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { checkAvailability, windowOf } from "../../../cluster-test/checkers/availability.js";
 import { drawPlan } from "../../../cluster-test/faults/plan.js";
 import { missesOf, summarize } from "../../../cluster-test/scenarios/degraded/figures.js";
-import type { Sample } from "../../../cluster-test/scenarios/degraded/open-loop.js";
+import type { Sample } from "../../../cluster-test/workloads/timed-requests.js";
 
 const put = (startedMs: number, tookMs: number, failed = false): Sample => ({
   ...{ client: "clientv3", request: "put", failed },

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { open, statfs, unlink } from "node:fs/promises";
 import { cpus, loadavg, release, totalmem } from "node:os";
 import { join } from "node:path";
-import { percentile } from "../statistics.js";
+import { percentileOf } from "../statistics.js";
 
 /**
  * User and kernel time: fields 14 and 15 of /proc/<pid>/stat. They are counted from the last bracket, because the process
@@ -58,6 +58,10 @@ export function residentBytes(pid: number): number {
   return parseResidentBytes(readFileSync(`/proc/${pid}/status`, "latin1"));
 }
 
+export function residentMib(pid: number): number {
+  return Math.round(residentBytes(pid) / 2 ** 20);
+}
+
 export function writtenBytes(pid: number): number {
   return parseWrittenBytes(readFileSync(`/proc/${pid}/io`, "latin1"));
 }
@@ -94,8 +98,7 @@ export async function measureSync(directory: string): Promise<SyncFigures> {
       await file.datasync();
       micros.push((performance.now() - started) * 1000);
     }
-    const sorted = micros.sort((left, right) => left - right).map((value) => [value, 1] as const);
-    return { p50Micros: percentile(sorted, 0.5), p99Micros: percentile(sorted, 0.99) };
+    return { p50Micros: percentileOf(micros, 0.5), p99Micros: percentileOf(micros, 0.99) };
   } finally {
     await file.close();
     await unlink(path);
