@@ -1,11 +1,10 @@
-/** Builds an older commit of this repository in a temporary folder, so that a scenario can start its server. */
+/** Builds an older commit of this repository in the cache, so that a scenario can start its server. */
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { mkdir, symlink, writeFile } from "node:fs/promises";
+import { readdirSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
-import { run } from "../made-once.js";
-import { makeTempDir } from "../temp-dir.js";
+import { cacheDirectory, fingerprint, makeOnce, run } from "../made-once.js";
 import { type Missing, repositoryRoot, type ServerBinary, versionOf } from "./server-binary.js";
 
 /** Defines disk format 1. Every later version must read the data directories of this commit. */
@@ -39,21 +38,21 @@ export function findCommit(commit: string): { readonly hash: string } | Missing 
   return { missing: `this clone is shallow and lacks commit ${commit}: run "git fetch --unshallow"` };
 }
 
-/** Builds a commit and returns its server. The caller must remove it. */
+/** Returns the server of a commit. Each is built once, with packages of its own, so that all checkouts can share it. */
 export async function buildRelease(hash: string): Promise<OldRelease> {
-  const directory = await makeTempDir("release");
-  try {
-    const source = await unpackSources(hash, directory.path);
-    await installPackages(source);
-    await compileServer(source);
-    const path = join(source, "bin/etcd");
-    const version = versionOf(path);
-    if (version === undefined) throw new Error(`the server of commit ${hash} does not start`);
-    return { binary: { path, version, ours: true }, remove: directory.remove };
-  } catch (error) {
-    await directory.remove();
-    throw error;
-  }
+  const recipe = ["test/support/processes/old-release.ts"];
+  const built = fingerprint(repositoryRoot, recipe, `${process.platform} ${process.arch}`);
+  const directory = join(cacheDirectory, `release-${hash.slice(0, 12)}-${built}`);
+  await makeOnce(`${directory}.ready`, async () => {
+    await rm(directory, { recursive: true, force: true });
+    await mkdir(directory);
+    await compileServer(await installSources(hash, directory, "--omit=dev"));
+    await writeFile(`${directory}.ready`, "");
+  });
+  const path = join(directory, "source/bin/etcd");
+  const version = versionOf(path);
+  if (version === undefined) throw new Error(`${path} does not start`);
+  return { binary: { path, version, ours: true }, remove: async () => {} };
 }
 
 /** Unpacks a commit below `directory`, and returns its root. */
@@ -63,13 +62,22 @@ export async function unpackSources(hash: string, directory: string): Promise<st
   await mkdir(source);
   await run("git", ["archive", "--format=tar", `--output=${archive}`, hash], repositoryRoot);
   await run("tar", ["-xf", archive, "-C", source], directory);
+  await rm(archive);
   return source;
 }
 
-/** The same, with the dependencies that its build needs. */
-export async function installSources(hash: string, directory: string): Promise<string> {
+/** The same, with the dependencies that its build needs. `flags` are for `npm ci`. */
+export async function installSources(
+  hash: string,
+  directory: string,
+  ...flags: readonly string[]
+): Promise<string> {
   const source = await unpackSources(hash, directory);
-  await run("npm", ["ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], source);
+  await run(
+    "npm",
+    ["ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund", ...flags],
+    source,
+  );
   return source;
 }
 
@@ -100,16 +108,6 @@ export async function packageServer(source: string, output: string): Promise<Ser
   return { path, version, ours: true };
 }
 
-/** Uses the packages of this checkout if they have the versions in the old lock file. Otherwise downloads them. */
-async function installPackages(source: string): Promise<void> {
-  const own = join(repositoryRoot, "node_modules");
-  if (packagesFit(join(source, "package-lock.json"), join(own, ".package-lock.json"))) {
-    await symlink(own, join(source, "node_modules"));
-  } else {
-    await run("npm", ["ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund"], source);
-  }
-}
-
 /** Compiles only what a server runs, and without a look at the types, which takes a tenth of the time of a whole build. */
 async function compileServer(source: string): Promise<void> {
   await build({
@@ -129,21 +127,4 @@ async function compileServer(source: string): Promise<void> {
   const bundle = join(source, "dist/bundle/server");
   await mkdir(bundle, { recursive: true });
   for (const [name, text] of Object.entries(started)) await writeFile(join(bundle, `${name}.js`), text);
-}
-
-interface LockFile {
-  readonly packages: Readonly<Record<string, { readonly version?: string; readonly optional?: boolean }>>;
-}
-
-/** Optional packages may be absent, as they may be for other systems. */
-function packagesFit(lockPath: string, installedPath: string): boolean {
-  if (!existsSync(installedPath)) return false;
-  const [wanted, installed] = [lockPath, installedPath].map(
-    (path) => (JSON.parse(readFileSync(path, "utf8")) as LockFile).packages,
-  );
-  return Object.entries(wanted!).every(([path, { version, optional }]) => {
-    if (path === "") return true;
-    const found = installed![path];
-    return found === undefined ? optional === true : found.version === version;
-  });
 }
