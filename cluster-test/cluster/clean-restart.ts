@@ -1,12 +1,6 @@
 /** A stop that clients do not notice, if the machine lets the member end in time. */
 import type { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 
-/** Until then, a member that stops answers the requests that are under way, ms. */
-export const answeredMsMax = 1_000;
-
-/** What the clients saw after it proves nothing, because the member has given up the answers that were missing. */
-export class LateExit extends Error {}
-
 export interface CleanRestartOptions {
   /** Limit in ms for the time from the signal to the end of a process. */
   readonly exitMsMax: number;
@@ -24,19 +18,8 @@ export async function restartCleanly(
   const tookMs = Math.round(performance.now() - startedMs);
   log(`${cluster.plan(at).name} ended after ${tookMs} ms`);
   if (signal !== "SIGTERM") throw new Error(`the member ended by ${signal}`);
-  if (tookMs > exitMsMax) throw new LateExit(`the member took ${tookMs} ms to end`);
+  if (tookMs > exitMsMax) throw new Error(`the member took ${tookMs} ms to end`);
   cluster.restart(at);
   await cluster.healthy(at);
   return tookMs;
-}
-
-/** For tests on a machine that does other work: repeats the scenario until no exit was late. */
-export async function untilInTime<Report>(scenario: () => Promise<Report>): Promise<Report> {
-  for (;;) {
-    try {
-      return await scenario();
-    } catch (error) {
-      if (!(error instanceof LateExit)) throw error;
-    }
-  }
 }

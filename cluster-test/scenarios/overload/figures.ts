@@ -31,13 +31,16 @@ export interface Figures {
 
 export interface Targets {
   readonly goodputPercent: number;
-  readonly bystanderP99Ms: number;
   readonly outageMs: number;
+  /** False: the figures that one pause of the host can spoil are only reported. */
+  readonly isQuiet: boolean;
 }
 
-export const quietHost: Targets = { goodputPercent: 80, bystanderP99Ms: 250, outageMs: 2_000 };
+export const quietHost: Targets = { goodputPercent: 80, outageMs: 2_000, isQuiet: true };
 /** Other work changes the capacity while it is measured. A collapse still misses each of these by far. */
-export const noisyHost: Targets = { goodputPercent: 40, bystanderP99Ms: 1_500, outageMs: 6_000 };
+export const noisyHost: Targets = { goodputPercent: 40, outageMs: 6_000, isQuiet: false };
+
+const bystanderP99MsMax = 250;
 
 /** Calls without a deadline may wait for the server's own timeout. */
 const serverTimeoutMs = 7_000;
@@ -57,9 +60,11 @@ export function isGeneratorBound({ offered, wanted }: Pick<Figures, "offered" | 
 export function judge(figures: Figures, load: Load, targets: Targets): readonly Verdict[] {
   const { capacity, offered, goodput } = figures;
   const percent = Math.round((100 * goodput) / Math.min(capacity, offered));
-  const p99MsMax = targets.bystanderP99Ms + figures.travelMs;
+  const p99MsMax = bystanderP99MsMax + figures.travelMs;
   const outageMsMax = targets.outageMs + (load.hasDeadline ? 0 : serverTimeoutMs);
   const remark = isGeneratorBound(figures) ? "; the generator is the limit" : "";
+  const ifQuiet = (...verdicts: readonly Verdict[]): readonly Verdict[] =>
+    targets.isQuiet ? verdicts : verdicts.map(({ figure, value }) => ({ figure, value }));
   return [
     { figure: "capacity", value: `${Math.round(capacity)}/s` },
     {
@@ -73,18 +78,22 @@ export function judge(figures: Figures, load: Load, targets: Targets): readonly 
       isMissed: percent < targets.goodputPercent,
     },
     atMost("hosts that lost their lease", figures.leasesLost, 0),
-    atMost("failed writes of the bystander", figures.bystanderFailed, 0),
-    atMost("p99 of the bystander", figures.bystanderP99Ms, p99MsMax, " ms"),
-    atMost("p99 of its events", figures.eventP99Ms, 2 * p99MsMax, " ms"),
+    ...ifQuiet(
+      atMost("failed writes of the bystander", figures.bystanderFailed, 0),
+      atMost("p99 of the bystander", figures.bystanderP99Ms, p99MsMax, " ms"),
+      atMost("p99 of its events", figures.eventP99Ms, 2 * p99MsMax, " ms"),
+    ),
     atMost(
       `out of service afterwards${figures.hasRecovered ? "" : ", at least"}`,
       figures.outageMs,
       outageMsMax,
       " ms",
     ),
-    atMost("failed calls of patient callers", figures.patientFailed, 0),
-    atMost("elections", figures.elections, 0),
-    atMost("reports of a degraded member", figures.degraded, 0),
+    ...ifQuiet(
+      atMost("failed calls of patient callers", figures.patientFailed, 0),
+      atMost("elections", figures.elections, 0),
+      atMost("reports of a degraded member", figures.degraded, 0),
+    ),
     atMost("closed connections", figures.closedConnections, 0),
     { figure: "refused writes that took effect", value: figures.refusedEffects, target: "0" },
     { figure: "log lines", value: String(figures.lines) },

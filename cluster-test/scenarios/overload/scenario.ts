@@ -19,8 +19,6 @@ interface Plan {
   readonly multiples: readonly number[];
   readonly seconds: number;
   readonly targets: Targets;
-  /** How often a flood runs before a missed target counts. */
-  readonly tries: number;
 }
 
 interface Result {
@@ -78,7 +76,6 @@ function planOf({ overload: options, seconds }: ScenarioContext): Plan {
     multiples: times.split(",").map((text) => aboveZero("--times", text)),
     seconds: seconds ?? 20,
     targets: short ? noisyHost : quietHost,
-    tries: short ? 3 : 1,
   };
 }
 
@@ -134,9 +131,7 @@ async function* runFloods(
     for (const load of plan.loads) {
       let capacity: number | undefined;
       for (const times of plan.multiples) {
-        let result = await run(load, times, capacity);
-        for (let tried = 1; tried < plan.tries && result.misses.length > 0; tried++)
-          result = await run(load, times, capacity);
+        const result = await run(load, times, capacity);
         capacity = result.figures.capacity;
         yield result;
       }

@@ -36,27 +36,17 @@ setFlagsFromString("--allow-natives-syntax");
 // Otherwise the function runs on while a thread optimises it, or becomes a part of the function that calls it.
 setFlagsFromString("--no-concurrent-recompilation");
 new Function("of", "%NeverOptimizeFunction(of)")(callsUntilOptimized);
-// Most functions are optimised again, because the first code made a wrong guess. So many are tried.
-const fewestCalls = (thresholds) => {
+const callsWith = (thresholds) => {
   setOptimization(thresholds);
-  return Math.min(...Array.from({ length: 100 }, callsUntilOptimized));
+  return callsUntilOptimized();
 };
-console.log(JSON.stringify([fewestCalls("early"), fewestCalls("usual")]));
+console.log(JSON.stringify([callsWith("early"), callsWith("usual")]));
 `;
 
-/** Returns the fewest calls of all processes: in some, V8 makes a wrong guess for every function. */
-function fewestCalls(): readonly [early: number, usual: number] {
-  const runs = Array.from({ length: 6 }, () => {
-    const printed = execFileSync(process.execPath, ["--input-type=module", "--eval", script], {
-      encoding: "utf8",
-    });
-    return JSON.parse(printed) as [number, number];
-  });
-  return [Math.min(...runs.map(([early]) => early)), Math.min(...runs.map(([, usual]) => usual))];
-}
-
 it("V8 optimises a function after fewer calls", () => {
-  const [early, usual] = fewestCalls();
+  // With --predictable, the counts are the same in each run.
+  const args = ["--predictable", "--input-type=module", "--eval", script];
+  const [early, usual] = JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
   expect(early).toBeLessThan(usual / 2);
 });
 

@@ -55,5 +55,5 @@ test("a look-up visits only a small part of the tree", () => {
   };
   microsEach();
   // Looking at all intervals would take a hundred times as long.
-  expect(Math.min(microsEach(), microsEach(), microsEach())).toBeLessThan(100);
+  expect(microsEach()).toBeLessThan(100);
 });
