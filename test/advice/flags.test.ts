@@ -8,6 +8,8 @@ import type { MemberPace } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { advised, type, whyAt } from "../support/manual/advice.js";
+import { longTest } from "../support/vitest/long-test.js";
+import { cases } from "../support/vitest/runs.js";
 import { planMembers } from "./members.js";
 
 async function single(state: "new" | "auto" = "new", ...flags: readonly string[]) {
@@ -36,7 +38,7 @@ test("the advice for production ends with its flags", async () => {
   await expect.poll(() => whyAt(url, `--cacert=${ca}`)).toMatch(/^A peer port serves without TLS/);
 });
 
-test.each([0, 1])("a peer port that admits clients is closed in way %d", async (way) => {
+test.each(cases([0], [1]))("a peer port that admits clients is closed in way %d", async (way) => {
   const { all, path } = await planMembers("auto", 1);
   const [member] = all;
   const { ca, server, client, stranger } = await writeTlsFiles(path(""));
@@ -59,7 +61,7 @@ test.each([0, 1])("a peer port that admits clients is closed in way %d", async (
   await expect.poll(why).toMatch(/^Auto-compaction is off/);
 });
 
-test("a store that fills up gets space from a higher quota, and from a compaction", async () => {
+longTest("a store that fills up gets space from a higher quota, and from a compaction", async () => {
   const { member } = await single("new", "--quota-backend-bytes=400000");
   const fill = () =>
     member.type(`put large/${randomBytes(4).toString("hex")} ${randomBytes(15_000).toString("hex")}`);

@@ -4,19 +4,23 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
 import { advised, ask, type } from "../support/manual/advice.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { listOf, planMembers, start, stop } from "./members.js";
 
-test("a member that was restored alone names the command that forces it, and the empty ones join", async () => {
-  const { all, initial, snapshot } = await planMembers("auto");
-  const [m0, m1] = all;
-  await m0.restore(await snapshot("saved"));
-  await start(...initial);
-  const why = await advised(m1.why, '"quorate why" at a survivor');
-  expect(why.text).toContain("there are data at m0");
-  const force = await advised(() => ask(why.command, m0.url), "quorate member force …", " --endpoints=…");
-  await type(force.command);
-  for (const member of initial) await member.serves("saved");
-});
+longTest(
+  "a member that was restored alone names the command that forces it, and the empty ones join",
+  async () => {
+    const { all, initial, snapshot } = await planMembers("auto");
+    const [m0, m1] = all;
+    await m0.restore(await snapshot("saved"));
+    await start(...initial);
+    const why = await advised(m1.why, '"quorate why" at a survivor');
+    expect(why.text).toContain("there are data at m0");
+    const force = await advised(() => ask(why.command, m0.url), "quorate member force …", " --endpoints=…");
+    await type(force.command);
+    for (const member of initial) await member.serves("saved");
+  },
+);
 
 test("with passwords, the log of a restored member has the command, which only root may run", async () => {
   const { all, initial, snapshot } = await planMembers("auto");
@@ -50,7 +54,7 @@ test("with --root-password-file, nobody forces a restored member whose backup ha
   await m0.serves("saved", "--user=root:pw");
 });
 
-test("a member that was restored beside a cluster with data is not forced", async () => {
+longTest("a member that was restored beside a cluster with data is not forced", async () => {
   const { all, bootstrap, snapshot } = await planMembers("auto");
   const [m0, m1] = all;
   await bootstrap();
@@ -65,38 +69,44 @@ test("a member that was restored beside a cluster with data is not forced", asyn
   await m0.serves("old");
 });
 
-test("a survivor with a new client URL names that one, and is forced after the flag was ignored", async () => {
-  const { all, bootstrap } = await planMembers("auto");
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  await stop(m0, m2);
-  // A round that times out on an overloaded host would count as silence.
-  await m0.start("--force-new-cluster", "--election-timeout=10000");
-  const why = await advised(m0.logged, 'If the quorum is lost, "quorate why"');
-  await m1.stop();
-  const moved = m2.url;
-  await m0.start(`--listen-client-urls=${moved}`);
-  const force = await advised(() => ask(why.command, moved), "quorate member force …");
-  await type(force.command);
-  await expect.poll(() => ask(["quorate", "get", "key"], moved)).toBe("key\nold\n");
-});
+longTest(
+  "a survivor with a new client URL names that one, and is forced after the flag was ignored",
+  async () => {
+    const { all, bootstrap } = await planMembers("auto");
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    await stop(m0, m2);
+    // A round that times out on an overloaded host would count as silence.
+    await m0.start("--force-new-cluster", "--election-timeout=10000");
+    const why = await advised(m0.logged, 'If the quorum is lost, "quorate why"');
+    await m1.stop();
+    const moved = m2.url;
+    await m0.start(`--listen-client-urls=${moved}`);
+    const force = await advised(() => ask(why.command, moved), "quorate member force …");
+    await type(force.command);
+    await expect.poll(() => ask(["quorate", "get", "key"], moved)).toBe("key\nold\n");
+  },
+);
 
-test("a removed member is told to force nothing, and joins a new cluster once its data are named", async () => {
-  const { all, initial, bootstrap } = await planMembers("auto");
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  await m0.type("member scale 1");
-  await expect.poll(m2.why).toContain("it was removed");
-  await Promise.all([m0.wipe(), m1.wipe()]);
-  await start(m0, m1);
-  const why = await advised(m0.why, 'Run "quorate why" there');
-  expect(why.text).toContain("there are data at m2");
-  const there = await advised(() => ask(why.command, m2.url), "no member of its cluster answers");
-  expect(there.text).not.toContain("force");
-  const discard = await advised(there.text, "--discard-data=…");
-  await m2.start(...discard.flags);
-  for (const member of initial) await member.serves("");
-});
+longTest(
+  "a removed member is told to force nothing, and joins a new cluster once its data are named",
+  async () => {
+    const { all, initial, bootstrap } = await planMembers("auto");
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    await m0.type("member scale 1");
+    await expect.poll(m2.why).toContain("it was removed");
+    await Promise.all([m0.wipe(), m1.wipe()]);
+    await start(m0, m1);
+    const why = await advised(m0.why, 'Run "quorate why" there');
+    expect(why.text).toContain("there are data at m2");
+    const there = await advised(() => ask(why.command, m2.url), "no member of its cluster answers");
+    expect(there.text).not.toContain("force");
+    const discard = await advised(there.text, "--discard-data=…");
+    await m2.start(...discard.flags);
+    for (const member of initial) await member.serves("");
+  },
+);
 
 test("a removed member beside a cluster of its successors joins it once its data are named", async () => {
   const { all, bootstrap } = await planMembers("auto", 1);
@@ -116,20 +126,23 @@ test("a removed member beside a cluster of its successors joins it once its data
   await expect.poll(m1.why).toContain("the cluster has its size");
 });
 
-test("a member with authentication joins a forced cluster without it once its data are named", async () => {
-  const { all, bootstrap } = await planMembers("auto");
-  const [m0, m1, m2] = all;
-  await bootstrap("--bcrypt-cost=4");
-  await m0.stop();
-  await m1.put("later");
-  for (const line of ["user add root:pw", "auth enable"]) await m1.type(line);
-  await m2.serves("later", "--user=root:pw");
-  await stop(m1, m2);
-  await m0.start();
-  await type((await advised(m0.why, "quorate member force …")).command);
-  await m0.serves("old");
-  await m2.start();
-  const { text } = await advised(m2.why, "Anybody may have forced it");
-  await m2.start(...(await advised(text, "--discard-data=…")).flags);
-  await m2.serves("old");
-});
+longTest(
+  "a member with authentication joins a forced cluster without it once its data are named",
+  async () => {
+    const { all, bootstrap } = await planMembers("auto");
+    const [m0, m1, m2] = all;
+    await bootstrap("--bcrypt-cost=4");
+    await m0.stop();
+    await m1.put("later");
+    for (const line of ["user add root:pw", "auth enable"]) await m1.type(line);
+    await m2.serves("later", "--user=root:pw");
+    await stop(m1, m2);
+    await m0.start();
+    await type((await advised(m0.why, "quorate member force …")).command);
+    await m0.serves("old");
+    await m2.start();
+    const { text } = await advised(m2.why, "Anybody may have forced it");
+    await m2.start(...(await advised(text, "--discard-data=…")).flags);
+    await m2.serves("old");
+  },
+);

@@ -3,74 +3,81 @@ import { cp, rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { advised, ask, type } from "../support/manual/advice.js";
 import { printedFlags } from "../support/manual/advised-commands.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { listOf, type Member, planMembers, start, stop } from "./members.js";
 
-test("an unstarted member starts with the printed flags, and an old volume of the only voter joins again", async () => {
-  const { all, bootstrap } = await planMembers("new", 1);
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  for (const member of [m1, m2]) {
-    const printed = await m0.type(
-      `member add ${member.name} --learner --auto-promote --peer-urls=${member.peerUrl}`,
+longTest(
+  "an unstarted member starts with the printed flags, and an old volume of the only voter joins again",
+  async () => {
+    const { all, bootstrap } = await planMembers("new", 1);
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    for (const member of [m1, m2]) {
+      const printed = await m0.type(
+        `member add ${member.name} --learner --auto-promote --peer-urls=${member.peerUrl}`,
+      );
+      await advised(m0.why, "Start it with the flags that `member add` has printed");
+      await member.start(...printedFlags([printed]));
+      await member.serves("old");
+    }
+    await m0.wipe();
+    await m0.start();
+    const why = await advised(m0.why, 'run "quorate why" at the caller');
+    const atCaller = () => ask(why.command, m1.url);
+    const { flags } = await advised(
+      atCaller,
+      "--discard-data=…",
+      " --initial-cluster=…",
+      " --initial-cluster-state=existing",
     );
-    await advised(m0.why, "Start it with the flags that `member add` has printed");
-    await member.start(...printedFlags([printed]));
-    await member.serves("old");
-  }
-  await m0.wipe();
-  await m0.start();
-  const why = await advised(m0.why, 'run "quorate why" at the caller');
-  const atCaller = () => ask(why.command, m1.url);
-  const { flags } = await advised(
-    atCaller,
-    "--discard-data=…",
-    " --initial-cluster=…",
-    " --initial-cluster-state=existing",
-  );
-  await m0.start(...flags);
-  const repair = await advised(m0.logged, 'run "etcdctl member repair …" at another member');
-  await expect.poll(m1.why).not.toContain("another cluster");
-  await m0.repairBy(repair.command, m1, ...flags);
-  await m0.serves("old");
-});
+    await m0.start(...flags);
+    const repair = await advised(m0.logged, 'run "etcdctl member repair …" at another member');
+    await expect.poll(m1.why).not.toContain("another cluster");
+    await m0.repairBy(repair.command, m1, ...flags);
+    await m0.serves("old");
+  },
+);
 
-test("a self-managed cluster reports a wrong size, a member with other flags, and a list that is too short", async () => {
-  const { all, bootstrap } = await planMembers("auto", 1);
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  const list = `--initial-cluster=${listOf(m0, m1, m2)}`;
-  await advised(
-    await m0.type("member scale 3").catch(String),
-    "first start missing initial members, or restart",
-  );
-  await m0.start(list);
-  await m0.serves("old");
-  await m0.type("member scale 3");
-  const { command } = await advised(m0.why, "or change the size: quorate member scale N");
-  await type(command.with(-1, "1"), m0.url);
-  await expect.poll(m0.why).not.toContain("The cluster's size");
+longTest(
+  "a self-managed cluster reports a wrong size, a member with other flags, and a list that is too short",
+  async () => {
+    const { all, bootstrap } = await planMembers("auto", 1);
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    const list = `--initial-cluster=${listOf(m0, m1, m2)}`;
+    await advised(
+      await m0.type("member scale 3").catch(String),
+      "first start missing initial members, or restart",
+    );
+    await m0.start(list);
+    await m0.serves("old");
+    await m0.type("member scale 3");
+    const { command } = await advised(m0.why, "or change the size: quorate member scale N");
+    await type(command.with(-1, "1"), m0.url);
+    await expect.poll(m0.why).not.toContain("The cluster's size");
 
-  await m0.type("member scale 3");
-  await Promise.all([m1.start(list), m2.start(list, "--initial-cluster-token=other")]);
-  await advised(m2.why, "its --initial-cluster-token differs from the leader's");
-  await m2.start(list);
-  for (const member of [m1, m2]) await member.serves("old");
+    await m0.type("member scale 3");
+    await Promise.all([m1.start(list), m2.start(list, "--initial-cluster-token=other")]);
+    await advised(m2.why, "its --initial-cluster-token differs from the leader's");
+    await m2.start(list);
+    for (const member of [m1, m2]) await member.serves("old");
 
-  await Promise.all([m0.start(), m1.start(`--initial-cluster=${listOf(m1)}`)]);
-  await advised(m0.why, "A quorum of the members is not in --initial-cluster");
-  await advised(m0.why, "the members one at a time, with an --initial-cluster that lists");
-  for (const member of [m0, m1]) await member.start(list);
-  await m2.start(list, "--initial-cluster-state=existing");
-  const auto = await advised(
-    m0.why,
-    "Give all members --initial-cluster-state=auto",
-    "runs without --initial-cluster-state=auto",
-  );
-  await m2.start(list, auto.flags[0]!);
-  await expect.poll(m0.why).toMatch(/^Auto-compaction is off at m0, m1, m2/);
-});
+    await Promise.all([m0.start(), m1.start(`--initial-cluster=${listOf(m1)}`)]);
+    await advised(m0.why, "A quorum of the members is not in --initial-cluster");
+    await advised(m0.why, "the members one at a time, with an --initial-cluster that lists");
+    for (const member of [m0, m1]) await member.start(list);
+    await m2.start(list, "--initial-cluster-state=existing");
+    const auto = await advised(
+      m0.why,
+      "Give all members --initial-cluster-state=auto",
+      "runs without --initial-cluster-state=auto",
+    );
+    await m2.start(list, auto.flags[0]!);
+    await expect.poll(m0.why).toMatch(/^Auto-compaction is off at m0, m1, m2/);
+  },
+);
 
-test("the second damaged member within an hour is rebuilt with the printed command", async () => {
+longTest("the second damaged member within an hour is rebuilt with the printed command", async () => {
   const { all, bootstrap } = await planMembers("auto");
   const [m0, m1, m2] = all;
   await bootstrap();
@@ -81,52 +88,58 @@ test("the second damaged member within an hour is rebuilt with the printed comma
   await m2.serves("old");
 });
 
-test("a member on a volume from before the others joined can be saved, and serves once they are stopped", async () => {
-  const { all, bootstrap, path } = await planMembers("auto", 1);
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  await m0.stop();
-  await cp(m0.dataDir, path("old"), { recursive: true });
-  const list = `--initial-cluster=${listOf(m0, m1, m2)}`;
-  for (const member of [m0, m1, m2]) await member.start(list);
-  await m0.serves("old");
-  await m0.type("member scale 3");
-  for (const member of [m1, m2]) await member.serves("old");
-  await m0.wipe();
-  await m1.put("new");
-  await rename(path("old"), m0.dataDir);
-  await m0.start(list);
-  const why = await advised(() => ask(["quorate", "get", "key"], m0.url), "on a later member list; see");
-  await advised(() => ask(why.command, m0.url), '"snapshot save" still works there');
-  await m0.type(`snapshot save ${path("old.db")}`);
-  await stop(m1, m2);
-  await m0.start(list);
-  await m0.serves("old");
-});
+longTest(
+  "a member on a volume from before the others joined can be saved, and serves once they are stopped",
+  async () => {
+    const { all, bootstrap, path } = await planMembers("auto", 1);
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    await m0.stop();
+    await cp(m0.dataDir, path("old"), { recursive: true });
+    const list = `--initial-cluster=${listOf(m0, m1, m2)}`;
+    for (const member of [m0, m1, m2]) await member.start(list);
+    await m0.serves("old");
+    await m0.type("member scale 3");
+    for (const member of [m1, m2]) await member.serves("old");
+    await m0.wipe();
+    await m1.put("new");
+    await rename(path("old"), m0.dataDir);
+    await m0.start(list);
+    const why = await advised(() => ask(["quorate", "get", "key"], m0.url), "on a later member list; see");
+    await advised(() => ask(why.command, m0.url), '"snapshot save" still works there');
+    await m0.type(`snapshot save ${path("old.db")}`);
+    await stop(m1, m2);
+    await m0.start(list);
+    await m0.serves("old");
+  },
+);
 
-test("a survivor beside a second bootstrap, and then self-managed, is forced with its own command", async () => {
-  const { all, bootstrap } = await planMembers("new");
-  const [m0, m1, m2] = all;
-  await bootstrap();
-  await Promise.all([m0.wipe(), m1.wipe(), m2.stop()]);
-  await start(m0, m1);
-  await m0.put("new");
-  const auto = "--initial-cluster-state=auto";
-  await m2.start(auto);
-  const why = await advised(
-    () => ask(["quorate", "get", "key"], m0.url),
-    "has the data of an earlier cluster; see",
-  );
-  await m2.stop();
-  await Promise.all([m0.start(auto), m1.start(auto)]);
-  await advised(() => ask(why.command, m0.url), 'run the command that "quorate why" prints at …');
-  await m2.start(auto);
-  await expect.poll(m2.why).toContain("m2 has the data of an earlier cluster");
-  await type((await advised(m2.why, "quorate member force …")).command);
-  await m2.serves("old");
-});
+longTest(
+  "a survivor beside a second bootstrap, and then self-managed, is forced with its own command",
+  async () => {
+    const { all, bootstrap } = await planMembers("new");
+    const [m0, m1, m2] = all;
+    await bootstrap();
+    await Promise.all([m0.wipe(), m1.wipe(), m2.stop()]);
+    await start(m0, m1);
+    await m0.put("new");
+    const auto = "--initial-cluster-state=auto";
+    await m2.start(auto);
+    const why = await advised(
+      () => ask(["quorate", "get", "key"], m0.url),
+      "has the data of an earlier cluster; see",
+    );
+    await m2.stop();
+    await Promise.all([m0.start(auto), m1.start(auto)]);
+    await advised(() => ask(why.command, m0.url), 'run the command that "quorate why" prints at …');
+    await m2.start(auto);
+    await expect.poll(m2.why).toContain("m2 has the data of an earlier cluster");
+    await type((await advised(m2.why, "quorate member force …")).command);
+    await m2.serves("old");
+  },
+);
 
-test("the volume of an earlier self-managed cluster is forced to serve as a separate one", async () => {
+longTest("the volume of an earlier self-managed cluster is forced to serve as a separate one", async () => {
   const { all, initial, bootstrap, path } = await planMembers("auto");
   const [m0, , m2] = all;
   await bootstrap();
@@ -195,7 +208,7 @@ test("a copy of a member becomes a separate cluster", async () => {
     () => ask(["quorate", "get", "key"], copy.url),
     "a member that runs elsewhere; see",
   );
-  expect(await type(why.command, copy.url)).toContain("Stop the copy");
+  await expect.poll(() => ask(why.command, copy.url)).toContain("Stop the copy");
   await copy.start(flags[0]!);
   const alone = await advised(copy.why, "give it a peer URL of its own, and list only itself in");
   await copy.start(flags[0]!, `${alone.flags[0]}=${listOf(copy)}`);

@@ -10,6 +10,7 @@ import {
   typed,
 } from "../replication/standby/sites.js";
 import { advised, type, whyAt } from "../support/manual/advice.js";
+import { longTest } from "../support/vitest/long-test.js";
 
 const why = (site: TestServer) => () => whyAt(site.endpoint);
 const accepts = (site: TestServer) => expect.poll(() => outcomeOfPut(site.client())).toBe("accepted");
@@ -51,7 +52,7 @@ test("an interrupted switchover is undone, or completed", async () => {
   await accepts(standby);
 });
 
-test("a second standby follows the successor of its primary", async () => {
+longTest("a second standby follows the successor of its primary", async () => {
   const { first, standby } = await startSites();
   const third = await server({ standbyOf: [first.endpoint] });
   await caughtUp(first.client(), third.client());
@@ -75,7 +76,7 @@ test("the same quota at both sites ends the warning", async () => {
   await accepts(standby);
 });
 
-test("a standby of backups that another cluster has replaced serves its own data", async () => {
+longTest("a standby of backups that another cluster has replaced serves its own data", async () => {
   const backupDir = (await lastingSite()).dataDir!;
   const lost = await server({ backupDir });
   await lost.client().kv.put("key", "old");

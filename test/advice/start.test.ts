@@ -3,6 +3,7 @@ import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { advised, ask, type } from "../support/manual/advice.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { listOf, planMembers, start, stop } from "./members.js";
 
 describe("with the state auto", () => {
@@ -20,30 +21,36 @@ describe("with the state auto", () => {
     await m0.put("new");
   });
 
-  test("backups stop an empty cluster, and its members refer to each other until all restore one state", async () => {
-    const { all, path, snapshot } = await planMembers("auto", 2);
-    const [m0, m1, m2] = all;
-    const [first, second] = [await snapshot("first"), await snapshot("second")];
-    const backups = path("backups");
-    await m0.start(`--initial-cluster=${listOf(m0)}`, `--backup-dir=${backups}`);
-    await expect.poll(async () => (await readdir(backups)).join()).toMatch(/\.db(,|$)/);
-    await m0.wipe();
-    await Promise.all([m0.start(`--backup-dir=${backups}`), start(m1, m2)]);
-    const there = await advised(m2.why, 'Run "quorate why" at …');
-    const restore = await advised(() => ask(there.command, m0.url), "To restore, start all members with");
-    await m2.stop();
-    await Promise.all([m0.start(`${restore.flags[0]}=${first}`), m1.start(`${restore.flags[0]}=${second}`)]);
-    const same = await advised(m0.why, "Give all the same backups in");
-    await m1.start(`${same.flags[0]}=${first}`);
-    await m1.serves("first");
+  longTest(
+    "backups stop an empty cluster, and its members refer to each other until all restore one state",
+    async () => {
+      const { all, path, snapshot } = await planMembers("auto", 2);
+      const [m0, m1, m2] = all;
+      const [first, second] = [await snapshot("first"), await snapshot("second")];
+      const backups = path("backups");
+      await m0.start(`--initial-cluster=${listOf(m0)}`, `--backup-dir=${backups}`);
+      await expect.poll(async () => (await readdir(backups)).join()).toMatch(/\.db(,|$)/);
+      await m0.wipe();
+      await Promise.all([m0.start(`--backup-dir=${backups}`), start(m1, m2)]);
+      const there = await advised(m2.why, 'Run "quorate why" at …');
+      const restore = await advised(() => ask(there.command, m0.url), "To restore, start all members with");
+      await m2.stop();
+      await Promise.all([
+        m0.start(`${restore.flags[0]}=${first}`),
+        m1.start(`${restore.flags[0]}=${second}`),
+      ]);
+      const same = await advised(m0.why, "Give all the same backups in");
+      await m1.start(`${same.flags[0]}=${first}`);
+      await m1.serves("first");
 
-    await Promise.all([m0.wipe(), m1.wipe()]);
-    const empty = await advised(restore.text, "To begin empty, start them without it");
-    await Promise.all([m0, m1].map((member) => member.start(`${empty.flags[0]}=${path("empty")}`)));
-    await m0.serves("");
-  });
+      await Promise.all([m0.wipe(), m1.wipe()]);
+      const empty = await advised(restore.text, "To begin empty, start them without it");
+      await Promise.all([m0, m1].map((member) => member.start(`${empty.flags[0]}=${path("empty")}`)));
+      await m0.serves("");
+    },
+  );
 
-  test("a member between two clusters joins the one that remains", async () => {
+  longTest("a member between two clusters joins the one that remains", async () => {
     const { all } = await planMembers("auto");
     const [m0, m1, m2] = all;
     for (const member of [m0, m1]) await member.start(`--initial-cluster=${listOf(member)}`);
@@ -94,26 +101,32 @@ describe("with the state new", () => {
     await m0.serves("old");
   });
 
-  test("damaged data are rebuilt by their own cluster, and by another one only once they are named", async () => {
-    const { all, initial, bootstrap } = await planMembers("new");
-    const [m0, m1, m2] = all;
-    await bootstrap();
-    await m1.startDamaged();
-    await m1.repairBy((await advised(m1.logged, 'run "etcdctl member repair …" at one of them')).command, m0);
-    await m1.serves("old");
+  longTest(
+    "damaged data are rebuilt by their own cluster, and by another one only once they are named",
+    async () => {
+      const { all, initial, bootstrap } = await planMembers("new");
+      const [m0, m1, m2] = all;
+      await bootstrap();
+      await m1.startDamaged();
+      await m1.repairBy(
+        (await advised(m1.logged, 'run "etcdctl member repair …" at one of them')).command,
+        m0,
+      );
+      await m1.serves("old");
 
-    await stop(...initial);
-    await Promise.all([m0.wipe(), m1.wipe()]);
-    await start(m0, m1);
-    await m0.put("new");
-    await m0.type("member repair m2 --wait=false");
-    await m2.startDamaged();
-    const { text } = await advised(m2.logged, "A cluster has repaired this member");
-    await m2.start(...(await advised(text, "--discard-data=…")).flags);
-    await m2.serves("new");
-  });
+      await stop(...initial);
+      await Promise.all([m0.wipe(), m1.wipe()]);
+      await start(m0, m1);
+      await m0.put("new");
+      await m0.type("member repair m2 --wait=false");
+      await m2.startDamaged();
+      const { text } = await advised(m2.logged, "A cluster has repaired this member");
+      await m2.start(...(await advised(text, "--discard-data=…")).flags);
+      await m2.serves("new");
+    },
+  );
 
-  test("an empty member beside restored ones is restored too, or repaired", async () => {
+  longTest("an empty member beside restored ones is restored too, or repaired", async () => {
     const { all, snapshot } = await planMembers("new");
     const [m0, m1, m2] = all;
     const file = await snapshot("saved");
@@ -159,17 +172,20 @@ describe("with the state new", () => {
     await m1.serves("old");
   });
 
-  test("an empty member with the flags of another cluster is repaired, and starts with the printed ones", async () => {
-    const { all, bootstrap } = await planMembers("new");
-    const [m0, , m2] = all;
-    await bootstrap();
-    await m2.wipe();
-    await m2.start("--initial-cluster-token=other");
-    const { command, text } = await advised(m2.logged, 'to join it, run "quorate …"', "member repair …");
-    const { flags } = await advised(text, "--initial-cluster-state=existing, and exactly");
-    await m2.repairBy(command, m0, "--initial-cluster-token=other", flags[0]!);
-    await m2.serves("old");
-  });
+  longTest(
+    "an empty member with the flags of another cluster is repaired, and starts with the printed ones",
+    async () => {
+      const { all, bootstrap } = await planMembers("new");
+      const [m0, , m2] = all;
+      await bootstrap();
+      await m2.wipe();
+      await m2.start("--initial-cluster-token=other");
+      const { command, text } = await advised(m2.logged, 'to join it, run "quorate …"', "member repair …");
+      const { flags } = await advised(text, "--initial-cluster-state=existing, and exactly");
+      await m2.repairBy(command, m0, "--initial-cluster-token=other", flags[0]!);
+      await m2.serves("old");
+    },
+  );
 
   test("the commands of a self-managed cluster, and its members, name what works here", async () => {
     const { all, bootstrap } = await planMembers("new", 1);

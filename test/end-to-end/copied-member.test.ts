@@ -2,6 +2,8 @@
 import { cp } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { advertisedPeerUrl } from "../support/processes/cluster.js";
+import { longTest } from "../support/vitest/long-test.js";
+import { cases } from "../support/vitest/runs.js";
 import { logged, planned, quorate } from "./self-managed.js";
 
 const force = "--force-new-cluster";
@@ -19,7 +21,7 @@ async function copied(...flags: string[]) {
   return { ...cluster, url, ownList: `--initial-cluster=m4=${url(3)}` };
 }
 
-test.each(["auto", "new"])(
+test.each(cases(["new"], ["auto"]))(
   "with the state %s, a copy serves nobody until it is forced as why advises",
   async (name) => {
     const state = `--initial-cluster-state=${name}`;
@@ -57,7 +59,7 @@ test("a forced copy with the old list or URL waits, also while the original memb
   expect(await value(0)).toBe("original");
 });
 
-test("a member that has only moved serves, until the process at its stored URL is back", async () => {
+longTest("a member that has only moved serves, until the process at its stored URL is back", async () => {
   const { start, ownList, running } = await copied();
   // Without a leader the copy acknowledges nothing, so the original's log stays complete.
   await Promise.all([0, 1].map((at) => running[at]!.stop()));

@@ -11,6 +11,7 @@ import { TestProcess } from "../support/processes/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { schema } from "../support/schema.js";
+import { isLongRun } from "../support/vitest/runs.js";
 
 const depthMax = 2;
 /** Other fields of these names get a short text, so that the request passes the first checks. It differs by filler, so no lock waits. */
@@ -53,7 +54,11 @@ const methods = [...schema]
   .flatMap((type) => (type.kind === "service" ? type.methods : []))
   .filter(({ methodKind, input }) => methodKind === "unary" && pathsOf(input).length > 0);
 
-test.for(methods.map((method) => [`${method.parent.name}/${method.name}`, method] as const))(
+/** Texts that are stored, nested, quoted in an error, parsed and searched for. A long run has all methods. */
+const samples = ["Put", "RoleGrantPermission", "UserGrantRole", "MemberUpdate", "AuditSearch"];
+const chosen = methods.filter(({ name }) => isLongRun || samples.includes(name));
+
+test.for(chosen.map((method) => [`${method.parent.name}/${method.name}`, method] as const))(
   "%s",
   async ([, method]) => {
     const member = await startMember();

@@ -4,6 +4,7 @@ import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { advised } from "../support/manual/advice.js";
 import { startRelayThread } from "../support/network/relay-thread.js";
 import { advertisedPeerUrl, type RunningMember } from "../support/processes/cluster.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { logged, planned, quorate } from "./self-managed.js";
 
 const all = [0, 1, 2];
@@ -53,45 +54,51 @@ test("a member waits until it is reached, and for a voter that runs, but not for
   await last.ready();
 });
 
-test("a member that only its flags move to TLS is not ready, and why advises no force when all have moved", async () => {
-  const { withTls, restart, ready } = await started();
-  const first = await restart(2, ...withTls(2));
-  await logged(first, unreachable);
-  await first.healthy();
-  expect(await report(first)).toContain(`[-]peer_links failed: this member ${unreachable}`);
+longTest(
+  "a member that only its flags move to TLS is not ready, and why advises no force when all have moved",
+  async () => {
+    const { withTls, restart, ready } = await started();
+    const first = await restart(2, ...withTls(2));
+    await logged(first, unreachable);
+    await first.healthy();
+    expect(await report(first)).toContain(`[-]peer_links failed: this member ${unreachable}`);
 
-  for (const at of [1, 0]) await logged(await restart(at, ...withTls(at)), unreachable);
-  expect(await logged(first, "reaches no quorum")).not.toContain("member force");
-  const { stdout } = await quorate(first, "why");
-  expect(stdout).toContain(`m3 ${unreachable}`);
-  expect(stdout).not.toContain("member force");
-  await advised(stdout, "restart it with the earlier ones");
-  for (const at of all) await restart(at);
-  await ready();
-});
+    for (const at of [1, 0]) await logged(await restart(at, ...withTls(at)), unreachable);
+    expect(await logged(first, "reaches no quorum")).not.toContain("member force");
+    const { stdout } = await quorate(first, "why");
+    expect(stdout).toContain(`m3 ${unreachable}`);
+    expect(stdout).not.toContain("member force");
+    await advised(stdout, "restart it with the earlier ones");
+    for (const at of all) await restart(at);
+    await ready();
+  },
+);
 
-test("members with both URLs in the member list move to TLS one at a time, and are rebuilt there", async () => {
-  const { running, clients, certificates, http, https, withTls, restart, ...cluster } = await started();
-  const { command } = await advised(
-    (await quorate(running[0]!, "why")).stdout,
-    "Store a second URL for each",
-  );
-  const update = async (urls: (at: number) => string) => {
-    for (const at of all) {
-      const filled = command
-        .join(" ")
-        .replace("NAME", `m${at + 1}`)
-        .replace("HTTP-URL,HTTPS-URL", urls(at));
-      const result = await quorate(running[0]!, ...filled.split(" ").slice(1));
-      expect(result).toMatchObject({ code: 0 });
-    }
-  };
-  for (const at of all) await (await restart(at, ...certificates)).ready();
-  await update((at) => `${http(at)},${https(at)}`);
-  for (const at of all) await (await restart(at, ...withTls(at))).ready();
-  await update(https);
-  await clients[0]!.kv.put("key", "kept");
-  await cluster.wipe(1);
-  await cluster.start(1, ...withTls(1)).ready();
-  expect(await cluster.value(1)).toBe("kept");
-});
+longTest(
+  "members with both URLs in the member list move to TLS one at a time, and are rebuilt there",
+  async () => {
+    const { running, clients, certificates, http, https, withTls, restart, ...cluster } = await started();
+    const { command } = await advised(
+      (await quorate(running[0]!, "why")).stdout,
+      "Store a second URL for each",
+    );
+    const update = async (urls: (at: number) => string) => {
+      for (const at of all) {
+        const filled = command
+          .join(" ")
+          .replace("NAME", `m${at + 1}`)
+          .replace("HTTP-URL,HTTPS-URL", urls(at));
+        const result = await quorate(running[0]!, ...filled.split(" ").slice(1));
+        expect(result).toMatchObject({ code: 0 });
+      }
+    };
+    for (const at of all) await (await restart(at, ...certificates)).ready();
+    await update((at) => `${http(at)},${https(at)}`);
+    for (const at of all) await (await restart(at, ...withTls(at))).ready();
+    await update(https);
+    await clients[0]!.kv.put("key", "kept");
+    await cluster.wipe(1);
+    await cluster.start(1, ...withTls(1)).ready();
+    expect(await cluster.value(1)).toBe("kept");
+  },
+);

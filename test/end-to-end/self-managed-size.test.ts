@@ -2,6 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { advertisedPeerUrl } from "../support/processes/cluster.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { logged, planned, quorate } from "./self-managed.js";
 
 type Cluster = Awaited<ReturnType<typeof planned>>;
@@ -54,33 +55,36 @@ test("the size file grows a cluster, and shrinks it after the processes are gone
   expect((await quorate(first!, "snapshot", "save", cluster.path("snapshot"))).code).toBe(0);
 });
 
-test("root forces a survivor with a password; without peer certificates, only root adds members", async () => {
-  const cluster = await planned();
-  const [survivor] = [0, 1, 2].map((at) => cluster.start(at, "--bcrypt-cost=4"));
-  await cluster.ready();
-  const { auth, kv } = cluster.clients[0]!;
-  await kv.put("key", "value");
-  for (const user of ["root", "ann"]) await auth.userAdd(user, { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
-  await Promise.all([1, 2].map((at) => cluster.wipe(at)));
-  const waiting = cluster.start(1);
-  const [command] = /member force \w+/.exec(await logged(survivor!, "quorate member force"))!;
-  const force = (...flags: string[]) => quorate(survivor!, ...command.split(" "), ...flags);
-  expect((await force()).stderr).toContain("user name is empty");
-  expect((await force("--user=ann:pw")).stderr).toContain("permission denied");
-  expect((await force("--user=root:wrong")).stderr).toContain("authentication failed");
-  expect(await force("--user=root:pw")).toMatchObject({ code: 0 });
+longTest(
+  "root forces a survivor with a password; without peer certificates, only root adds members",
+  async () => {
+    const cluster = await planned();
+    const [survivor] = [0, 1, 2].map((at) => cluster.start(at, "--bcrypt-cost=4"));
+    await cluster.ready();
+    const { auth, kv } = cluster.clients[0]!;
+    await kv.put("key", "value");
+    for (const user of ["root", "ann"]) await auth.userAdd(user, { password: "pw" });
+    await auth.userGrantRole("root", "root");
+    await auth.enable();
+    await Promise.all([1, 2].map((at) => cluster.wipe(at)));
+    const waiting = cluster.start(1);
+    const [command] = /member force \w+/.exec(await logged(survivor!, "quorate member force"))!;
+    const force = (...flags: string[]) => quorate(survivor!, ...command.split(" "), ...flags);
+    expect((await force()).stderr).toContain("user name is empty");
+    expect((await force("--user=ann:pw")).stderr).toContain("permission denied");
+    expect((await force("--user=root:wrong")).stderr).toContain("authentication failed");
+    expect(await force("--user=root:pw")).toMatchObject({ code: 0 });
 
-  await logged(waiting, "automatic joins need a peer certificate");
-  expect((await force("--user=root:pw")).stderr).toContain("nothing needs force");
-  const added = ["m2", "--learner", "--auto-promote", `--peer-urls=${advertisedPeerUrl(waiting.plan)}`];
-  expect(await quorate(survivor!, "member", "add", ...added, "--user=root:pw")).toMatchObject({ code: 0 });
-  await waiting.ready();
-  expect((await quorate(waiting, "get", "key", "--user=root:pw")).stdout).toBe("key\nvalue");
-});
+    await logged(waiting, "automatic joins need a peer certificate");
+    expect((await force("--user=root:pw")).stderr).toContain("nothing needs force");
+    const added = ["m2", "--learner", "--auto-promote", `--peer-urls=${advertisedPeerUrl(waiting.plan)}`];
+    expect(await quorate(survivor!, "member", "add", ...added, "--user=root:pw")).toMatchObject({ code: 0 });
+    await waiting.ready();
+    expect((await quorate(waiting, "get", "key", "--user=root:pw")).stdout).toBe("key\nvalue");
+  },
+);
 
-test("a leader with the alarm CORRUPT is rebuilt, which ends the alarm", async () => {
+longTest("a leader with the alarm CORRUPT is rebuilt, which ends the alarm", async () => {
   const cluster = await planned();
   const [first] = [0, 1, 2].map((at) => cluster.start(at));
   await cluster.ready();

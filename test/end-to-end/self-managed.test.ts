@@ -9,6 +9,7 @@ import { makeAgeKey } from "../support/certificates/age-keys.js";
 import { httpGet } from "../support/clients/http-get.js";
 import { freePorts } from "../support/network/ports.js";
 import { planEmbedded } from "../support/processes/embedded-plan.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { logged, planned, quorate } from "./self-managed.js";
 
 const all = [0, 1, 2];
@@ -78,28 +79,31 @@ test("with TLS, a rolled-back volume, a lost one and that of a replaced member a
   expect(ids.size).toBeGreaterThanOrEqual(3);
 });
 
-test("after a rolling switch to auto, damaged data are untouched without a leader, and rebuilt with one", async () => {
-  const cluster = await planned();
-  for (const at of all) cluster.start(at, "--initial-cluster-state=new");
-  await cluster.ready();
-  await cluster.clients[0]!.kv.put("key", "value");
-  const before = await cluster.header(0);
-  for (const at of all) {
-    await cluster.running[at]!.stop();
-    await cluster.start(at).ready();
-  }
-  expect(await cluster.header(0)).toMatchObject({ clusterId: before.clusterId, memberId: before.memberId });
+longTest(
+  "after a rolling switch to auto, damaged data are untouched without a leader, and rebuilt with one",
+  async () => {
+    const cluster = await planned();
+    for (const at of all) cluster.start(at, "--initial-cluster-state=new");
+    await cluster.ready();
+    await cluster.clients[0]!.kv.put("key", "value");
+    const before = await cluster.header(0);
+    for (const at of all) {
+      await cluster.running[at]!.stop();
+      await cluster.start(at).ready();
+    }
+    expect(await cluster.header(0)).toMatchObject({ clusterId: before.clusterId, memberId: before.memberId });
 
-  await Promise.all([0, 1].map((at) => cluster.running[at]!.stop()));
-  await writeFile(join(cluster.dataDir(0), "member/store/active"), "damaged");
-  await logged(cluster.start(0), "its data are damaged, and there are data at m3, but no leader answers");
-  expect(await readdir(cluster.dataDir(0))).toEqual(["member"]);
-  cluster.start(1);
-  await cluster.ready();
-  expect(await cluster.value(0)).toBe("value");
-});
+    await Promise.all([0, 1].map((at) => cluster.running[at]!.stop()));
+    await writeFile(join(cluster.dataDir(0), "member/store/active"), "damaged");
+    await logged(cluster.start(0), "its data are damaged, and there are data at m3, but no leader answers");
+    expect(await readdir(cluster.dataDir(0))).toEqual(["member"]);
+    cluster.start(1);
+    await cluster.ready();
+    expect(await cluster.value(0)).toBe("value");
+  },
+);
 
-test("a removed member comes back in the same program, and keeps its old data", async () => {
+longTest("a removed member comes back in the same program, and keeps its old data", async () => {
   const { create, path } = await planEmbedded(3);
   const servers = await Promise.all(
     [0, 1, 2].map((at) => create(at, { strictReconfigCheck: false }).start()),
@@ -141,7 +145,7 @@ test("after each loss of all volumes, the same flags restore the newest encrypte
   expect(await cluster.value(2)).toBe("third");
 });
 
-test("a member that is listed by a name for its address is rebuilt", async () => {
+longTest("a member that is listed by a name for its address is rebuilt", async () => {
   const cluster = await planned();
   const urls = cluster.members.map((member) => `${member.name}=http://localhost:${member.peerPort}`);
   const list = `--initial-cluster=${urls.join()}`;

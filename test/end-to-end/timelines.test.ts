@@ -19,6 +19,7 @@ import {
   startMember,
 } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
+import { longTest } from "../support/vitest/long-test.js";
 
 const binary = requireOurBinary();
 let plan: ClusterPlan;
@@ -69,63 +70,66 @@ async function restore(member: MemberPlan, file: string): Promise<void> {
 const logs = (member: MemberPlan, text: string): Promise<string> =>
   running.get(member)!.process.stderr.waitFor(text, (line) => line.includes(text));
 
-test("a lost member that is restored from a backup and started beside the others is refused by name", async () => {
-  const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
-  start(m1, m2, m3);
-  await healthy(m1, m2, m3);
-  await ctl(m1, "put", "a", "1");
-  const backup = await save(m1, "night");
-  await ctl(m1, "put", "b", "2");
-  await stop(m3);
-  wipe(m3);
-  await restore(m3, backup);
-  start(m3);
-  const advice =
-    /\(m3\).*member repair \w+.*these have|\(m3\).*member repair \w+.*have a quorum and the newer data/;
-  const told = await logs(m1, "has other data than before");
-  expect(told).toMatch(advice);
-  await logs(m3, "has other data than before");
-  // The others go on without it.
-  await ctl(m2, "put", "c", "3");
+longTest(
+  "a lost member that is restored from a backup and started beside the others is refused by name",
+  async () => {
+    const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
+    start(m1, m2, m3);
+    await healthy(m1, m2, m3);
+    await ctl(m1, "put", "a", "1");
+    const backup = await save(m1, "night");
+    await ctl(m1, "put", "b", "2");
+    await stop(m3);
+    wipe(m3);
+    await restore(m3, backup);
+    start(m3);
+    const advice =
+      /\(m3\).*member repair \w+.*these have|\(m3\).*member repair \w+.*have a quorum and the newer data/;
+    const told = await logs(m1, "has other data than before");
+    expect(told).toMatch(advice);
+    await logs(m3, "has other data than before");
+    // The others go on without it.
+    await ctl(m2, "put", "c", "3");
 
-  const why = async (...members: readonly MemberPlan[]): Promise<string> => {
-    const endpoints = members.map(clientEndpoint).join();
-    return (await run(["why", `--endpoints=${endpoints}`], { program: "quorate" })).out.toString();
-  };
-  for (const asked of [[m1], [m1, m2, m3], [m3]]) {
-    const text = await why(...asked);
-    expect(text).toMatch(/^! m3 is not in the cluster/);
-    expect(text).toMatch(advice);
-    // An overloaded host can degrade any member.
-    expect(text.split("Advice for production")[0]).not.toMatch(/m[12](?! is degraded)|one file/);
-  }
-  for (const path of ["livez", "health?serializable=true"]) expect(await probe(m3, path)).toBe(200);
-  expect(await probe(m3, "readyz/serializable_read")).toBe(503);
-  // It says nothing that the cluster never had, or no longer has.
-  await expect(ctl(m3, "get", "a", "--consistency=s")).rejects.toThrow("serves no data");
-  await expect(ctl(m3, "snapshot", "save", join(plan.directory.path, "old"))).rejects.toThrow(
-    "serves no data",
-  );
-  const watched = await fetch(`http://${clientEndpoint(m3)}/v3/watch`, {
-    method: "POST",
-    body: JSON.stringify({ create_request: { key: btoa("a"), start_revision: "1" } }),
-  });
-  expect(await watched.text()).toContain("serves no data");
-  // Meanwhile it has called the others many times.
-  const refusals = running
-    .get(m1)!
-    .process.stderr.lines.filter((line) => line.includes("rejected connection"));
-  expect(refusals).toHaveLength(1);
+    const why = async (...members: readonly MemberPlan[]): Promise<string> => {
+      const endpoints = members.map(clientEndpoint).join();
+      return (await run(["why", `--endpoints=${endpoints}`], { program: "quorate" })).out.toString();
+    };
+    for (const asked of [[m1], [m1, m2, m3], [m3]]) {
+      const text = await why(...asked);
+      expect(text).toMatch(/^! m3 is not in the cluster/);
+      expect(text).toMatch(advice);
+      // An overloaded host can degrade any member.
+      expect(text.split("Advice for production")[0]).not.toMatch(/m[12](?! is degraded)|one file/);
+    }
+    for (const path of ["livez", "health?serializable=true"]) expect(await probe(m3, path)).toBe(200);
+    expect(await probe(m3, "readyz/serializable_read")).toBe(503);
+    // It says nothing that the cluster never had, or no longer has.
+    await expect(ctl(m3, "get", "a", "--consistency=s")).rejects.toThrow("serves no data");
+    await expect(ctl(m3, "snapshot", "save", join(plan.directory.path, "old"))).rejects.toThrow(
+      "serves no data",
+    );
+    const watched = await fetch(`http://${clientEndpoint(m3)}/v3/watch`, {
+      method: "POST",
+      body: JSON.stringify({ create_request: { key: btoa("a"), start_revision: "1" } }),
+    });
+    expect(await watched.text()).toContain("serves no data");
+    // Meanwhile it has called the others many times.
+    const refusals = running
+      .get(m1)!
+      .process.stderr.lines.filter((line) => line.includes("rejected connection"));
+    expect(refusals).toHaveLength(1);
 
-  // The command of the advice rebuilds it.
-  const { command } = await advised(
-    (await why(m3)).replaceAll("'", '"'),
-    'run "etcdctl member repair …" at a member that has kept',
-  );
-  await type(command, clientEndpoint(m1));
-  await healthy(m3);
-  expect(await ctl(m3, "get", "", "--prefix", "--keys-only", "--consistency=s")).toBe("a\n\nb\n\nc\n\n");
-});
+    // The command of the advice rebuilds it.
+    const { command } = await advised(
+      (await why(m3)).replaceAll("'", '"'),
+      'run "etcdctl member repair …" at a member that has kept',
+    );
+    await type(command, clientEndpoint(m1));
+    await healthy(m3);
+    expect(await ctl(m3, "get", "", "--prefix", "--keys-only", "--consistency=s")).toBe("a\n\nb\n\nc\n\n");
+  },
+);
 
 test("members restored from one backup are a cluster; those restored from their own backups are not", async () => {
   const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
@@ -211,16 +215,19 @@ test("a second bootstrap stops when the survivor answers, and the advice brings 
   expect(await ctl(m1, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
 });
 
-test("a second bootstrap serves again once it has removed the survivor, which keeps its data", async () => {
-  const [m1, , m3] = await bootstrapTwice();
-  start(m3);
-  await logs(m1, "stopped serving");
-  await type((await advised(await whyAt(m1), "quorate member remove …")).command);
-  await healthy(m1);
-  expect(await ctl(m1, "get", "", "--prefix")).toBe("new\n1\n");
-  await expect.poll(() => whyAt(m3)).toContain("The data of m3 belong to another cluster");
-  expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
-});
+longTest(
+  "a second bootstrap serves again once it has removed the survivor, which keeps its data",
+  async () => {
+    const [m1, , m3] = await bootstrapTwice();
+    start(m3);
+    await logs(m1, "stopped serving");
+    await type((await advised(await whyAt(m1), "quorate member remove …")).command);
+    await healthy(m1);
+    expect(await ctl(m1, "get", "", "--prefix")).toBe("new\n1\n");
+    await expect.poll(() => whyAt(m3)).toContain("The data of m3 belong to another cluster");
+    expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
+  },
+);
 
 test("the stop of a second bootstrap covers open watches, waiting locks, FleetLock and DNS", async () => {
   const [m1, , m3] = await bootstrapTwice();
@@ -251,7 +258,7 @@ test("the stop of a second bootstrap covers open watches, waiting locks, FleetLo
   expect((await reboot()).status).toBe(200);
 });
 
-test("a survivor is rebuilt by another cluster only after the operator has named its data", async () => {
+longTest("a survivor is rebuilt by another cluster only after the operator has named its data", async () => {
   const [m1, , m3] = await bootstrapTwice();
   const repair = quorate("member", "repair", "m3", `--endpoints=${clientEndpoint(m1)}`);
   await expect.poll(() => ctl(m1, "member", "list")).toContain("unstarted");
@@ -265,7 +272,7 @@ test("a survivor is rebuilt by another cluster only after the operator has named
   expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("new\n1\n");
 });
 
-test("an initial member that is started alone by mistake does not stop the earlier cluster", async () => {
+longTest("an initial member that is started alone by mistake does not stop the earlier cluster", async () => {
   const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
   start(m1, m2);
   await healthy(m1, m2);
@@ -287,7 +294,7 @@ test("an old member that joins a forced cluster keeps its data, which may have m
   expect(readdirSync(m2.dataDir).join()).toContain("member.kept-");
 });
 
-test("a repair by members that came back on old volumes keeps the newer writes", async () => {
+longTest("a repair by members that came back on old volumes keeps the newer writes", async () => {
   const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
   start(m1, m2, m3);
   await Promise.all(plan.members.map((member) => logs(member, "ready to serve")));

@@ -31,6 +31,7 @@ const firstWithProcesses = [
 
 /** These start none, but take many seconds of CPU time each. A helper stands for all tests that import it. */
 const secondWithoutProcesses = [
+  "advice/members.ts",
   "client/live/live-backlog.test.ts",
   "client/live/live-failures.test.ts",
   "client/live/live-timeline.test.ts",

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { runBackups } from "../../../cluster-test/scenarios/backups/backup.js";
 import { runBackupTimes } from "../../../cluster-test/scenarios/backups/backup-times.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 test("a cluster under writes, one of whose members is killed, can be restored to an earlier moment in each way", async () => {
   const binary = requireOurBinary();
@@ -17,7 +18,10 @@ test("a cluster under writes, one of whose members is killed, can be restored to
   expect(report).toMatchObject({ restores: 4, snapshots: 1 });
 });
 
-test("a restore to a time near a crash has the writes that were acknowledged until then, or names them", async () => {
-  const options = { seed: 1, rounds: 1, kinds: ["outage-and-kill-all"], faultMsMax: 6_000, log: () => {} };
-  await runBackupTimes(requireOurBinary(), options);
-});
+longTest(
+  "a restore to a time near a crash has the writes that were acknowledged until then, or names them",
+  async () => {
+    const options = { seed: 1, rounds: 1, kinds: ["outage-and-kill-all"], faultMsMax: 6_000, log: () => {} };
+    await runBackupTimes(requireOurBinary(), options);
+  },
+);

@@ -15,6 +15,7 @@ import { checkUnique, type TakenId } from "../../../cluster-test/workloads/uniqu
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 const time = { client: "c1", startedMs: 1_000, endedMs: 1_005 };
 
@@ -203,7 +204,7 @@ test("no promise is broken while faults overlap", async () => {
   expect(page).toContain("No promise was broken.");
 });
 
-test("a standby that has lost its disk catches up, and takes the place of the cluster", async () => {
+longTest("a standby that has lost its disk catches up, and takes the place of the cluster", async () => {
   const { report } = await runPlan("a standby", {
     setting: { tls: true, users: true },
     clockRates: [1],
@@ -231,7 +232,7 @@ test("a member that runs is not started again", async () => {
 });
 
 /** If this fails, a run of hours ends by a fault of its own: one more member joins only while the others are healthy. */
-test("a member joins although another one has found half a certificate at its start", async () => {
+longTest("a member joins although another one has found half a certificate at its start", async () => {
   const renewal = { fault: { kind: "renew-certificate", member: 2 }, startMs: 0, lastsMs: 0 };
   const { report } = await runPlan("a certificate in pieces", {
     setting: { tls: true },
@@ -249,19 +250,22 @@ test("a member joins although another one has found half a certificate at its st
   expect(report.faults).toBe(8);
 });
 
-test("the watch of Go's client continues when its connection ends after the CA was replaced", async () => {
-  const { report } = await runPlan("a new authority", {
-    setting: { tls: true },
-    // With one member, the watch shares its client with other workloads, and those renew it.
-    clockRates: [1, 1, 1],
-    boutMs: 1_500,
-    bouts: [
-      [{ fault: { kind: "replace-authority", stepMs: 0 }, startMs: 1_000, lastsMs: 0 }],
-      [{ fault: { kind: "kill-all" }, startMs: 0, lastsMs: 0 }],
-    ],
-  });
-  expect(report.faults).toBe(2);
-});
+longTest(
+  "the watch of Go's client continues when its connection ends after the CA was replaced",
+  async () => {
+    const { report } = await runPlan("a new authority", {
+      setting: { tls: true },
+      // With one member, the watch shares its client with other workloads, and those renew it.
+      clockRates: [1, 1, 1],
+      boutMs: 1_500,
+      bouts: [
+        [{ fault: { kind: "replace-authority", stepMs: 0 }, startMs: 1_000, lastsMs: 0 }],
+        [{ fault: { kind: "kill-all" }, startMs: 0, lastsMs: 0 }],
+      ],
+    });
+    expect(report.faults).toBe(2);
+  },
+);
 
 /** Rejects if a promise was broken. */
 async function runPlan(title: string, plan: MixPlan): Promise<{ report: MixReport; page: string }> {

@@ -1,5 +1,5 @@
 /** A short form of the scenario `upgrade` of cluster-test/, and data of the releases that define the formats of the disk. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
 import { caughtUp } from "../../../cluster-test/scenarios/standby/standby.js";
 import { connect } from "../../../src/client/index.js";
@@ -17,17 +17,19 @@ import {
   findCommit,
   formatOneCommit,
   formatTwoCommit,
-  type OldRelease,
+  lastReleaseCommit,
+  previousMinorCommit,
   upgradableCommits,
 } from "../../support/processes/old-release.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
+import { isLongRun } from "../../support/vitest/runs.js";
 
 type Tests = Readonly<Record<string, (old: ServerBinary) => Promise<void>>>;
 
-/** Registers tests that need the server of an old commit. It is built once. */
+/** Registers tests that need the server of an old commit. */
 function testsWith(commit: string, tests: Tests): void {
   const found = findCommit(commit);
   if ("missing" in found) {
@@ -35,16 +37,12 @@ function testsWith(commit: string, tests: Tests): void {
     return;
   }
   describe(`with the members of ${commit}`, () => {
-    let old: OldRelease;
-    beforeAll(async () => {
-      old = await buildRelease(found.hash);
-    });
-    afterAll(() => old.remove());
-    for (const [title, run] of Object.entries(tests)) test(title, () => run(old.binary), 600_000);
+    for (const [title, run] of Object.entries(tests))
+      test(title, async () => run((await buildRelease(found.hash)).binary));
   });
 }
 
-const upgradeTests: Tests = {
+const ofLastRelease: Tests = {
   "a cluster of the old release is upgraded member by member under load and loses nothing": async (old) => {
     const report = await runUpgrade(requireOurBinary(), {
       old,
@@ -53,19 +51,6 @@ const upgradeTests: Tests = {
       writesBetween: 10,
       cutLogs: false,
       // A wide limit, because other tests run at the same time. The long form has the promised one.
-      callMsMax: 30_000,
-      log: () => {},
-    });
-    expect(report.operations).toBeGreaterThan(100);
-  },
-  "a cluster of this release goes back to the old one member by member under load and loses nothing": async (
-    old,
-  ) => {
-    const report = await runUpgrade(old, {
-      old: requireOurBinary(),
-      leader: "last",
-      writesBetween: 10,
-      cutLogs: false,
       callMsMax: 30_000,
       log: () => {},
     });
@@ -108,6 +93,9 @@ const upgradeTests: Tests = {
         await cluster.destroy();
       }
     },
+};
+
+const ofPreviousMinor: Tests = {
   "with TLS, a member that was down during the whole upgrade comes back, leads the others, and is upgraded too":
     async (old) => {
       const cluster = await ProcessCluster.start(old, { count: 3, tls: "renewable" });
@@ -138,6 +126,22 @@ const upgradeTests: Tests = {
         await cluster.destroy();
       }
     },
+};
+
+const repetitions: Tests = {
+  "a cluster of this release goes back to the old one member by member under load and loses nothing": async (
+    old,
+  ) => {
+    const report = await runUpgrade(old, {
+      old: requireOurBinary(),
+      leader: "last",
+      writesBetween: 10,
+      cutLogs: false,
+      callMsMax: 30_000,
+      log: () => {},
+    });
+    expect(report.operations).toBeGreaterThan(100);
+  },
   "a standby that is upgraded while the store is on its way to it ends with the same store": async (old) => {
     const { members, directory } = await planCluster(2);
     const [first, second] = members as [MemberPlan, MemberPlan];
@@ -170,7 +174,14 @@ const upgradeTests: Tests = {
   },
 };
 
-for (const commit of upgradableCommits) testsWith(commit, upgradeTests);
+// A long run has all tests for each release.
+for (const commit of upgradableCommits) {
+  testsWith(commit, {
+    ...((isLongRun || commit === lastReleaseCommit) && ofLastRelease),
+    ...((isLongRun || commit === previousMinorCommit) && ofPreviousMinor),
+    ...(isLongRun && repetitions),
+  });
+}
 
 // The releases that define the formats of the disk. Later ones read the data of both.
 for (const commit of [formatOneCommit, formatTwoCommit]) {

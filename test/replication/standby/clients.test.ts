@@ -11,6 +11,7 @@ import { startProxy } from "../../client/breaking-proxy.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { RawClient } from "../../support/clients/watch-session.js";
 import { run } from "../../support/fakes/fake-host.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { DailyWork } from "./daily-work.js";
 import { caughtUp, clientOf, startSites, type TwoSites } from "./sites.js";
 
@@ -28,7 +29,7 @@ test.for(orders)("a client whose list begins with %s works on through a switchov
   await work.end();
 });
 
-test("a client that knows one name goes where it leads after a switchover", async () => {
+longTest("a client that knows one name goes where it leads after a switchover", async () => {
   const { first, standby } = await startSites();
   const name = await startProxy(new URL(first.endpoint).host);
   onTestFinished(() => name.stop());
@@ -40,7 +41,7 @@ test("a client that knows one name goes where it leads after a switchover", asyn
   await work.end();
 });
 
-test("a client whose sites change back and forth loses nothing", async () => {
+longTest("a client whose sites change back and forth loses nothing", async () => {
   const { first, standby } = await startSites();
   const work = await DailyWork.begin(clientOf([first.endpoint, standby.endpoint]));
   await standby.client().standby.promote({ afterLastWrite: true });

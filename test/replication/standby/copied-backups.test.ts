@@ -22,6 +22,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
 import { ArchivedMember } from "../../support/fakes/archived-member.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 /** As most tools do it: under another name first. */
 async function replaceFiles(files: readonly string[], original: string, copy: string): Promise<void> {
@@ -176,7 +177,7 @@ test("a standby follows a copy to the end that is replaced again and again, whil
   expect(await backups.follow(site, () => last)).toEqual(numbers(6, last));
 });
 
-test("a running standby has all that was written, however often the copy is replaced", async () => {
+longTest("a running standby has all that was written, however often the copy is replaced", async () => {
   const [original, copy] = [await makeTempDir("backups"), await makeTempDir("copied-backups")];
   const first = await startServer({ backupDir: original.path });
   const standby = await startServer({ standbyOf: [copy.path] });

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { caughtUp, server, typed } from "./sites.js";
 
 function hasBackup(client: QuorateClient): Promise<void> {
@@ -51,7 +52,7 @@ test("it refuses to follow while the directory has only the backups of the lost 
   await expect(follow()).rejects.toThrow("names a directory without current backups");
 });
 
-test("the command waits for the check of a large snapshot, unless it is given a timeout", async () => {
+longTest("the command waits for the check of a large snapshot, unless it is given a timeout", async () => {
   const { typeFollow } = await failback(() => ({}));
   let endCheck!: (id: undefined) => void;
   const check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(

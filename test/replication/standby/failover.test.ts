@@ -8,6 +8,7 @@ import { startCluster } from "../../../src/embedded/testing.js";
 import { startProxy } from "../../client/breaking-proxy.js";
 import { advised, type } from "../../support/manual/advice.js";
 import { patienceMs } from "../../support/patience.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import {
   caughtUp,
   clientOf,
@@ -82,49 +83,55 @@ test("a primary that regains its majority asks the standby again, although one m
   await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
 });
 
-test("a standby that is down delays the start of its primary, which reports it until somebody forgets it", async () => {
-  const flags = await lastingSite();
-  const before = await server(flags);
-  const standby = await server({ standbyOf: [before.endpoint] });
-  await replicated(before.client(), standby.endpoint);
-  await Promise.all([before.stop(), standby.stop()]);
-  const primary = await server(flags);
-  await expect.poll(() => outcomeOfPut(primary.client())).toBe("accepted");
-  await expect
-    .poll(() => typed(primary, "why"))
-    .toContain(`cannot reach the other site at ${standby.endpoint}`);
-  const { command } = await advised(await typed(primary, "why"), "If that site is gone for good");
-  expect(await type(command, primary.endpoint)).toContain("Forgot");
-  await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
-  expect(await typed(primary, "standby", "forget", standby.endpoint)).toMatch(
-    /^This cluster knows no site at/,
-  );
-});
+longTest(
+  "a standby that is down delays the start of its primary, which reports it until somebody forgets it",
+  async () => {
+    const flags = await lastingSite();
+    const before = await server(flags);
+    const standby = await server({ standbyOf: [before.endpoint] });
+    await replicated(before.client(), standby.endpoint);
+    await Promise.all([before.stop(), standby.stop()]);
+    const primary = await server(flags);
+    await expect.poll(() => outcomeOfPut(primary.client())).toBe("accepted");
+    await expect
+      .poll(() => typed(primary, "why"))
+      .toContain(`cannot reach the other site at ${standby.endpoint}`);
+    const { command } = await advised(await typed(primary, "why"), "If that site is gone for good");
+    expect(await type(command, primary.endpoint)).toContain("Forgot");
+    await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
+    expect(await typed(primary, "standby", "forget", standby.endpoint)).toMatch(
+      /^This cluster knows no site at/,
+    );
+  },
+);
 
-test("a demoted cluster is reported as no standby, is not promoted, and resumes only when its successor is no primary", async () => {
-  const { first, standby } = await startSites();
-  await standby.client().standby.promote({ afterLastWrite: true });
-  await first.client().standby.begin([standby.endpoint]);
-  await caughtUp(standby.client(), first.client());
-  await first.client().standby.promote({ afterLastWrite: true });
+longTest(
+  "a demoted cluster is reported as no standby, is not promoted, and resumes only when its successor is no primary",
+  async () => {
+    const { first, standby } = await startSites();
+    await standby.client().standby.promote({ afterLastWrite: true });
+    await first.client().standby.begin([standby.endpoint]);
+    await caughtUp(standby.client(), first.client());
+    await first.client().standby.promote({ afterLastWrite: true });
 
-  await expect
-    .poll(() => typed(first, "why"))
-    .toContain(`quorate standby follow ${first.endpoint} --endpoints=${standby.endpoint}`);
-  expect(await (await fetch(`${first.endpoint}/metrics`)).text()).toContain(
-    "quorate_standby_failover_risks 1",
-  );
-  const refusal = await typed(standby, "standby", "promote");
-  expect(refusal).toMatch(/^Error: /);
-  const resume = await advised(refusal, "to let it accept writes again");
-  expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
-  await expect.poll(() => outcomeOfPut(standby.client())).toContain("handed over");
-  await first.stop();
-  expect(await type(resume.command, standby.endpoint)).toContain("Writes resumed");
-  await standby.client().kv.put("probe", "");
-});
+    await expect
+      .poll(() => typed(first, "why"))
+      .toContain(`quorate standby follow ${first.endpoint} --endpoints=${standby.endpoint}`);
+    expect(await (await fetch(`${first.endpoint}/metrics`)).text()).toContain(
+      "quorate_standby_failover_risks 1",
+    );
+    const refusal = await typed(standby, "standby", "promote");
+    expect(refusal).toMatch(/^Error: /);
+    const resume = await advised(refusal, "to let it accept writes again");
+    expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
+    await expect.poll(() => outcomeOfPut(standby.client())).toContain("handed over");
+    await first.stop();
+    expect(await type(resume.command, standby.endpoint)).toContain("Writes resumed");
+    await standby.client().kv.put("probe", "");
+  },
+);
 
-test("a wait counts no drill, and only the standby that it names", async () => {
+longTest("a wait counts no drill, and only the standby that it names", async () => {
   const { first, standby } = await startSites();
   const a = first.client();
   const second = await server({ standbyOf: [first.endpoint] });
@@ -145,7 +152,7 @@ test("a wait counts no drill, and only the standby that it names", async () => {
   expect(await drill.client().standby.status()).toMatchObject({ role: "active", histories: [] });
 });
 
-test("five hundred clients wait at once", async () => {
+longTest("five hundred clients wait at once", async () => {
   const { first } = await startSites();
   const a = first.client();
   const putAndWait = async (at: number): Promise<boolean> => {
@@ -168,24 +175,29 @@ test("a switchover to a standby above its quota is refused while the primary sti
     await expect.poll(() => typed(site, "why")).toContain("quota is too small");
 });
 
-test("a cluster without a login at the other site says so beforehand, and follows once it has one", async () => {
-  const flags = { ...(await lastingSite()), bcryptCost: 4 };
-  const primary = await server(flags);
-  const { auth } = primary.client();
-  await auth.userAdd("root", { password: "pw" });
-  await auth.userGrantRole("root", "root");
-  await auth.enable();
-  const login = { auth: { user: "root", password: "pw" } };
-  const standby = await server({ standbyOf: [primary.endpoint], standbyUser: "root:pw" });
-  await replicated(primary.client(login), standby.endpoint);
-  await expect.poll(() => typed(primary, "why", "--user=root:pw")).toMatch(/cannot log in.*--standby-user/s);
-  await advised(await typed(primary, "why", "--user=root:pw"), "Give both sites the same --standby flags");
+longTest(
+  "a cluster without a login at the other site says so beforehand, and follows once it has one",
+  async () => {
+    const flags = { ...(await lastingSite()), bcryptCost: 4 };
+    const primary = await server(flags);
+    const { auth } = primary.client();
+    await auth.userAdd("root", { password: "pw" });
+    await auth.userGrantRole("root", "root");
+    await auth.enable();
+    const login = { auth: { user: "root", password: "pw" } };
+    const standby = await server({ standbyOf: [primary.endpoint], standbyUser: "root:pw" });
+    await replicated(primary.client(login), standby.endpoint);
+    await expect
+      .poll(() => typed(primary, "why", "--user=root:pw"))
+      .toMatch(/cannot log in.*--standby-user/s);
+    await advised(await typed(primary, "why", "--user=root:pw"), "Give both sites the same --standby flags");
 
-  await standby.client(login).standby.promote({ afterLastWrite: true });
-  const follow = ["standby", "follow", standby.endpoint, "--user=root:pw"];
-  expect(await typed(primary, ...follow)).toMatch(/^Error: .*--standby-user/);
-  await primary.stop();
-  const again = await server({ ...flags, standbyUser: "root:pw" });
-  expect(await typed(again, ...follow)).toContain("Follows");
-  await replicated(standby.client(login), again.endpoint);
-});
+    await standby.client(login).standby.promote({ afterLastWrite: true });
+    const follow = ["standby", "follow", standby.endpoint, "--user=root:pw"];
+    expect(await typed(primary, ...follow)).toMatch(/^Error: .*--standby-user/);
+    await primary.stop();
+    const again = await server({ ...flags, standbyUser: "root:pw" });
+    expect(await typed(again, ...follow)).toContain("Follows");
+    await replicated(standby.client(login), again.endpoint);
+  },
+);

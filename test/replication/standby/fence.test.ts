@@ -9,6 +9,8 @@ import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import type { ServerFlags } from "../../../src/embedded/testing.js";
 import { embedMember } from "../../../src/server/embed.js";
 import { run } from "../../support/fakes/fake-host.js";
+import { longTest } from "../../support/vitest/long-test.js";
+import { cases } from "../../support/vitest/runs.js";
 import {
   caughtUp,
   clientOf,
@@ -22,14 +24,17 @@ import {
   typed,
 } from "./sites.js";
 
-test.for(["a", "b"] as const)("the old primary stops when only the link to site %s returns", async (name) => {
-  const sites = await splitBrain();
-  const { a, b } = sites;
-  await a.local.kv.put("probe", "");
-  sites[name].link.resume();
-  await expect.poll(() => outcomeOfPut(a.local)).toMatch(new RegExp(`handed over.*${b.url}`));
-  await b.local.kv.put("probe", "");
-});
+test.for(cases<"a" | "b">(["a"], ["b"]))(
+  "the old primary stops when only the link to site %s returns",
+  async (name) => {
+    const sites = await splitBrain();
+    const { a, b } = sites;
+    await a.local.kv.put("probe", "");
+    sites[name].link.resume();
+    await expect.poll(() => outcomeOfPut(a.local)).toMatch(new RegExp(`handed over.*${b.url}`));
+    await b.local.kv.put("probe", "");
+  },
+);
 
 test("an old primary that is revived by force accepts no write, and wins only when an operator resumes it", async () => {
   const { a, b } = await splitBrain();
@@ -107,39 +112,42 @@ test.for(["it", "a third site"])(
   },
 );
 
-test.for(["primary", "standby"])("an unrelated %s at a known address gets no password", async (role) => {
-  const [a, b] = [{ ...(await lastingSite()), ...withPasswords }, await lastingSite()];
-  const primary = await server(a);
-  const gone = await server({ ...b, standbyOf: [primary.endpoint] });
-  await replicated(primary.client(), gone.endpoint);
-  await gone.stop();
-  await primary.stop();
+test.for(cases(["primary"], ["standby"]))(
+  "an unrelated %s at a known address gets no password",
+  async (role) => {
+    const [a, b] = [{ ...(await lastingSite()), ...withPasswords }, await lastingSite()];
+    const primary = await server(a);
+    const gone = await server({ ...b, standbyOf: [primary.endpoint] });
+    await replicated(primary.client(), gone.endpoint);
+    await gone.stop();
+    await primary.stop();
 
-  const atAddress = { listenClientUrls: b.listenClientUrls };
-  const first = await server({ ...withPasswords, ...(role === "primary" ? atAddress : {}) });
-  const second = await server({
-    ...withPasswords,
-    standbyOf: [first.endpoint],
-    ...(role === "standby" ? atAddress : {}),
-  });
-  await enableAuth(first.client());
-  await replicated(first.client(asRoot), second.endpoint);
-  if (role === "primary") {
-    // A resume asks the other sites for news, and whoever sees that answers.
-    await first.client(asRoot).standby.handOver([second.endpoint]);
-    await first.client(asRoot).standby.handOver([]);
-  }
-  await (role === "primary" ? second : first).stop();
-  const logins = async (): Promise<string[]> => {
-    const metrics = await (await fetch(`${b.listenClientUrls}/metrics`)).text();
-    return metrics.match(/^grpc_server_started_total.*"Authenticate".*$/gm) ?? [];
-  };
-  const before = await logins();
-  const again = await server(a);
-  await expect.poll(() => typed(again, "why")).toContain("an unrelated cluster answers there");
-  await again.stop();
-  expect(await logins()).toEqual(before);
-});
+    const atAddress = { listenClientUrls: b.listenClientUrls };
+    const first = await server({ ...withPasswords, ...(role === "primary" ? atAddress : {}) });
+    const second = await server({
+      ...withPasswords,
+      standbyOf: [first.endpoint],
+      ...(role === "standby" ? atAddress : {}),
+    });
+    await enableAuth(first.client());
+    await replicated(first.client(asRoot), second.endpoint);
+    if (role === "primary") {
+      // A resume asks the other sites for news, and whoever sees that answers.
+      await first.client(asRoot).standby.handOver([second.endpoint]);
+      await first.client(asRoot).standby.handOver([]);
+    }
+    await (role === "primary" ? second : first).stop();
+    const logins = async (): Promise<string[]> => {
+      const metrics = await (await fetch(`${b.listenClientUrls}/metrics`)).text();
+      return metrics.match(/^grpc_server_started_total.*"Authenticate".*$/gm) ?? [];
+    };
+    const before = await logins();
+    const again = await server(a);
+    await expect.poll(() => typed(again, "why")).toContain("an unrelated cluster answers there");
+    await again.stop();
+    expect(await logins()).toEqual(before);
+  },
+);
 
 test("a site that was forgotten cannot stop the primary", async () => {
   const { a, b } = await splitBrain();
@@ -148,7 +156,7 @@ test("a site that was forgotten cannot stop the primary", async () => {
   expect(await roleOf(a.local)).toBe("active");
 });
 
-test("a site that was forgotten is not missed, although the flag still names it", async () => {
+longTest("a site that was forgotten is not missed, although the flag still names it", async () => {
   const { a, b } = await splitBrain();
   expect(await typed(b, "standby", "forget", a.url)).toContain("Forgot");
   await b.site.stop();
@@ -159,7 +167,7 @@ test("a site that was forgotten is not missed, although the flag still names it"
   expect(await typed(b, "why")).toContain("Nothing is wrong");
 });
 
-test("a flag that was left behind does not join two separated sites again", async () => {
+longTest("a flag that was left behind does not join two separated sites again", async () => {
   const { a, b } = await splitBrain();
   await a.local.standby.forget([b.url]);
   await b.local.standby.forget([a.url]);
@@ -196,26 +204,29 @@ test.for([
   await expect.poll(() => client.standby.status()).toMatchObject({ memberRole: role, rivals });
 });
 
-test("a second standby that still follows the demoted site reports that, and ages from the demotion", async () => {
-  const a = await server();
-  const [b, c] = [await server({ standbyOf: [a.endpoint] }), await server({ standbyOf: [a.endpoint] })];
-  for (const standby of [b, c]) await caughtUp(a.client(), standby.client());
-  await b.client().standby.promote({ afterLastWrite: true });
-  const promotedMs = Date.now();
-  const { standby } = c.client();
-  const completeUntilMs = async (): Promise<number> => {
-    const { nowMs, ageMs } = await standby.status();
-    return Number(nowMs - ageMs);
-  };
-  await expect.poll(async () => (await standby.status()).timeMs).toBeGreaterThan(promotedMs + 100);
-  await expect.poll(completeUntilMs).toBeLessThan(promotedMs + 50);
-  expect(await typed(c, "why")).toContain("following a demoted site");
+longTest(
+  "a second standby that still follows the demoted site reports that, and ages from the demotion",
+  async () => {
+    const a = await server();
+    const [b, c] = [await server({ standbyOf: [a.endpoint] }), await server({ standbyOf: [a.endpoint] })];
+    for (const standby of [b, c]) await caughtUp(a.client(), standby.client());
+    await b.client().standby.promote({ afterLastWrite: true });
+    const promotedMs = Date.now();
+    const { standby } = c.client();
+    const completeUntilMs = async (): Promise<number> => {
+      const { nowMs, ageMs } = await standby.status();
+      return Number(nowMs - ageMs);
+    };
+    await expect.poll(async () => (await standby.status()).timeMs).toBeGreaterThan(promotedMs + 100);
+    await expect.poll(completeUntilMs).toBeLessThan(promotedMs + 50);
+    expect(await typed(c, "why")).toContain("following a demoted site");
 
-  await standby.begin([b.endpoint]);
-  await a.stop();
-  await expect.poll(completeUntilMs).toBeGreaterThan(promotedMs + 100);
-  expect(await typed(c, "why")).not.toContain("following a demoted site");
-});
+    await standby.begin([b.endpoint]);
+    await a.stop();
+    await expect.poll(completeUntilMs).toBeGreaterThan(promotedMs + 100);
+    expect(await typed(c, "why")).not.toContain("following a demoted site");
+  },
+);
 
 test("a primary that was frozen for 2 s holds the first write that it reads, before any timer has run", async () => {
   const { dataDir = "", listenClientUrls: endpoint } = await lastingSite();

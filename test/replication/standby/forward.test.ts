@@ -8,6 +8,7 @@ import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { RoleMachine } from "../../../src/replication/standby/role-machine.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { openChannel } from "../../support/clients/open-channel.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { DailyWork } from "./daily-work.js";
 import { caughtUp, clientOf, server } from "./sites.js";
 
@@ -168,17 +169,20 @@ describe("without it", () => {
     });
   });
 
-  test("behind nginx, the login of a Go watch gives a token for both sites, or the standby's own without the primary", async () => {
-    const { primary, standby } = await startSites({}, { withUsers: true });
-    const readAt = async (...sites: TestServer[]): Promise<number[]> => {
-      const token = await logInLikeGoWatch(standby);
-      const read = { key: "YQ==", serializable: true };
-      return Promise.all(sites.map(async (site) => (await post(site, "kv/range", read, token)).status));
-    };
-    await expect.poll(() => readAt(primary, standby)).toEqual([200, 200]);
-    await primary.stop();
-    await expect.poll(() => readAt(standby)).toEqual([200]);
-  });
+  longTest(
+    "behind nginx, the login of a Go watch gives a token for both sites, or the standby's own without the primary",
+    async () => {
+      const { primary, standby } = await startSites({}, { withUsers: true });
+      const readAt = async (...sites: TestServer[]): Promise<number[]> => {
+        const token = await logInLikeGoWatch(standby);
+        const read = { key: "YQ==", serializable: true };
+        return Promise.all(sites.map(async (site) => (await post(site, "kv/range", read, token)).status));
+      };
+      await expect.poll(() => readAt(primary, standby)).toEqual([200, 200]);
+      await primary.stop();
+      await expect.poll(() => readAt(standby)).toEqual([200]);
+    },
+  );
 
   test("if the primary misses such a login, the client is sent on, because that one would refuse the standby's token", async () => {
     const { standby } = await startSites({}, { withUsers: true });

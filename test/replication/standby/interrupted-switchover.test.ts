@@ -5,6 +5,7 @@ import { repeatSwitchover } from "../../../cluster-test/scenarios/standby/standb
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Switchover } from "../../../src/replication/standby/switchover.js";
 import { advised, type } from "../../support/manual/advice.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {
@@ -45,19 +46,22 @@ test("a switchover is refused while the standby lags, and succeeds when it is re
   await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
 });
 
-test("the repeated command and `why` advise a promotion, however long ago the primary was demoted", async () => {
-  const { first, standby } = await startSites();
-  await first.client().standby.handOver([standby.endpoint]);
-  const client = standby.client();
-  await expect
-    .poll(async () => (await client.standby.status()).ageMs)
-    .toBeGreaterThan(standbyLimits.nearMsMax);
-  const refusal = await typed(standby, "standby", "promote", "--after-last-write");
-  expect(refusal).toContain("has handed over already");
-  expect(await typed(standby, "why")).toContain("if no site is one, complete the switchover");
-  await type((await advised(refusal, "if no other site was promoted since")).command, standby.endpoint);
-  await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
-});
+longTest(
+  "the repeated command and `why` advise a promotion, however long ago the primary was demoted",
+  async () => {
+    const { first, standby } = await startSites();
+    await first.client().standby.handOver([standby.endpoint]);
+    const client = standby.client();
+    await expect
+      .poll(async () => (await client.standby.status()).ageMs)
+      .toBeGreaterThan(standbyLimits.nearMsMax);
+    const refusal = await typed(standby, "standby", "promote", "--after-last-write");
+    expect(refusal).toContain("has handed over already");
+    expect(await typed(standby, "why")).toContain("if no site is one, complete the switchover");
+    await type((await advised(refusal, "if no other site was promoted since")).command, standby.endpoint);
+    await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
+  },
+);
 
 test.for([
   ["starts a timeline during the pause", false, "active", 2],

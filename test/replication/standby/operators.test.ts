@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { GrpcCode } from "../../../src/base/grpc-code.js";
 import type { QuorateClient } from "../../../src/client/index.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { server, splitBrain, type TwoSites, typed } from "./sites.js";
 
 /** A cluster with one key, and a standby that has it. */
@@ -49,19 +50,22 @@ test("a promotion that is typed twice ends in one state, and says so", async () 
   expect(await typed(first, "standby", "promote")).toContain("follows no other one");
 });
 
-test("nobody misses a copy that was promoted for practice, and nobody takes it for another primary", async () => {
-  const { first, standby } = await twoSites();
-  expect(await typed(standby, "standby", "promote", "--practice")).toContain("promoted");
-  await standby.client().kv.put("only here", "1");
-  const own = standby.client().standby;
-  expect(await own.status()).toMatchObject({ role: "active", histories: [] });
-  await standby.stop();
-  await first.client().kv.put("a", "1");
-  // Longer than a standby may be away without a word.
-  const untilMs = performance.now() + 3_500;
-  await expect.poll(() => performance.now() > untilMs).toBe(true);
-  expect(await typed(first, "why")).toContain("Nothing is wrong");
-});
+longTest(
+  "nobody misses a copy that was promoted for practice, and nobody takes it for another primary",
+  async () => {
+    const { first, standby } = await twoSites();
+    expect(await typed(standby, "standby", "promote", "--practice")).toContain("promoted");
+    await standby.client().kv.put("only here", "1");
+    const own = standby.client().standby;
+    expect(await own.status()).toMatchObject({ role: "active", histories: [] });
+    await standby.stop();
+    await first.client().kv.put("a", "1");
+    // Longer than a standby may be away without a word.
+    const untilMs = performance.now() + 3_500;
+    await expect.poll(() => performance.now() > untilMs).toBe(true);
+    expect(await typed(first, "why")).toContain("Nothing is wrong");
+  },
+);
 
 test("whoever must not lose a write waits until the standby has it", async () => {
   const { first, standby } = await twoSites();

@@ -5,6 +5,8 @@ import { expect, test } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { advised, type } from "../../support/manual/advice.js";
+import { longTest } from "../../support/vitest/long-test.js";
+import { cases } from "../../support/vitest/runs.js";
 import { caughtUp, lastingSite, outcomeOfPut, replicated, roleOf, server, typed } from "./sites.js";
 
 /** A primary and its standby with the key "new", and a snapshot without it. */
@@ -66,46 +68,55 @@ test("a primary that returns beside its restored copy continues, until that is p
   await returned.client().kv.put("probe", "");
 });
 
-test.for(["this", "that"] as const)("the advice for a split brain keeps %s cluster", async (choice) => {
-  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
-  await Promise.all([a.stop(), b.stop()]);
-  const [copy, returned] = [await restore(atB), await server(atA)];
-  await expectSplitBrain(returned, copy);
-  const why = await typed(returned, "why");
-  const { command } = await (choice === "this"
-    ? advised(why, "To keep this one")
-    : advised(why, "To keep that one"));
-  await type(command);
-  const [kept, other] = choice === "this" ? [returned, copy] : [copy, returned];
-  await kept.client().kv.put("later", "");
-  await expect.poll(() => has(other, "later")).toBe(true);
-  expect(await has(other, "new")).toBe(choice === "this");
-});
+test.for(cases<"this" | "that">(["that"], ["this"]))(
+  "the advice for a split brain keeps %s cluster",
+  async (choice) => {
+    const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+    await Promise.all([a.stop(), b.stop()]);
+    const [copy, returned] = [await restore(atB), await server(atA)];
+    await expectSplitBrain(returned, copy);
+    const why = await typed(returned, "why");
+    const { command } = await (choice === "this"
+      ? advised(why, "To keep this one")
+      : advised(why, "To keep that one"));
+    await type(command);
+    const [kept, other] = choice === "this" ? [returned, copy] : [copy, returned];
+    await kept.client().kv.put("later", "");
+    await expect.poll(() => has(other, "later")).toBe(true);
+    expect(await has(other, "new")).toBe(choice === "this");
+  },
+);
 
-test("an abandoned failover does not stop a restored primary, and a forced promotion revokes it", async () => {
-  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
-  await a.stop();
-  await b.client().standby.promote();
-  await b.stop();
-  const restored = await restore({ ...atA, standbyOf: [b.endpoint] });
-  await restored.client().kv.put("since", "");
-  const abandoned = await server(atB);
-  await expectSplitBrain(restored, abandoned);
-  await restored.client().standby.promote({ force: true });
-  await expect.poll(() => roleOf(abandoned.client())).toBe("handed over");
-});
+longTest(
+  "an abandoned failover does not stop a restored primary, and a forced promotion revokes it",
+  async () => {
+    const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+    await a.stop();
+    await b.client().standby.promote();
+    await b.stop();
+    const restored = await restore({ ...atA, standbyOf: [b.endpoint] });
+    await restored.client().kv.put("since", "");
+    const abandoned = await server(atB);
+    await expectSplitBrain(restored, abandoned);
+    await restored.client().standby.promote({ force: true });
+    await expect.poll(() => roleOf(abandoned.client())).toBe("handed over");
+  },
+);
 
-test("a restored standby follows a primary that starts later, and leaves its revision alone", async () => {
-  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
-  await Promise.all([a.stop(), b.stop()]);
-  const seeded = await restore({ ...atB, standbyOf: [a.endpoint] });
-  await expect.poll(() => typed(seeded, "why")).toContain("finds no primary at --standby-of");
-  const primary = await server(atA);
-  await replicated(primary.client(), seeded.endpoint);
-  expect((await statusOf(primary)).header?.revision).toBe(3n);
-});
+longTest(
+  "a restored standby follows a primary that starts later, and leaves its revision alone",
+  async () => {
+    const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+    await Promise.all([a.stop(), b.stop()]);
+    const seeded = await restore({ ...atB, standbyOf: [a.endpoint] });
+    await expect.poll(() => typed(seeded, "why")).toContain("finds no primary at --standby-of");
+    const primary = await server(atA);
+    await replicated(primary.client(), seeded.endpoint);
+    expect((await statusOf(primary)).header?.revision).toBe(3n);
+  },
+);
 
-test.for(["follow", "promote", "force", "undo"] as const)(
+test.for(cases<"follow" | "promote" | "force" | "undo">(["follow", "promote"], ["force", "undo"]))(
   "the standby of a restored primary keeps its newer data until: %s",
   async (choice) => {
     const { a, b, atA, restore } = await sitesWithSnapshot();
@@ -154,33 +165,39 @@ test("the winner of a split brain continues above a restored copy that clients h
   expect((await statusOf(a)).header?.revision).toBeGreaterThan(seen);
 });
 
-test("a primary whose restore is undone continues above the bump that its standby has followed", async () => {
-  const { a, b, atA, restore } = await sitesWithSnapshot();
-  await typed(a, "snapshot", "save", join(atA.dataDir!, "backup.db"));
-  await a.stop();
-  const restored = await restore(atA);
-  await replicated(restored.client(), b.endpoint);
-  const seen = (await statusOf(b)).header!.revision;
-  await restored.stop();
-  const returned = await server(atA);
-  await caughtUp(returned.client(), b.client());
-  expect((await statusOf(returned)).header?.revision).toBeGreaterThan(seen);
-});
+longTest(
+  "a primary whose restore is undone continues above the bump that its standby has followed",
+  async () => {
+    const { a, b, atA, restore } = await sitesWithSnapshot();
+    await typed(a, "snapshot", "save", join(atA.dataDir!, "backup.db"));
+    await a.stop();
+    const restored = await restore(atA);
+    await replicated(restored.client(), b.endpoint);
+    const seen = (await statusOf(b)).header!.revision;
+    await restored.stop();
+    const returned = await server(atA);
+    await caughtUp(returned.client(), b.client());
+    expect((await statusOf(returned)).header?.revision).toBeGreaterThan(seen);
+  },
+);
 
-test("a primary that is restored again learns of its waiting standby, and stops for its promotion", async () => {
-  const { a, b, atA, restore } = await sitesWithSnapshot();
-  await a.stop();
-  const first = await restore(atA);
-  await expect.poll(() => typed(first, "why")).toContain("waiting for an operator");
-  await first.stop();
-  const second = await restore({ ...atA, dataDir: join(atA.dataDir!, "again") });
-  await expect.poll(() => typed(second, "endpoint", "status")).toContain("away since");
-  await expect.poll(() => typed(second, "why")).toContain("waiting for an operator");
-  await typeAdvice(b, "promote");
-  await expect.poll(() => roleOf(second.client())).toBe("handed over");
-});
+longTest(
+  "a primary that is restored again learns of its waiting standby, and stops for its promotion",
+  async () => {
+    const { a, b, atA, restore } = await sitesWithSnapshot();
+    await a.stop();
+    const first = await restore(atA);
+    await expect.poll(() => typed(first, "why")).toContain("waiting for an operator");
+    await first.stop();
+    const second = await restore({ ...atA, dataDir: join(atA.dataDir!, "again") });
+    await expect.poll(() => typed(second, "endpoint", "status")).toContain("away since");
+    await expect.poll(() => typed(second, "why")).toContain("waiting for an operator");
+    await typeAdvice(b, "promote");
+    await expect.poll(() => roleOf(second.client())).toBe("handed over");
+  },
+);
 
-test("a forced promotion does not hide a split brain with a site that it cannot stop", async () => {
+longTest("a forced promotion does not hide a split brain with a site that it cannot stop", async () => {
   const { a, b, atA, restore } = await sitesWithSnapshot();
   await Promise.all([a.stop(), b.stop()]);
   const moved = await restore({ ...(await lastingSite()), standbyOf: [a.endpoint] });
@@ -202,19 +219,18 @@ async function restoredBefore(command: string) {
   return { b, restored: await restore(atA) };
 }
 
-test.for([
-  ["user add new:secret", "promote", "new\nold\n"],
-  ["user delete old", "follow", "old\n"],
-] as const)(
-  "a standby waits if its restored primary lacks only '%s', until: %s",
-  async ([command, verb, users]) => {
-    const { b, restored } = await restoredBefore(command);
-    await expect.poll(() => typed(restored, "why")).toContain("waiting for an operator");
-    await typeAdvice(b, verb, "users, roles");
-    if (verb === "follow") await caughtUp(restored.client(), b.client());
-    expect(await typed(b, "user", "list")).toBe(users);
-  },
-);
+test.for(
+  cases<readonly [command: string, verb: "promote" | "follow", users: string]>(
+    [["user add new:secret", "promote", "new\nold\n"]],
+    [["user delete old", "follow", "old\n"]],
+  ),
+)("a standby waits if its restored primary lacks only '%s', until: %s", async ([command, verb, users]) => {
+  const { b, restored } = await restoredBefore(command);
+  await expect.poll(() => typed(restored, "why")).toContain("waiting for an operator");
+  await typeAdvice(b, verb, "users, roles");
+  if (verb === "follow") await caughtUp(restored.client(), b.client());
+  expect(await typed(b, "user", "list")).toBe(users);
+});
 
 test("a standby follows a restored primary that lacks only a lease without keys", async () => {
   const { b, restored } = await restoredBefore("lease grant 60");

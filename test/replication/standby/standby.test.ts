@@ -5,6 +5,7 @@ import { startCluster, type TestServer } from "../../../src/embedded/testing.js"
 import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { caughtUp, replicated, server } from "./sites.js";
 
 async function temporaryDirectory(): Promise<string> {
@@ -65,47 +66,50 @@ test("a standby has the same revisions, leases and users, refuses writes, and ac
   await expect.poll(() => events).toHaveLength(2);
 });
 
-test("the old cluster comes back as a standby without what it alone had written, and takes over again without a loss", async () => {
-  const dataDir = await temporaryDirectory();
-  const first = await server({ dataDir });
-  const a = first.client();
-  await a.kv.put("both", "1");
-  const ofStandby = { dataDir: await temporaryDirectory(), standbyOf: [first.endpoint] };
-  const standby = await server(ofStandby);
-  await replicated(a, standby.endpoint);
-  await standby.stop();
-  for (let at = 0; at < 5; at++) await a.kv.put("only old", `${at}`);
-  await first.stop();
-  // Both sites come back at other addresses, so only the flag leads from one to the other, and it changes no role.
-  const promoted = await server(ofStandby);
-  const b = promoted.client();
-  await b.standby.promote();
-  await b.kv.put("new", "1");
+longTest(
+  "the old cluster comes back as a standby without what it alone had written, and takes over again without a loss",
+  async () => {
+    const dataDir = await temporaryDirectory();
+    const first = await server({ dataDir });
+    const a = first.client();
+    await a.kv.put("both", "1");
+    const ofStandby = { dataDir: await temporaryDirectory(), standbyOf: [first.endpoint] };
+    const standby = await server(ofStandby);
+    await replicated(a, standby.endpoint);
+    await standby.stop();
+    for (let at = 0; at < 5; at++) await a.kv.put("only old", `${at}`);
+    await first.stop();
+    // Both sites come back at other addresses, so only the flag leads from one to the other, and it changes no role.
+    const promoted = await server(ofStandby);
+    const b = promoted.client();
+    await b.standby.promote();
+    await b.kv.put("new", "1");
 
-  const back = await server({ dataDir, standbyOf: [promoted.endpoint] });
-  const c = back.client();
-  await expect.poll(async () => (await c.standby.status()).rivals).toEqual([promoted.endpoint]);
-  await c.standby.begin([promoted.endpoint]);
-  await caughtUp(b, c);
-  await expectSameStore(b, c);
-  expect((await c.kv.get("only old", { serializable: true })).kvs).toEqual([]);
+    const back = await server({ dataDir, standbyOf: [promoted.endpoint] });
+    const c = back.client();
+    await expect.poll(async () => (await c.standby.status()).rivals).toEqual([promoted.endpoint]);
+    await c.standby.begin([promoted.endpoint]);
+    await caughtUp(b, c);
+    await expectSameStore(b, c);
+    expect((await c.kv.get("only old", { serializable: true })).kvs).toEqual([]);
 
-  const writes = (async () => {
-    for (let at = 0; ; at++) {
-      const failure = await b.kv.put("last", `${at}`).then(
-        () => undefined,
-        (error: Error) => error.message,
-      );
-      if (failure !== undefined) return { at, failure };
-    }
-  })();
-  const { revision } = await c.standby.promote({ afterLastWrite: true });
-  const { at, failure } = await writes;
-  expect(failure).toContain(back.endpoint);
-  const { kvs } = await c.kv.get("last");
-  expect(Number(Buffer.from(kvs[0]?.value ?? []).toString() || -1)).toBe(at - 1);
-  expect((await c.kv.put("last", "of c")).header!.revision).toBe(revision + 1n);
-});
+    const writes = (async () => {
+      for (let at = 0; ; at++) {
+        const failure = await b.kv.put("last", `${at}`).then(
+          () => undefined,
+          (error: Error) => error.message,
+        );
+        if (failure !== undefined) return { at, failure };
+      }
+    })();
+    const { revision } = await c.standby.promote({ afterLastWrite: true });
+    const { at, failure } = await writes;
+    expect(failure).toContain(back.endpoint);
+    const { kvs } = await c.kv.get("last");
+    expect(Number(Buffer.from(kvs[0]?.value ?? []).toString() || -1)).toBe(at - 1);
+    expect((await c.kv.put("last", "of c")).header!.revision).toBe(revision + 1n);
+  },
+);
 
 test("a standby that finds neither the log nor its revision any more does a full resync", async () => {
   const dataDir = await temporaryDirectory();
@@ -252,30 +256,33 @@ async function replacedCluster(): Promise<{
   return { old, oldClientPort: clientPort!, replace };
 }
 
-test("a standby finds the primary after all its members were replaced, also after a restart, and no other cluster", async () => {
-  const dataDir = await temporaryDirectory();
-  const { old, oldClientPort, replace } = await replacedCluster();
-  await old.client().kv.put("before", "1");
-  const flags = { dataDir, standbyOf: [old.endpoint] };
-  const standby = await server(flags);
-  await caughtUp(old.client(), standby.client());
-  const a = (await replace()).client();
-  await a.kv.put("after", "1");
-  await caughtUp(a, standby.client());
-  await standby.stop();
+longTest(
+  "a standby finds the primary after all its members were replaced, also after a restart, and no other cluster",
+  async () => {
+    const dataDir = await temporaryDirectory();
+    const { old, oldClientPort, replace } = await replacedCluster();
+    await old.client().kv.put("before", "1");
+    const flags = { dataDir, standbyOf: [old.endpoint] };
+    const standby = await server(flags);
+    await caughtUp(old.client(), standby.client());
+    const a = (await replace()).client();
+    await a.kv.put("after", "1");
+    await caughtUp(a, standby.client());
+    await standby.stop();
 
-  // Another cluster has the address of the flag by now.
-  const stranger = await server({ listenClientUrls: `http://127.0.0.1:${oldClientPort}` });
-  for (let at = 0; at < 9; at++) await stranger.client().kv.put("of a stranger", `${at}`);
-  await a.kv.put("after a restart", "1");
-  const again = (await server(flags)).client();
-  await caughtUp(a, again);
-  await expectSameStore(a, again);
+    // Another cluster has the address of the flag by now.
+    const stranger = await server({ listenClientUrls: `http://127.0.0.1:${oldClientPort}` });
+    for (let at = 0; at < 9; at++) await stranger.client().kv.put("of a stranger", `${at}`);
+    await a.kv.put("after a restart", "1");
+    const again = (await server(flags)).client();
+    await caughtUp(a, again);
+    await expectSameStore(a, again);
 
-  await again.standby.promote({ afterLastWrite: true });
-  await expect(a.kv.put("late", "1")).rejects.toThrow("handed over");
-  await stranger.client().kv.put("of a stranger", "still writes");
-});
+    await again.standby.promote({ afterLastWrite: true });
+    await expect(a.kv.put("late", "1")).rejects.toThrow("handed over");
+    await stranger.client().kv.put("of a stranger", "still writes");
+  },
+);
 
 test("a standby continues where the members advertise URLs that only work at their own site", async () => {
   const dataDir = await temporaryDirectory();
@@ -296,27 +303,32 @@ test("a standby continues where the members advertise URLs that only work at the
   await expect(a.kv.put("late", "1")).rejects.toThrow("handed over");
 });
 
-test("three members follow the backups of a cluster, and continue when their leader is killed", async () => {
-  const backupDir = await temporaryDirectory();
-  const first = await server({ backupDir });
-  const a = first.client();
-  const { ID: lease } = await a.leases.grant(600);
-  for (let at = 0; at < 20; at++) await a.kv.put(`old/${at % 7}`, `${at}`, { lease });
-  await expect.poll(async () => (await a.maintenance.status()).backup?.ageSeconds).toBeGreaterThanOrEqual(0n);
-  const standby = await startCluster({ flags: { standbyOf: [backupDir] } });
-  onTestFinished(() => standby.stop());
-  const b = standby.client();
-  await a.kv.put("new", "1");
-  await caughtUp(a, b);
-  await expectSameStore(a, b);
-  await expect(b.kv.put("x", "1")).rejects.toThrow(first.endpoint);
-  await standby.leader!.kill();
-  await a.kv.delete("old/1");
-  await caughtUp(a, b);
-  await expectSameStore(a, b);
-  const { revision } = await b.standby.promote();
-  expect((await b.kv.put("x", "1")).header!.revision).toBeGreaterThan(revision);
-});
+longTest(
+  "three members follow the backups of a cluster, and continue when their leader is killed",
+  async () => {
+    const backupDir = await temporaryDirectory();
+    const first = await server({ backupDir });
+    const a = first.client();
+    const { ID: lease } = await a.leases.grant(600);
+    for (let at = 0; at < 20; at++) await a.kv.put(`old/${at % 7}`, `${at}`, { lease });
+    await expect
+      .poll(async () => (await a.maintenance.status()).backup?.ageSeconds)
+      .toBeGreaterThanOrEqual(0n);
+    const standby = await startCluster({ flags: { standbyOf: [backupDir] } });
+    onTestFinished(() => standby.stop());
+    const b = standby.client();
+    await a.kv.put("new", "1");
+    await caughtUp(a, b);
+    await expectSameStore(a, b);
+    await expect(b.kv.put("x", "1")).rejects.toThrow(first.endpoint);
+    await standby.leader!.kill();
+    await a.kv.delete("old/1");
+    await caughtUp(a, b);
+    await expectSameStore(a, b);
+    const { revision } = await b.standby.promote();
+    expect((await b.kv.put("x", "1")).header!.revision).toBeGreaterThan(revision);
+  },
+);
 
 test("both clusters know each other, and say so when something is wrong", async () => {
   const first = await server();

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { writeTlsFiles } from "../../support/certificates/certificates.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+import { longTest } from "../../support/vitest/long-test.js";
 import { lastingSite, outcomeOfPut, replicated, server, typed } from "./sites.js";
 
 async function sites({ isMutual }: { readonly isMutual: boolean }) {
@@ -34,14 +35,17 @@ async function sites({ isMutual }: { readonly isMutual: boolean }) {
   return { primary, standby, flags, tls, words };
 }
 
-test("a primary that lacks the CA says so, and is still demoted when it returns after a failover", async () => {
-  const { primary, standby, flags, tls, words } = await sites({ isMutual: false });
-  await expect.poll(() => typed(primary, "why", ...words)).toContain("--standby-trusted-ca-file");
-  await primary.stop();
-  await standby.client({ tls }).standby.promote();
-  const a = (await server(flags)).client({ tls });
-  await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
-});
+longTest(
+  "a primary that lacks the CA says so, and is still demoted when it returns after a failover",
+  async () => {
+    const { primary, standby, flags, tls, words } = await sites({ isMutual: false });
+    await expect.poll(() => typed(primary, "why", ...words)).toContain("--standby-trusted-ca-file");
+    await primary.stop();
+    await standby.client({ tls }).standby.promote();
+    const a = (await server(flags)).client({ tls });
+    await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
+  },
+);
 
 test("a primary that the standby does not let in accepts writes, until the standby says that it was promoted", async () => {
   const { primary, standby, flags, tls, words } = await sites({ isMutual: true });

@@ -7,6 +7,7 @@ import { run } from "../../support/fakes/fake-host.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { fill, openIn, withDirectory } from "../../support/store-fixture.js";
+import { cases } from "../../support/vitest/runs.js";
 
 function hasSecret(directory: string): boolean {
   return readdirSync(directory, { recursive: true, withFileTypes: true }).some(
@@ -14,7 +15,7 @@ function hasSecret(directory: string): boolean {
   );
 }
 
-test.each(["running", "stopped"])(
+test.each(cases(["running"], ["stopped"]))(
   "a dead value is in no backup, and `defrag` of a %s member erases it",
   async (kind) => {
     const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1 });

@@ -22,6 +22,7 @@ import { RemoteFailpoints } from "../../support/processes/remote-failpoints.js";
 import { repositoryRoot, requireOurBinary } from "../../support/processes/server-binary.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/processes/small-disks.js";
 import { isLeftOut } from "../../support/vitest/leave-out.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 const mib = 1024 * 1024;
 const diskMib = 64;
@@ -146,7 +147,7 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
     await expectValues(["a", "b"]);
   });
 
-  test("or any other cause that stalls the writes is reported", async () => {
+  longTest("or any other cause that stalls the writes is reported", async () => {
     const failpoints = await RemoteFailpoints.choosePort();
     await start(failpoints.env);
     await failpoints.sleepOnce("walBeforeSync", "1h");
@@ -252,34 +253,37 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
     await member.healthy();
   });
 
-  test("of long keys refuses a delete whose tombstones would not fit, and is freed in parts", async () => {
-    await start();
-    // With half of the disk, their tombstones cannot fit. A refusal may come earlier, while the store lags.
-    const keys: string[] = [];
-    while (keys.length < diskMib / 2) {
+  longTest(
+    "of long keys refuses a delete whose tombstones would not fit, and is freed in parts",
+    async () => {
+      await start();
+      // With half of the disk, their tombstones cannot fit. A refusal may come earlier, while the store lags.
+      const keys: string[] = [];
+      while (keys.length < diskMib / 2) {
+        await member.healthy();
+        keys.push(...(await putUntilRefused(`${"a".repeat(mib)}${keys.length}/`, 0)));
+      }
+      const refused = { code: StatusCode.ResourceExhausted, message: expect.stringContaining("in parts") };
+      await expect(deleteAll("a")).rejects.toMatchObject(refused);
+      // As many parts as the member takes without a compaction must leave it able to start and to compact.
+      const left = keys.toSorted();
+      const deletePart = async () => (await deleteRange("a", `${left[0]}\0`)).header!.revision;
+      let revision = 0n;
+      try {
+        for (; left.length > 0; left.shift()) revision = await deletePart();
+      } catch (error) {
+        expect(error).toMatchObject(refused);
+      }
+      await member.process.kill();
+      await start();
+      await compact(revision);
+      for (; left.length > 0; left.shift()) await compact(await deletePart());
       await member.healthy();
-      keys.push(...(await putUntilRefused(`${"a".repeat(mib)}${keys.length}/`, 0)));
-    }
-    const refused = { code: StatusCode.ResourceExhausted, message: expect.stringContaining("in parts") };
-    await expect(deleteAll("a")).rejects.toMatchObject(refused);
-    // As many parts as the member takes without a compaction must leave it able to start and to compact.
-    const left = keys.toSorted();
-    const deletePart = async () => (await deleteRange("a", `${left[0]}\0`)).header!.revision;
-    let revision = 0n;
-    try {
-      for (; left.length > 0; left.shift()) revision = await deletePart();
-    } catch (error) {
-      expect(error).toMatchObject(refused);
-    }
-    await member.process.kill();
-    await start();
-    await compact(revision);
-    for (; left.length > 0; left.shift()) await compact(await deletePart());
-    await member.healthy();
-    await put("m");
-  });
+      await put("m");
+    },
+  );
 
-  test("of data that is only in the log leaves room to flush it, and so to compact", async () => {
+  longTest("of data that is only in the log leaves room to flush it, and so to compact", async () => {
     const failpoints = await RemoteFailpoints.choosePort();
     await start(failpoints.env);
     await failpoints.sleepOnce("beforeStartDBTxn", "1h");

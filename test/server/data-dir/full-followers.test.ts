@@ -12,6 +12,7 @@ import { repositoryRoot, requireOurBinary } from "../../support/processes/server
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/processes/small-disks.js";
 import { isLeftOut } from "../../support/vitest/leave-out.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 const mib = 1024 * 1024;
 const diskMib = 64;
@@ -94,7 +95,7 @@ describe.skipIf(isLeftOut(refusal))(`replication to a full disk (${refusal ?? "a
     await Promise.all(Array.from({ length: 12 }, () => put(members[0]!, 1)));
   });
 
-  test("of one member pauses, also with a snapshot, and resumes by itself", async () => {
+  longTest("of one member pauses, also with a snapshot, and resumes by itself", async () => {
     const { members, start, other } = await cluster(3, 1, [
       "--snapshot-count=5",
       "--snapshot-catchup-entries=1",

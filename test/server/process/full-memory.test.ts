@@ -13,6 +13,7 @@ import { inParallel, RawClient } from "../../support/clients/raw-client.js";
 import { TestProcess } from "../../support/processes/child-process.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../support/processes/cluster.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { longTest } from "../../support/vitest/long-test.js";
 
 const heapMib = 48;
 const keysPerTxn = 2_000;
@@ -52,38 +53,41 @@ async function add(prefix: string, keys: number): Promise<void> {
   }
 }
 
-test("a member with full memory refuses keys, starts again, and continues when the keys are deleted", async () => {
-  await start();
-  const refusal = await add("a", 1_000_000).catch(String);
-  expect(refusal).toContain("database space exceeded: the memory for keys is nearly full");
-  const count = Number(/(\d+) keys/.exec(String(refusal))![1]);
-  expect(count).toBeGreaterThan(30_000);
-  const health = await member.get("/health");
-  expect([health.status, health.body]).toEqual([
-    503,
-    expect.stringContaining("NOSPACE: the memory for keys"),
-  ]);
-  expect(member.process.stderr.text).toContain("refusing requests that add data");
+longTest(
+  "a member with full memory refuses keys, starts again, and continues when the keys are deleted",
+  async () => {
+    await start();
+    const refusal = await add("a", 1_000_000).catch(String);
+    expect(refusal).toContain("database space exceeded: the memory for keys is nearly full");
+    const count = Number(/(\d+) keys/.exec(String(refusal))![1]);
+    expect(count).toBeGreaterThan(30_000);
+    const health = await member.get("/health");
+    expect([health.status, health.body]).toEqual([
+      503,
+      expect.stringContaining("NOSPACE: the memory for keys"),
+    ]);
+    expect(member.process.stderr.text).toContain("refusing requests that add data");
 
-  const administrator = await User.connect(member.endpoint);
-  await administrator.call(pb.AuthDefinition, "roleAdd", { name: "cleaner" });
-  administrator.close();
+    const administrator = await User.connect(member.endpoint);
+    await administrator.call(pb.AuthDefinition, "roleAdd", { name: "cleaner" });
+    administrator.close();
 
-  await member.process.kill();
-  await start();
-  const user = await User.connect(member.endpoint);
-  const compactAfter = ({ header }: Pick<pb.PutResponse, "header">) =>
-    user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
-  const key = Buffer.from("a");
-  const deletion = await user.call(pb.KVDefinition, "deleteRange", { key, rangeEnd: Buffer.from("b") });
-  expect(deletion.deleted).toBe(BigInt(count));
-  await compactAfter(deletion);
-  // Tombstones go only with a compaction above their revision.
-  await compactAfter(await user.call(pb.KVDefinition, "put", { key }));
-  user.close();
-  await add("b", 10_000);
-  expect(member.process.running).toBe(true);
-});
+    await member.process.kill();
+    await start();
+    const user = await User.connect(member.endpoint);
+    const compactAfter = ({ header }: Pick<pb.PutResponse, "header">) =>
+      user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+    const key = Buffer.from("a");
+    const deletion = await user.call(pb.KVDefinition, "deleteRange", { key, rangeEnd: Buffer.from("b") });
+    expect(deletion.deleted).toBe(BigInt(count));
+    await compactAfter(deletion);
+    // Tombstones go only with a compaction above their revision.
+    await compactAfter(await user.call(pb.KVDefinition, "put", { key }));
+    user.close();
+    await add("b", 10_000);
+    expect(member.process.running).toBe(true);
+  },
+);
 
 test("leaked leases are refused before they fill the heap, and then users too, but not the writes of another client", async () => {
   await start();
@@ -100,20 +104,23 @@ test("leaked leases are refused before they fill the heap, and then users too, b
   await add("a", 6_000);
 });
 
-test("long names are refused also over short connections, while they can still be listed and leases are granted", async () => {
-  await start();
-  const addRole = async (number: number): Promise<void> => {
-    const user = await User.connect(member.endpoint);
-    const name = String(number).padEnd(24_000);
-    await user.call(pb.AuthDefinition, "roleAdd", { name }).finally(() => user.close());
-  };
-  await expect(inParallel(5_000, 1, addRole)).rejects.toThrow("nearly full");
-  const modest = await User.connect(member.endpoint);
-  await modest.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n });
-  const { roles } = await modest.call(pb.AuthDefinition, "roleList", {});
-  modest.close();
-  expect(roles.length).toBeGreaterThan(100);
-});
+longTest(
+  "long names are refused also over short connections, while they can still be listed and leases are granted",
+  async () => {
+    await start();
+    const addRole = async (number: number): Promise<void> => {
+      const user = await User.connect(member.endpoint);
+      const name = String(number).padEnd(24_000);
+      await user.call(pb.AuthDefinition, "roleAdd", { name }).finally(() => user.close());
+    };
+    await expect(inParallel(5_000, 1, addRole)).rejects.toThrow("nearly full");
+    const modest = await User.connect(member.endpoint);
+    await modest.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n });
+    const { roles } = await modest.call(pb.AuthDefinition, "roleList", {});
+    modest.close();
+    expect(roles.length).toBeGreaterThan(100);
+  },
+);
 
 test("a role whose holders fill much of the heap is taken from them in several entries, and another role in one", async () => {
   await start();
