@@ -209,7 +209,7 @@ export interface VitalsResponse {
   /** A name of src/core/health/degradation.ts; empty for a healthy member. */
   degradation: string;
   wasDegraded: boolean;
-  /** The members that it does not reach directly. Empty before release 0.3.1. */
+  /** The members that it does not reach directly. */
   brokenLinks: bigint[];
   diskMs?: number | undefined;
 }

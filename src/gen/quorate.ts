@@ -283,7 +283,7 @@ export interface StoreHistory {
     | undefined;
   /**
    * Set by the standby of a backup directory: the primary's id of this timeline, or of a data directory while it has none, and the
-   * series of backups that the standby has read. Members of 0.3.0 drop both, so no log entry may depend on them.
+   * series of backups that the standby has read. A store that release 0.3.0 has written lacks both, so no log entry may depend on them.
    */
   sourceId?: string | undefined;
   series?: string | undefined;
@@ -432,7 +432,7 @@ export interface StandbyStatusResponse {
     | undefined;
   /** Where another cluster with a part of this timeline accepts writes too. */
   rivals: string[];
-  /** The member's wall clock, in ms of Unix time. 0: an earlier release, which does not report its quota either. */
+  /** The member's wall clock, in ms of Unix time. */
   nowMs: bigint;
   /** --quota-backend-bytes of the member; 0 if it has none. */
   quotaBytes: bigint;
@@ -527,7 +527,7 @@ export interface StandbyConfirmRequest {
 export interface StandbyConfirmResponse {
   /** The cluster knows no site with a URL of `left`. */
   isUnknown: boolean;
-  /** Only release 0.3.0 sets it: the members because of which it has not added `left` to StandbyState.forgotten. */
+  /** Always empty. It stays because programs can name it in the result of the client's `standby.confirm`. */
   blockingMembers: string[];
 }
 
@@ -649,7 +649,7 @@ export interface SiteEntry {
 /** The cluster forgets each other site that has one of these client URLs. */
 export interface ForgottenSite {
   endpoints: string[];
-  /** True: it also lists the site in StandbyState.forgotten. Only release 0.3.0 sets it. */
+  /** True: it also lists the site in StandbyState.forgotten. Only entries that release 0.3.0 has logged have it, and they keep their effect. */
   isListed: boolean;
 }
 
@@ -710,7 +710,7 @@ export interface StandbyState {
   isProvisional: boolean;
   /** Other clusters that share a timeline: standbys that this one has had, and those that it has followed. Each with all its URLs. */
   relatives: FollowedCluster[];
-  /** Sites that `standby forget` has named. Only release 0.3.0 reads it. */
+  /** Sites that `standby forget` has named in release 0.3.0. Nothing reads it, but the stores of all members must agree. */
   forgotten: FollowedCluster[];
 }
 

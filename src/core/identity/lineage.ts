@@ -30,7 +30,7 @@ export interface Lineage {
   readonly backupId: string | undefined;
   /**
    * Of the last archived entry that the restore replayed; 0 if none. It distinguishes states of one revision: leases and users take none.
-   * It is not part of `backupId`, because release 0.3 neither stores nor sends it.
+   * It is not part of `backupId`, which must equal the id in data directories that release 0.3 has restored.
    */
   readonly replayedIndex?: Index | undefined;
 }

@@ -6,7 +6,7 @@ import { type Origin, relationOf } from "../replication/identity.js";
 
 /**
  * "own": the same Raft log. "forced": that log after `--force-new-cluster`, which may have lost writes. "foreign": another cluster, whatever
- * its ids, or a log that has diverged. "unknown": nothing can be compared, as with etcd and with release 0.3.0.
+ * its ids, or a log that has diverged. "unknown": nothing can be compared, as with etcd.
  */
 export type Kinship = "own" | "forced" | "foreign" | "unknown";
 

@@ -126,7 +126,7 @@ export interface ClusterDirectory {
   /** Undefined until the members have agreed on one. */
   readonly clusterVersion: string | undefined;
   readonly members: readonly MemberRecord[];
-  /** The former members. Absent for etcd, and for release 0.3. */
+  /** The former members. Absent for etcd, and if there are none. */
   readonly removed?: readonly MemberId[] | undefined;
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
@@ -138,7 +138,7 @@ export interface ClusterDirectory {
   readonly switchedTo: string;
   /** Undefined if the answering member has no --backup-dir. */
   readonly backups: BackupReport | undefined;
-  /** Absent for etcd, and for release 0.3.0. */
+  /** Absent for etcd. */
   readonly origin?: MemberOrigin | undefined;
   /** True if the answering member has stopped serving, because its cluster runs on a later member list. */
   readonly isOutdated?: boolean | undefined;
@@ -159,7 +159,7 @@ export interface MemberOrigin extends Origin {
 
 /** From the reports of all, the members choose the one that saves the backups. */
 export interface BackupReport {
-  /** The random id of its data directory; "" from release 0.3.0 and earlier ones. */
+  /** The random id of its data directory. */
   readonly dataId: string;
   readonly saves: boolean;
   /** False after a failure, while another member should take over. */
@@ -168,6 +168,6 @@ export interface BackupReport {
   readonly savedMs: EpochMs;
   /** The log is archived up to here. 0 if it does not archive it. */
   readonly archivedIndex: Index;
-  /** The log is archived until then, as far as it knows. 0 from release 0.3 and earlier ones. */
+  /** The log is archived until then, as far as it knows. */
   readonly archivedUntilMs: EpochMs;
 }

@@ -37,7 +37,7 @@ export interface ReplicationRecord {
   readonly divergedWrites: SavedWrites | undefined;
   /** Standbys that this cluster has had, and primaries that it has followed; the newest last. */
   readonly relatedSites: readonly FollowedCluster[];
-  /** Only release 0.3.0 reads it. Its entries still add to it, so that the stores of all members agree. */
+  /** Nothing reads it. Entries that release 0.3.0 has logged still add to it, so that the stores of all members agree. */
   readonly forgottenSites: readonly FollowedCluster[];
 }
 

@@ -86,7 +86,7 @@ export class ClusterControl implements Cluster {
     const answers = await askOthers("vitals", undefined, stretched(answerMsMax, this.options), own);
     const others = answers.map(({ id, answer }) => {
       const reported = answer === "silent" ? [] : answer.brokenLinks;
-      // A member that is slow, or of release 0.3.0, reports nothing. Its relay still knows.
+      // A member that is slow reports nothing. Its relay still knows.
       return { id, brokenLinks: [...reported, ...(this.about(id).relayedTo ?? [])] };
     });
     return [{ id: memberId, brokenLinks: this.unusableLinks() }, ...others];

@@ -169,7 +169,7 @@ export class ClusterIdentity implements IdentityChecks {
     const answer = await this.describe([url]);
     if (answer === undefined) return;
     const kinship = this.kinshipOf(peer, answer);
-    // Only etcd and release 0.3.0 cannot show that they know this member's cluster.
+    // Only etcd cannot show that it knows this member's cluster.
     const isBelieved = kinship === "unknown" ? answer.origin === undefined : kinship !== "foreign";
     if (isBelieved || this.yieldsTo(answer)) this.deps.removed();
     else if (kinship === "foreign") this.noteForeign(peer, answer);

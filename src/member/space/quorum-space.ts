@@ -1,6 +1,6 @@
 /**
  * The free disk space of the cluster. A member with little of it reports it to the others. One without a report counts as having
- * enough: etcd and release 0.3 send none.
+ * enough: etcd sends none.
  *
  * A write is admitted only if the leader and a quorum have space for it. Otherwise its entry could not be committed, and neither could the
  * delete after it. Example: A leads, and has free space. While only B is full, puts continue. When C is full too, A refuses them.

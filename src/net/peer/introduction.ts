@@ -26,7 +26,7 @@ export function lineageText({ dataId, backupId }: Lineage): string {
   return backupId === undefined ? dataId : `${dataId} ${backupId || "-"}`;
 }
 
-/** `indexText`: the replayed index. It is sent separately, because release 0.3 would take a longer `text` for no lineage. */
+/** `indexText`: the replayed index. It is sent separately, because releases 0.4 and 0.5 would take a longer `text` for no lineage. */
 export function readLineage(text: string | undefined, indexText = ""): Lineage | undefined {
   const [, dataId, backupId] = /^([0-9a-f]{1,32})(?: ([0-9a-f]{1,32}|-))?$/.exec(text ?? "") ?? [];
   if (dataId === undefined) return undefined;

@@ -206,7 +206,7 @@ export class Backups implements MemberBackups {
 
   private get identity(): Identity {
     const { timelines } = this.seen;
-    const dataIds = [this.deps, ...this.reports()].flatMap(({ dataId }) => dataId || []);
+    const dataIds = [this.deps, ...this.reports()].map(({ dataId }) => dataId);
     return { timelines, dataIds, branchPoint: branchPointOf(timelines) };
   }
 
@@ -258,8 +258,7 @@ export class Backups implements MemberBackups {
     this.answers = await askOthers("describe", undefined, stretched(answerMsMax, this.deps.timers), own);
     const others = this.others().map(({ id, report }) => ({ id, ...report }));
     const archiving = others.find(({ isAble, archivedIndex }) => isAble && archivedIndex > 0);
-    // Release 0.3 reports no time, but is unable when it falls behind.
-    if (archiving !== undefined) this.heardUntilMs = archiving.archivedUntilMs || clock.nowMs();
+    if (archiving !== undefined) this.heardUntilMs = archiving.archivedUntilMs;
     const saver = chooseSaver([{ id: log.memberId, ...this.report() }, ...others], cluster.leader);
     const isNew = saver === log.memberId && !this.saves;
     // The member that saves may be silent for a moment.

@@ -173,7 +173,7 @@ export function isRelated({ timelines, revision }: History, series: Restorable):
   return depthIn(timelines, series) >= 0 || relationOf(other, own) !== "unrelated";
 }
 
-/** The id under which the standby of a directory stores the first timeline. It proves nothing, but release 0.3.0 looks for it. */
+/** The id under which the standby of a directory stores the first timeline. It proves nothing, but marks the stores of such standbys. */
 export function derivedTimelineId(clusterId: ClusterId): string {
   return `cluster ${formatId(clusterId)}`;
 }

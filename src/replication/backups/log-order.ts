@@ -25,7 +25,7 @@ export function inLogOrder(backups: readonly BackupFiles[]): BackupFiles[] {
 }
 
 /**
- * The newest backup with a log that began as plain files. Release 0.3 sees no objects, so it continues this one after a rollback, and
+ * The newest backup with a log that began as plain files. Release 0.3 sees no objects, so after a rollback it may have continued this one, and
  * its log then passes those of the encrypted backups after it. `backups`: in the order of the log or of their times.
  */
 export function lastPlain(backups: readonly BackupFiles[]): BackupFiles | undefined {

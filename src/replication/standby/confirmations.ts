@@ -44,7 +44,7 @@ export class Confirmations {
     this.waits.check();
   }
 
-  /** `endpoints`: empty for a standby of an earlier release, which does not name itself. */
+  /** `endpoints`: empty if the caller does not name itself. */
   confirm({ timeline, revision }: Position, endpoints: readonly string[]): void {
     if (timeline !== this.position.timeline) return;
     for (const name of [anyStandby, ...endpoints]) this.raise(this.confirmed, name, revision);

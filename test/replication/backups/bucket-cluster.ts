@@ -24,7 +24,7 @@ import { ArchivedMember, stateOf } from "../../support/fakes/archived-member.js"
 import { makeTempDir } from "../../support/temp-dir.js";
 
 export const hourMs = 3_600_000;
-const idle = { dataId: "", savedMs: 0, archivedIndex: 0, archivedUntilMs: 0 };
+const idle = { dataId: "other", savedMs: 0, archivedIndex: 0, archivedUntilMs: 0 };
 const random = seededRandom(1);
 
 export async function tempPath(): Promise<string> {
