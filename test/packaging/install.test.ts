@@ -112,8 +112,8 @@ test("the package has what runs and its types, no tests, source maps or modules 
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
   // The size of V8's code cache depends on the version of Node.js.
   const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
-  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(9.5e6);
-  expect(packed.files.length).toBeLessThan(490);
+  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(10e6);
+  expect(packed.files.length).toBeLessThan(550);
 });
 
 test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {

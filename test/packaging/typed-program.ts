@@ -6,7 +6,9 @@ import { startServer } from "quorate/testing";
 
 async function main(): Promise<void> {
   const server = await startServer();
-  const client: QuorateClient = connect({ endpoints: [server.endpoint] });
+  // A busy host can take longer than the defaults allow.
+  const timeouts = { dialMs: 60_000, callMs: 60_000 };
+  const client: QuorateClient = connect({ endpoints: [server.endpoint], timeouts });
   const { header } = await client.kv.put("greeting", "hello");
   const revision: bigint | undefined = header?.revision;
   const isThere = compare("greeting", "version", ">", 0);

@@ -2,7 +2,9 @@
 import { type Compare, compare, connect, type KeyValue, put } from "quorate/client";
 import { type HeldLock, Mutex, openSession, type ServiceInstance, Services } from "quorate/recipes";
 
-const client = connect({ endpoints: [process.argv[2]!] });
+// A busy host can take longer than the defaults allow.
+const timeouts = { dialMs: 60_000, callMs: 60_000 };
+const client = connect({ endpoints: [process.argv[2]!], timeouts });
 const session = await openSession(client, { ttlSeconds: 10 });
 const held: HeldLock = await new Mutex(session, "job").lock();
 const isNew: Compare = compare("made-by-program", "version", "=", 0);

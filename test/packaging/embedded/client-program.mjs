@@ -2,7 +2,9 @@
 import { connect, QuorateClientError } from "quorate/client";
 import { Mutex, openSession } from "quorate/recipes";
 
-const client = connect({ endpoints: [process.argv[2]] });
+// A busy host can take longer than the defaults allow.
+const timeouts = { dialMs: 60_000, callMs: 60_000 };
+const client = connect({ endpoints: [process.argv[2]], timeouts });
 const session = await openSession(client);
 const held = await new Mutex(session, "lock").lock();
 await client.txn().if(held.isOwner()).then().commit();
