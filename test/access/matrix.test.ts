@@ -1,5 +1,5 @@
 /**
- * Every RPC and route, by every way in, from every kind of caller, at running servers with authentication. If this fails, somebody gets
+ * Every RPC and route, by the ways in, from every kind of caller, at running servers with authentication. If this fails, somebody gets
  * rights by choosing a port or a protocol, or loses them on the way.
  */
 import { readdirSync, readFileSync } from "node:fs";
@@ -17,6 +17,7 @@ import { isRouted, needOf } from "../../src/net/api/routing/needs.js";
 import { peerRoutes } from "../../src/net/etcd-peer/handler.js";
 import { everyMethod } from "../net/api/every-method.js";
 import { eventually } from "../support/processes/mixed-cluster.js";
+import { isLongRun } from "../support/vitest/runs.js";
 import { Caller, emptyStream, everyCaller, lostConnection, noRoute, response } from "./callers.js";
 import { type Client, encodedRequest, mayCall, password, peerCalls, refusalOf, sampleOf } from "./calls.js";
 import { type Deployment, deploy } from "./deployment.js";
@@ -119,9 +120,27 @@ async function faultsOf(call: Call, way: Way, caller: Caller): Promise<readonly 
   return faults;
 }
 
+/** One RPC of each form, and of each need that routing knows. */
+const samples: readonly MethodPath[] = [
+  "/etcdserverpb.KV/Range",
+  "/etcdserverpb.KV/Put",
+  "/etcdserverpb.Watch/Watch",
+  "/etcdserverpb.Lease/LeaseKeepAlive",
+  "/etcdserverpb.Maintenance/Snapshot",
+  "/etcdserverpb.Auth/UserAdd",
+];
+/** These look at the RPC's own row. The other ways share that code, or refuse all RPCs alike. */
+const waysOfEachRpc = ["gRPC", "JSON", "forwarded by a standby", "/forwarded/ at the client port"];
+
+/** A long run tries each RPC by every way. */
+function waysOf(path: MethodPath): readonly (readonly [name: string, way: Way])[] {
+  if (isLongRun || samples.includes(path) || path in peerCalls) return Object.entries(ways);
+  return waysOfEachRpc.map((name) => [name, ways[name]!]);
+}
+
 test.each(everyPath)("%s", async (path) => {
   const faults: string[] = [];
-  for (const [name, way] of Object.entries(ways)) {
+  for (const [name, way] of waysOf(path)) {
     const calls = isJson(way)
       ? (rows.get(path)?.json ?? []).map((json) => ({ path, json }))
       : [grpcCall(path)];

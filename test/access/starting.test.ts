@@ -3,6 +3,7 @@
  * member in that state while the calls arrive, and it then catches up. If this fails, a start or a rebuild lets strangers in.
  */
 import { rm } from "node:fs/promises";
+import { cases } from "../support/vitest/runs.js";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
@@ -79,7 +80,7 @@ async function cluster({ isInitial = false, extraArgs = [] as readonly string[] 
     const all = [
       ...memberArgs(binary, third, peers),
       `--dns-listen=127.0.0.1:${dnsPort}`,
-      "--election-timeout=30000",
+      "--election-timeout=10000",
       ...more,
     ];
     const member = new RunningMember(
@@ -167,8 +168,6 @@ async function added(learner: boolean): Promise<Cluster> {
 }
 
 const states: Readonly<Record<string, () => Promise<Cluster>>> = {
-  "a joining member": () => added(false),
-  "a new learner": () => added(true),
   "a repaired member": async () => {
     const all = await cluster({ isInitial: true });
     await all.enableAuth();
@@ -210,7 +209,12 @@ const states: Readonly<Record<string, () => Promise<Cluster>>> = {
   },
 };
 
-test.each(Object.entries(states))("%s admits nobody without a login", async (_state, reach) => {
+const joining = cases<readonly [string, () => Promise<Cluster>]>(
+  [["a joining member", () => added(false)]],
+  [["a new learner", () => added(true)]],
+);
+
+test.each([...joining, ...Object.entries(states)])("%s admits nobody without a login", async (_state, reach) => {
   expect(await admitted(await reach())).toEqual([]);
 });
 

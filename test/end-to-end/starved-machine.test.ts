@@ -9,8 +9,8 @@ import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { within } from "../support/within.js";
 
-/** The members' clocks run five times as fast, so a turn takes three seconds for them. */
-const slowness = ["QUORATE_CLOCK_RATE=5", "QUORATE_TURN_MS=600"];
+/** The members' clocks run fifteen times as fast, so a turn takes three seconds for them. */
+const slowness = ["QUORATE_CLOCK_RATE=15", "QUORATE_TURN_MS=200"];
 const preloaded = `--import=${fileURLToPath(new URL("../support/processes/slow-turns.mjs", import.meta.url))}`;
 /** The cut lasts so many election timeouts. Members that dial faster than they accept then have a queue that never drains. */
 const electionsInCut = 10;

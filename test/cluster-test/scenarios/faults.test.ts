@@ -3,17 +3,20 @@ import { describe, expect, test } from "vitest";
 import { runRepairs } from "../../../cluster-test/scenarios/members/repair.js";
 import { runDamages } from "../../../cluster-test/scenarios/storage/damage.js";
 import { runFailpointLoop } from "../../../cluster-test/scenarios/storage/failpoint-loop.js";
+import type { FailpointName } from "../../../src/base/etcd/failpoint.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { longTest } from "../../support/vitest/long-test.js";
+import { cases } from "../../support/vitest/runs.js";
 
 const log = (): void => {};
 
 describe("a cluster of real processes", () => {
-  test("a member with a damaged disk refuses to start or has lost nothing", async () => {
+  longTest("a member with a damaged disk refuses to start or has lost nothing", async () => {
     const report = await runDamages(requireOurBinary(), { rounds: 2, log });
     expect(report.refused + report.recovered).toBe(2);
   });
 
-  test("a member with damaged files is rebuilt by the command that its log names", async () => {
+  longTest("a member with damaged files is rebuilt by the command that its log names", async () => {
     const report = await runRepairs(requireOurBinary(), {
       members: 3,
       ailments: ["damaged files"],
@@ -24,8 +27,8 @@ describe("a cluster of real processes", () => {
     expect(report.acknowledged).toBeGreaterThan(90);
   });
 
-  test("a member that dies during a write to its log, a compaction or the start on a new store has lost nothing", async () => {
-    const names = ["walBeforeSync", "compactAfterCommitBatch", "raftBeforeApplySnap"] as const;
+  test("a member that dies at a failpoint has lost nothing", async () => {
+    const names = cases<FailpointName>(["raftBeforeApplySnap"], ["walBeforeSync", "compactAfterCommitBatch"]);
     const report = await runFailpointLoop(requireOurBinary(), { names, log });
     expect(report.died).toEqual(names);
   });

@@ -4,6 +4,8 @@ import { runStandby } from "../../../cluster-test/scenarios/standby/standby.js";
 import { runStandbyCrashes } from "../../../cluster-test/scenarios/standby/standby-crashes.js";
 import { runStandbyLine } from "../../../cluster-test/scenarios/standby/standby-link.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
+import { longTest } from "../../support/vitest/long-test.js";
+import { cases } from "../../support/vitest/runs.js";
 
 const log = (): void => {};
 
@@ -14,11 +16,16 @@ test("a standby takes over when all members of the primary are killed, and the o
 });
 
 test("a standby that is killed while it takes the store, follows, is promoted or comes back ends with the same store", async () => {
-  const report = await runStandbyCrashes(requireOurBinary(), { saves: [3, 9, 41], log });
-  expect(report).toEqual({ inImage: 1, later: 2, inPromotion: 6, onTheWayBack: 6 });
+  const saves = cases([3], [9, 41]);
+  const report = await runStandbyCrashes(requireOurBinary(), { saves, log });
+  const twice = 2 * saves.length;
+  expect(report).toEqual({ inImage: 1, later: saves.length - 1, inPromotion: twice, onTheWayBack: twice });
 });
 
-test("a standby continues by itself after its replication link was broken, also when the primary has dropped its log meanwhile", async () => {
-  const report = await runStandbyLine(requireOurBinary(), { puts: 300, log });
-  expect(report.afterLongMs).toBeGreaterThan(0);
-});
+longTest(
+  "a standby continues by itself after its replication link was broken, also when the primary has dropped its log meanwhile",
+  async () => {
+    const report = await runStandbyLine(requireOurBinary(), { puts: 300, log });
+    expect(report.afterLongMs).toBeGreaterThan(0);
+  },
+);
