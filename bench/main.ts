@@ -2,7 +2,7 @@
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { quorateVersion } from "../src/base/etcd/version.js";
-import { buildRelease, findCommit, type OldRelease } from "../test/support/processes/old-release.js";
+import { buildRelease, findCommit } from "../test/support/processes/old-release.js";
 import { machineFacts } from "../test/support/processes/proc.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
 import { gateRows, isSlower, joined, judgedMetrics, speedMin, speedOf } from "./gate.js";
@@ -30,10 +30,10 @@ import { measureRows } from "./suites/suites.js";
 
 function findServers(
   options: BenchOptions,
-  old: OldRelease | undefined,
+  old: ServerBinary | undefined,
 ): Partial<Record<Side, ServerBinary>> {
   const ours = requireOurBinary();
-  const etcd = old?.binary ?? etcdBinary();
+  const etcd = old ?? etcdBinary();
   const servers: Partial<Record<Side, ServerBinary>> = {
     ours: options.server === undefined ? ours : { ...ours, path: options.server },
   };
@@ -53,8 +53,8 @@ function launchesOf(servers: Partial<Record<Side, ServerBinary>>): Launches {
   return Object.fromEntries(Object.entries(servers).map(([side, binary]) => [side, plainLaunch(binary)]));
 }
 
-/** Builds an older commit, which takes a minute. */
-async function releaseOf(commit: string): Promise<OldRelease> {
+/** Builds an older commit, unless the cache has it. */
+async function releaseOf(commit: string): Promise<ServerBinary> {
   const found = findCommit(commit);
   if ("missing" in found) throw new Error(found.missing);
   return buildRelease(found.hash);
@@ -146,8 +146,8 @@ async function main(): Promise<void> {
   const bench: Bench = { generator: await buildGenerator(), options, say };
   const old = options.against === undefined ? undefined : await releaseOf(options.against);
   const servers = findServers(options, old);
-  if (options.mode === "table") await runTable(bench, servers).finally(() => old?.remove());
-  if (options.mode === "gate") await runGate(bench, launchesOf(servers)).finally(() => old?.remove());
+  if (options.mode === "table") await runTable(bench, servers);
+  if (options.mode === "gate") await runGate(bench, launchesOf(servers));
   if (options.mode === "growth") {
     const result = await measureGrowth(bench, launchesOf(servers), versionsOf(servers));
     await writeResult(resultPath(options, "growth"), result);

@@ -1,11 +1,6 @@
 /** The servers that `--programs` can name. */
 import { resolve } from "node:path";
-import {
-  buildRelease,
-  findCommit,
-  lastReleaseCommit,
-  type OldRelease,
-} from "../../test/support/processes/old-release.js";
+import { buildRelease, findCommit, lastReleaseCommit } from "../../test/support/processes/old-release.js";
 import { type Missing, type ServerBinary, versionOf } from "../../test/support/processes/server-binary.js";
 import { etcdOf } from "../../test/support/tools/go-tools.js";
 
@@ -13,10 +8,10 @@ import { etcdOf } from "../../test/support/tools/go-tools.js";
 export const ours = "quorate";
 
 /** `program` is "quorate", "etcd", "release" for the last one, a commit of this repository, or the path of `bin/etcd` in another build of it. */
-export async function serverOf(program: string, own: ServerBinary): Promise<OldRelease | Missing> {
+export async function serverOf(program: string, own: ServerBinary): Promise<ServerBinary | Missing> {
   const found = program === ours ? own : program === "etcd" ? await etcdOf("3.7") : findBuild(program);
   if ("missing" in found) return found;
-  return "hash" in found ? buildRelease(found.hash) : { binary: found, remove: async () => {} };
+  return "hash" in found ? buildRelease(found.hash) : found;
 }
 
 function findBuild(program: string): ServerBinary | ReturnType<typeof findCommit> {

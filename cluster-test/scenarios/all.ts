@@ -219,22 +219,18 @@ const upgrade: Scenario = {
     log(`building ${from}`);
     const old = await buildRelease(commit.hash);
     const reports: UpgradeReport[] = [];
-    try {
-      for (let round = 0; round < (rounds ?? 2); round++) {
-        const report = await runUpgrade(binary, {
-          old: old.binary,
-          leader: round % 2 === 0 ? "last" : "first",
-          writesBetween: 150,
-          cutLogs: true,
-          // An election takes up to two election timeouts of 1 s, and callers give an attempt up after 1 s.
-          callMsMax: 3_000,
-          log,
-        });
-        log(JSON.stringify(report));
-        reports.push(report);
-      }
-    } finally {
-      await old.remove();
+    for (let round = 0; round < (rounds ?? 2); round++) {
+      const report = await runUpgrade(binary, {
+        old,
+        leader: round % 2 === 0 ? "last" : "first",
+        writesBetween: 150,
+        cutLogs: true,
+        // An election takes up to two election timeouts of 1 s, and callers give an attempt up after 1 s.
+        callMsMax: 3_000,
+        log,
+      });
+      log(JSON.stringify(report));
+      reports.push(report);
     }
     return reports;
   },

@@ -3,7 +3,6 @@
  * member in that state while the calls arrive, and it then catches up. If this fails, a start or a rebuild lets strangers in.
  */
 import { rm } from "node:fs/promises";
-import { cases } from "../support/vitest/runs.js";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
@@ -29,6 +28,7 @@ import {
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { logMessage, savesSnapshotAfter } from "../support/processes/server-log.js";
 import { makeTempDir } from "../support/temp-dir.js";
+import { cases } from "../support/vitest/runs.js";
 import { Caller, emptyStream, everyCaller } from "./callers.js";
 import { encodedRequest, fillStore, mayCall, messagesOf, password, refusalOf, sampleOf } from "./calls.js";
 
@@ -214,9 +214,12 @@ const joining = cases<readonly [string, () => Promise<Cluster>]>(
   [["a new learner", () => added(true)]],
 );
 
-test.each([...joining, ...Object.entries(states)])("%s admits nobody without a login", async (_state, reach) => {
-  expect(await admitted(await reach())).toEqual([]);
-});
+test.each([...joining, ...Object.entries(states)])(
+  "%s admits nobody without a login",
+  async (_state, reach) => {
+    expect(await admitted(await reach())).toEqual([]);
+  },
+);
 
 test("a member that restarts without a quorum serves the keys that were public, and no later ones", async () => {
   const all = await cluster({ isInitial: true });

@@ -52,25 +52,21 @@ export const container: Scenario = {
     for (const program of programs.toSorted((a, b) => Number(b === ours) - Number(a === ours))) {
       const server = await serverOf(program, binary);
       if ("missing" in server) return server.missing;
-      try {
-        for (const limitMib of sizes)
-          for (const name of faults) {
-            const title = `${name} in ${limitMib} MiB`;
-            const workload = workloads[name]!;
-            const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
-            // Etcd never refuses, and would die in the end. It keeps users and old revisions on disk, so it is only shown.
-            const run = await (program === "etcd"
-              ? runInContainer(server.binary, workload, limitMib, { itemsMax })
-              : runInContainer(binary, workload, limitMib, { filler: server.binary }));
-            if ("missing" in run) return run.missing;
-            log(`${program}, ${title}: ${run.items} ${workload.unit}, ${JSON.stringify(run)}`);
-            if (program === ours) ownItems.set(title, run.items);
-            const problem = problemOf(program, workload, run, itemsMax);
-            if (problem !== undefined) problems.push(`${title}: ${problem}`);
-          }
-      } finally {
-        await server.remove();
-      }
+      for (const limitMib of sizes)
+        for (const name of faults) {
+          const title = `${name} in ${limitMib} MiB`;
+          const workload = workloads[name]!;
+          const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
+          // Etcd never refuses, and would die in the end. It keeps users and old revisions on disk, so it is only shown.
+          const run = await (program === "etcd"
+            ? runInContainer(server, workload, limitMib, { itemsMax })
+            : runInContainer(binary, workload, limitMib, { filler: server }));
+          if ("missing" in run) return run.missing;
+          log(`${program}, ${title}: ${run.items} ${workload.unit}, ${JSON.stringify(run)}`);
+          if (program === ours) ownItems.set(title, run.items);
+          const problem = problemOf(program, workload, run, itemsMax);
+          if (problem !== undefined) problems.push(`${title}: ${problem}`);
+        }
     }
     if (problems.length > 0) throw new Error(problems.join("\n"));
     return { runs: programs.length * sizes.length * faults.length };

@@ -1,6 +1,6 @@
 /** `npm run cluster-test -- degraded`: what clients feel while a minority of the members is degraded, beside etcd. */
 import { alignedLines } from "../../../src/cli/printers/rows.js";
-import type { OldRelease } from "../../../test/support/processes/old-release.js";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { GoClients } from "../../clients/go-client.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
@@ -34,7 +34,7 @@ export const degraded: Scenario = {
     const rows = [...new Map(all.map((row) => [`${row.name} ${row.client}`, row])).values()];
     const refusal = rows.some(({ needs }) => needs === "strace") ? straceRefusal() : undefined;
     if (refusal !== undefined) return refusal;
-    const servers = new Map<string, OldRelease>();
+    const servers = new Map<string, ServerBinary>();
     const go = await GoClients.start();
     try {
       if (go === undefined && client === "go") return "go is not in PATH";
@@ -45,7 +45,7 @@ export const degraded: Scenario = {
       }
       return await measureAll(rows, servers, { members, seconds, secure, oneEndpoint }, { ...context, go });
     } finally {
-      await Promise.all([go?.stop(), ...[...servers.values()].map(({ remove }) => remove())]);
+      await go?.stop();
     }
   },
 };
@@ -55,7 +55,7 @@ type ClientRow = Row & { readonly client: ClientKind };
 /** Prints the table. Throws if quorate misses a target. */
 async function measureAll(
   rows: readonly ClientRow[],
-  servers: ReadonlyMap<string, OldRelease>,
+  servers: ReadonlyMap<string, ServerBinary>,
   variant: Variant,
   { log, go }: Pick<ScenarioContext, "log"> & { readonly go: GoClients | undefined },
 ): Promise<object> {
@@ -65,7 +65,7 @@ async function measureAll(
   for (const row of rows) {
     const target = targetOf(row, variant);
     const cells: string[] = [];
-    for (const [program, { binary }] of servers) {
+    for (const [program, binary] of servers) {
       const figures = await measure(binary, row, libraries[row.client]!, variant);
       cells.push(describeFigures(figures));
       log(`${row.name}, client ${row.client}, ${program}: ${cells.at(-1)}`);

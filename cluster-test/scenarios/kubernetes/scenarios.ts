@@ -57,7 +57,7 @@ export const kubeDay: Scenario = {
       runDay({ ...common, first, upgraded, log: (line) => log(`${name}, ${line}`) });
     log(`Kubernetes ${programs.version}, ${size.nodes} nodes, ${size.deployments * size.replicas} pods`);
     const old = await buildRelease(commit.hash);
-    const ours = await day("quorate", old.binary, binary).finally(old.remove);
+    const ours = await day("quorate", old, binary);
     const theirs = await day("etcd", etcd, etcd);
     log(
       `CPU time for a request: ${ours.cpuMsPerRequest} ms, etcd ${etcd.version} ${theirs.cpuMsPerRequest} ms`,

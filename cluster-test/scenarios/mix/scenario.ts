@@ -1,7 +1,7 @@
 /** `npm run cluster-test -- mix`: draws a plan or reads one, runs it, and looks for a shorter plan if it fails. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { buildRelease, findCommit, type OldRelease } from "../../../test/support/processes/old-release.js";
+import { buildRelease, findCommit } from "../../../test/support/processes/old-release.js";
 import type { Missing, ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../../test/support/temp-dir.js";
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
@@ -32,9 +32,8 @@ export const mix: Scenario = {
   }) => {
     const { plan, source } = await choosePlan({ ...choices, minutes });
     const title = `mix with ${source} (${describeCluster(plan)})`;
-    const release = await releaseOf(plan);
-    if (release !== undefined && "missing" in release) return release.missing;
-    const old = release?.binary;
+    const old = await releaseOf(plan);
+    if (old !== undefined && "missing" in old) return old.missing;
     const etcd = plan.etcd === undefined ? undefined : await etcdOf("3.7");
     if (etcd !== undefined && "missing" in etcd) return etcd.missing;
     const { path } = await makeTempDir("mix");
@@ -57,14 +56,12 @@ export const mix: Scenario = {
       log(error.message);
       await findShorter(binary, { plan, old, etcd, failure: error, directory: path, shrinkMinutes, log });
       throw error;
-    } finally {
-      await release?.remove();
     }
   },
 };
 
 /** Builds the release that the plan begins with. */
-async function releaseOf({ from }: MixPlan): Promise<OldRelease | Missing | undefined> {
+async function releaseOf({ from }: MixPlan): Promise<ServerBinary | Missing | undefined> {
   if (from === undefined) return undefined;
   const found = findCommit(from);
   return "missing" in found ? found : buildRelease(found.hash);

@@ -27,12 +27,8 @@ export const neverWorse: Scenario = {
     if (refusal !== undefined) return refusal;
     const server = await serverOf(programs[0]!, context.binary);
     if ("missing" in server) return server.missing;
-    try {
-      log(`seed ${seed}`);
-      return { seed, ...(await runNeverWorse(server.binary, plan, { linkDelayMs, args: [], log })) };
-    } finally {
-      await server.remove();
-    }
+    log(`seed ${seed}`);
+    return { seed, ...(await runNeverWorse(server, plan, { linkDelayMs, args: [], log })) };
   },
 };
 

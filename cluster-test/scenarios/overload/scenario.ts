@@ -1,7 +1,7 @@
 /** `npm run cluster-test -- overload`: one client offers more than the cluster can do. */
 import { writeFile } from "node:fs/promises";
 import { alignedLines } from "../../../src/cli/printers/rows.js";
-import type { OldRelease } from "../../../test/support/processes/old-release.js";
+import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
@@ -37,28 +37,24 @@ export const overload: Scenario = {
     const refusal = plan.loads.some(({ syncDelayMs }) => syncDelayMs > 0) ? straceRefusal() : undefined;
     if (refusal !== undefined) return refusal;
     const common = await setupOf(context, plan);
-    const servers = new Map<string, OldRelease>();
+    const servers = new Map<string, ServerBinary>();
     const lines = new Map<string, readonly Figures[]>();
     const misses: string[] = [];
-    try {
-      for (const program of new Set([...programs, options.beside ?? programs[0]!])) {
-        const server = await serverOf(program, context.binary);
-        if ("missing" in server) return server.missing;
-        servers.set(program, server);
+    for (const program of new Set([...programs, options.beside ?? programs[0]!])) {
+      const server = await serverOf(program, context.binary);
+      if ("missing" in server) return server.missing;
+      servers.set(program, server);
+    }
+    const beside = options.beside === undefined ? undefined : servers.get(options.beside)!;
+    for (const program of programs) {
+      const binary = servers.get(program)!;
+      const flags = binary.ours ? (options["server-flags"]?.split(" ") ?? []) : [];
+      for await (const result of runFloods(program, { ...common, binary, beside, flags }, plan, log)) {
+        const name = plan.loads.length === 1 ? program : `${program}, ${result.load.name}`;
+        lines.set(name, [...(lines.get(name) ?? []), result.figures]);
+        if (options.plot !== undefined) await writeFile(options.plot, plot(lines));
+        if (program === ours) misses.push(...result.misses);
       }
-      const beside = options.beside === undefined ? undefined : servers.get(options.beside)!.binary;
-      for (const program of programs) {
-        const { binary } = servers.get(program)!;
-        const flags = binary.ours ? (options["server-flags"]?.split(" ") ?? []) : [];
-        for await (const result of runFloods(program, { ...common, binary, beside, flags }, plan, log)) {
-          const name = plan.loads.length === 1 ? program : `${program}, ${result.load.name}`;
-          lines.set(name, [...(lines.get(name) ?? []), result.figures]);
-          if (options.plot !== undefined) await writeFile(options.plot, plot(lines));
-          if (program === ours) misses.push(...result.misses);
-        }
-      }
-    } finally {
-      await Promise.all([...servers.values()].map(({ remove }) => remove()));
     }
     if (misses.length > 0) throw new Error(`targets were missed:\n${misses.join("\n")}`);
     return {

@@ -38,7 +38,7 @@ function testsWith(commit: string, tests: Tests): void {
   }
   describe(`with the members of ${commit}`, () => {
     for (const [title, run] of Object.entries(tests))
-      test(title, async () => run((await buildRelease(found.hash)).binary));
+      test(title, async () => run(await buildRelease(found.hash)));
   });
 }
 

@@ -17,11 +17,6 @@ export const previousMinorCommit = "e078aa20";
 /** Users upgrade from these straight to this checkout, so their members must work in one cluster with its members. */
 export const upgradableCommits: readonly string[] = [...new Set([previousMinorCommit, lastReleaseCommit])];
 
-export interface OldRelease {
-  readonly binary: ServerBinary;
-  remove(): Promise<void>;
-}
-
 /** The full hash of `commit`, or the reason why it cannot be built here. */
 export function findCommit(commit: string): { readonly hash: string } | Missing {
   const git = (...args: readonly string[]): string | undefined => {
@@ -39,7 +34,7 @@ export function findCommit(commit: string): { readonly hash: string } | Missing 
 }
 
 /** Returns the server of a commit. Each is built once, with packages of its own, so that all checkouts can share it. */
-export async function buildRelease(hash: string): Promise<OldRelease> {
+export async function buildRelease(hash: string): Promise<ServerBinary> {
   const recipe = ["test/support/processes/old-release.ts"];
   const built = fingerprint(repositoryRoot, recipe, `${process.platform} ${process.arch}`);
   const directory = join(cacheDirectory, `release-${hash.slice(0, 12)}-${built}`);
@@ -52,7 +47,7 @@ export async function buildRelease(hash: string): Promise<OldRelease> {
   const path = join(directory, "source/bin/etcd");
   const version = versionOf(path);
   if (version === undefined) throw new Error(`${path} does not start`);
-  return { binary: { path, version, ours: true }, remove: async () => {} };
+  return { path, version, ours: true };
 }
 
 /** Unpacks a commit below `directory`, and returns its root. */
