@@ -244,6 +244,22 @@ describe("layers", () => {
     expect(takers.filter((file) => !entryPoints.test(file))).toEqual([builder]);
   });
 
+  test("one file reads the CPU time and the counters of the event loop", () => {
+    const reads = /\bcpuUsage\b|\bnodeTiming\b|\beventLoopUtilization\b|\bschedstat\b/;
+    expect(sources.filter((file) => reads.test(code(file)))).toEqual(["src/loop/process-loop.ts"]);
+  });
+
+  test("long work for a client pauses through the owner of the event loop", () => {
+    const pausing = sources.filter(
+      (file) =>
+        /^src\/(?:net\/api|extensions)\//.test(file) &&
+        /\b(?:nextTurn|inSteps|inParts|setImmediate)\(/.test(code(file)),
+    );
+    // The first waits for threads, and the second asks the loop. The steps of a watch stream are its upkeep.
+    const own = ["auth/hash-queue.ts", "long-work.ts", "watch/watch.ts"].map((file) => `src/net/api/${file}`);
+    expect(pausing.filter((file) => !own.includes(file))).toEqual([]);
+  });
+
   test("only one file knows the LevelDB package, and none another gRPC library", () => {
     const importers = (name: string): string[] =>
       sources.filter((file) => new RegExp(`(from|import\\()\\s*"${name}"`).test(code(file)));

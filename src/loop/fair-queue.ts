@@ -53,6 +53,8 @@ export class FairQueue<Item> {
     if (link === undefined) return undefined;
     this.take(link);
     this.charge(link.flow, 1);
+    // Without a rival, no client has a debt.
+    if (this.size === 0) this.next();
     return link.item;
   }
 

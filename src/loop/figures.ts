@@ -2,6 +2,10 @@
 export const loopFigures = {
   /** No step of long work takes longer. Requests that may take a step share so much of a turn. */
   stepMs: 10,
+  /** Those that wait get more in a turn whose other work takes longer, up to the default interval of heartbeats. */
+  waitingMsMax: 100,
+  /** The loop counts as overloaded for so long after a turn has left work waiting. */
+  overloadedMs: 1_000,
   /** The most turns between the TLS handshakes of two clients: about as many as a write takes from its request to its response. */
   handshakeGapTurnsMax: 8,
   /** No new connection has waited for longer: gRPC's clients then give up, and dial again. */

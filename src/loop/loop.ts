@@ -5,14 +5,19 @@ import { FairQueue } from "./fair-queue.js";
 import { loopFigures } from "./figures.js";
 import { Handshakes } from "./handshakes.js";
 import type { LoopPort, LoopReadings, LoopSource } from "./port.js";
+import { Samples } from "./samples.js";
 import { SlowReads } from "./slow-reads.js";
 
 export class Loop implements LoopPort {
   readonly readings: LoopReadings;
+  readonly samples: Samples;
   readonly handshakes: Handshakes;
   readonly reads = new SlowReads();
   private readonly steps = new FairQueue<() => void>();
   private readonly requests = new FairQueue<() => void>();
+  /** Keep-alives have a queue of their own, so that no number of lists costs a lease. */
+  private readonly renewals = new FairQueue<() => void>();
+  private backlogMs = Number.NEGATIVE_INFINITY;
   /** The time that requests may still take in this turn. Undefined while none has come since a turn with time to spare. */
   private leftMs: number | undefined;
   /** What the last request that had to wait has taken. */
@@ -20,6 +25,7 @@ export class Loop implements LoopPort {
 
   constructor(private readonly source: LoopSource) {
     this.readings = source;
+    this.samples = new Samples(source);
     this.handshakes = new Handshakes(source);
   }
 
@@ -54,6 +60,15 @@ export class Loop implements LoopPort {
     });
   }
 
+  nextRenewals(origin: Origin | undefined): Promise<void> {
+    if (this.leftMs === undefined) void this.serveRequests();
+    return new Promise((resume) => this.renewals.push(origin, resume, this.lastMs));
+  }
+
+  get isOverloaded(): boolean {
+    return this.source.nowMs() - this.backlogMs < loopFigures.overloadedMs;
+  }
+
   /** True if `begin` would not wait. */
   get hasTime(): boolean {
     return this.requests.size === 0 && (this.leftMs === undefined || this.leftMs > 0);
@@ -68,26 +83,35 @@ export class Loop implements LoopPort {
   }
 
   private async serveRequests(): Promise<void> {
-    const { requests, source } = this;
+    const { requests, renewals, source } = this;
     this.leftMs = loopFigures.stepMs;
-    for (let nowMs = source.nowMs(); ; ) {
-      const endedMs = nowMs;
+    for (let endedMs = source.nowMs(); ; endedMs = source.nowMs()) {
       await source.nextTurn();
-      nowMs = source.nowMs();
-      if (requests.next() === undefined) break;
-      // Requests that wait get as much time as all other work had, so long turns do not starve them.
-      const untilMs = nowMs + Math.max(loopFigures.stepMs, nowMs - endedMs);
-      for (let link = requests.next(); link !== undefined && nowMs < untilMs; link = requests.next()) {
-        const startedMs = nowMs;
-        requests.take(link);
-        link.item();
-        nowMs = source.nowMs();
-        // A longer time is a pause of the process, which the client has not caused.
-        this.lastMs = Math.min(nowMs - startedMs, loopFigures.stepMs);
-        requests.charge(link.flow, this.lastMs);
+      if (requests.next() === undefined && renewals.next() === undefined) break;
+      const nowMs = source.nowMs();
+      // Work that waits gets as much time as all other work had, so long turns do not starve it.
+      const untilMs =
+        nowMs + Math.min(Math.max(loopFigures.stepMs, nowMs - endedMs), loopFigures.waitingMsMax);
+      while (requests.size + renewals.size > 0 && source.nowMs() < untilMs) {
+        if (renewals.size > 0) await this.serveNext(renewals);
+        if (requests.size > 0) await this.serveNext(requests);
       }
-      this.leftMs = Math.min(untilMs - nowMs, loopFigures.stepMs);
+      this.leftMs = Math.min(untilMs - source.nowMs(), loopFigures.stepMs);
+      if (requests.size + renewals.size > 0) this.backlogMs = source.nowMs();
     }
     this.leftMs = undefined;
+  }
+
+  private async serveNext(queue: FairQueue<() => void>): Promise<void> {
+    const { source } = this;
+    const startedMs = source.nowMs();
+    const link = queue.next()!;
+    queue.take(link);
+    link.item();
+    // Its answer is sent, and counts in memory, before the next one is made.
+    await source.settled();
+    // A longer time is a pause of the process, which the client has not caused.
+    this.lastMs = Math.min(source.nowMs() - startedMs, loopFigures.stepMs);
+    queue.charge(link.flow, this.lastMs);
   }
 }

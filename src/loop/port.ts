@@ -27,6 +27,10 @@ export interface LoopPort {
   readonly readings: LoopReadings;
   /** Long work awaits this between its steps. In each turn one step runs, however many clients have such work. */
   nextStep(origin: Origin | undefined): Promise<void>;
+  /** A stream awaits this after many keep-alives. Such streams share the time of a turn with lists. */
+  nextRenewals(origin: Origin | undefined): Promise<void>;
+  /** True while clients ask for more than the turns have time for. */
+  readonly isOverloaded: boolean;
   readonly handshakes: {
     /** How long the oldest new connection has waited for its TLS handshake; 0 unless it waits behind clients that keep their connections. */
     backlogMs(): number;

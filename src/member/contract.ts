@@ -193,12 +193,14 @@ export interface Leases {
   renew(lease: LeaseId, caller: Caller): Later<KeptSeconds | "gone">;
   /** Errors as of `renew`, after the request timeout. */
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
+  /** As `LoopPort.nextRenewals`. */
+  nextRenewals(caller: Caller): Promise<void>;
   /** Latin1, sorted. A linearizable read, with its errors. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;
   /** Call it before `keys`. Compactions then wait for the list as for a range, until the result is called. */
   holdKeys(): () => void;
   /** All leases that this member knows of. Where it leads, those that end first come first; then by id. */
-  list(): Promise<readonly LeaseId[]>;
+  list(caller?: Caller): Promise<readonly LeaseId[]>;
 }
 
 /** The members, and which of them leads. */

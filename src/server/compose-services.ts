@@ -11,6 +11,7 @@ import { isVersionAbove, readClusterVersion, shortVersion } from "../core/member
 import type { CallRegistry } from "../http2/grpc/call-meter.js";
 import { GrpcService, noCalls } from "../http2/grpc/grpc-service.js";
 import { respondNotFound } from "../http2/http/respond.js";
+import { processLoop } from "../loop/process-loop.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
 import type { Memory } from "../memory/memory.js";
@@ -25,6 +26,7 @@ import { apiMethods } from "../net/api/methods.js";
 import { reflectionMethods } from "../net/api/reflection.js";
 import type { Router } from "../net/api/routing/router.js";
 import { type ServiceMethod, served } from "../net/api/service.js";
+import { sharingTime } from "../net/api/shared-time.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { etcdPeerHandler } from "../net/etcd-peer/handler.js";
 import { callerKeyMethod } from "../net/peer/member-proof.js";
@@ -149,7 +151,10 @@ function clientMethods(
     ...deps.methods,
   ];
   const wrapped = declared.map((method) =>
-    instances.reduce((inner, instance) => instance.wrapMethod?.(inner, member) ?? inner, method),
+    instances.reduce(
+      (inner, instance) => instance.wrapMethod?.(inner, member) ?? inner,
+      sharingTime(method, processLoop),
+    ),
   );
   const byCertificate = config.clientTls.clientCertAuth;
   const services = served(wrapped, {

@@ -82,7 +82,8 @@ test("requests begin at once while the turn has time, and again when none waits"
 
 test.each([
   [0, loopFigures.stepMs],
-  [100, 100],
+  [50, 50],
+  [5_000, loopFigures.waitingMsMax],
 ])("beside other work of %i ms in each turn, requests that wait get %i ms", async (othersMs, ownMs) => {
   const { time, order, ask } = timedLoop();
   const seen: number[] = [];
@@ -101,6 +102,27 @@ test("a request passes those of another host, and of another client of its own",
   const flood = times(100, (at) => ask({ peer: `a:${at}` }));
   await Promise.all([...flood, ask({ peer: "b:1" }, "host"), ask(connection("a"), "neighbour")]);
   expect(Math.max(order.indexOf("host"), order.indexOf("neighbour"))).toBeLessThan(20);
+});
+
+test("keep-alives get half of the time beside the lists of any number of hosts", async () => {
+  const { time, loop, order, ask } = timedLoop();
+  const lists = times(100, (at) => ask(connection(`host${at}`)));
+  for (let step = 0; step < 20; step++) {
+    await loop.nextRenewals(connection("a"));
+    time.nowMs += 2;
+  }
+  expect(order.length).toBeLessThan(30);
+  await Promise.all(lists);
+});
+
+test("the loop is overloaded for a while after a turn has left work waiting", async () => {
+  const { time, loop, ask } = timedLoop();
+  await Promise.all(times(7, () => ask(connection("a"))));
+  expect(loop.isOverloaded).toBe(false);
+  await Promise.all(times(30, () => ask(connection("a"))));
+  expect(loop.isOverloaded).toBe(true);
+  time.nowMs += loopFigures.overloadedMs;
+  expect(loop.isOverloaded).toBe(false);
 });
 
 test("hosts get equal shares of the time for sockets that are behind", () => {

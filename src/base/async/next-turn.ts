@@ -22,20 +22,23 @@ export function waitOver(wait: Wait): Promise<void> {
   return new Promise((resolve) => wait.whenOver(resolve));
 }
 
-/** Runs work in steps, one in each turn of the event loop. */
-export async function inSteps<Result>(steps: Steps<Result>): Promise<Result> {
+/** Runs work in steps, with `pause` between them. Work for a client pauses with `LoopPort.nextStep`. */
+export async function inSteps<Result>(steps: Steps<Result>, pause = nextTurn): Promise<Result> {
   let step = steps.next();
-  for (; step.done !== true; step = steps.next()) await nextTurn();
+  for (; step.done !== true; step = steps.next()) await pause();
   return step.value;
 }
 
-/** The items of a long list in parts of limits.sliceKeysMax, one in each turn of the event loop. */
-export async function* inParts<Part>(items: {
-  readonly length: number;
-  slice(from: number, to: number): Part;
-}): AsyncGenerator<Part> {
+/** The items of a long list in parts of limits.sliceKeysMax, with `pause` between them. */
+export async function* inParts<Part>(
+  items: {
+    readonly length: number;
+    slice(from: number, to: number): Part;
+  },
+  pause = nextTurn,
+): AsyncGenerator<Part> {
   for (let from = 0; from < items.length; from += limits.sliceKeysMax) {
-    if (from > 0) await nextTurn();
+    if (from > 0) await pause();
     yield items.slice(from, from + limits.sliceKeysMax);
   }
 }

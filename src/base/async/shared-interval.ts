@@ -17,8 +17,6 @@ interface Task {
 
 const tasks = new Set<Task>();
 let timer: Timer | undefined;
-let firedMs = 0;
-let caughtUpMs = 0;
 
 /**
  * Calls `run` every `intervalMs` until the returned function is called. Multiples of `sharedIntervalMs` share the timer, and
@@ -32,7 +30,6 @@ export function sharedInterval(intervalMs: number, run: () => void): () => void 
   }
   const task = { every, run, left: every };
   tasks.add(task);
-  if (timer === undefined) firedMs = performance.now();
   timer ??= setInterval(runDue, sharedIntervalMs).unref();
   return () => {
     tasks.delete(task);
@@ -42,20 +39,7 @@ export function sharedInterval(intervalMs: number, run: () => void): () => void 
   };
 }
 
-/** True after a freeze of this process in which the timer has missed a call, for as long as that lasted: input has piled up. */
-export function wasFrozen(): boolean {
-  const nowMs = performance.now();
-  return timer !== undefined && (hasMissedCall(nowMs) || nowMs < caughtUpMs);
-}
-
-function hasMissedCall(nowMs: number): boolean {
-  return nowMs - firedMs > freezeMs;
-}
-
 function runDue(): void {
-  const nowMs = performance.now();
-  if (hasMissedCall(nowMs)) caughtUpMs = Math.max(caughtUpMs, nowMs + (nowMs - firedMs));
-  firedMs = nowMs;
   for (const task of tasks) {
     if (--task.left > 0) continue;
     task.left = task.every;

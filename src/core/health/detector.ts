@@ -57,7 +57,7 @@ export interface Symptoms {
   readonly isNearBound: boolean;
   /** True if its disk has no space for the leader's entries. It learns of no commit then, so its watches would stall unnoticed. */
   readonly isPaused: boolean;
-  /** True while calls wait for admission. Long turns then make all writes to the log seem slow. */
+  /** True while calls wait for admission, or for time in a turn. Long turns then make all writes to the log seem slow. */
   readonly isOverloaded?: boolean;
   readonly cpuWaitMs: number;
   /** Steps for which the oldest request has waited, or a committed entry for being applied. */

@@ -1,6 +1,8 @@
 /** Keeps what a member did in the last hour, for the charts of the dashboard. */
+
 import { countOf, countsSince, percentileMs } from "../../base/collections/duration-counts.js";
 import { residentBytes } from "../../base/resident-bytes.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 
 const sampleIntervalMs = 10_000;
@@ -96,10 +98,9 @@ export class LoadHistory {
 
   private totals(): Totals {
     const { clock, measured } = this.deps;
-    const { user, system } = process.cpuUsage();
     return {
       steadyMs: clock.monotonicMs(),
-      processorMs: (user + system) / 1_000,
+      processorMs: processLoop.readings.cpuMs(),
       reads: [...measured.reads.counts],
       writes: [...measured.writes.counts],
       syncs: [...measured.syncs.counts],

@@ -6,6 +6,7 @@ import { quorateCommit } from "../../base/etcd/release.js";
 import { quorateVersion } from "../../base/etcd/version.js";
 import { residentBytes } from "../../base/resident-bytes.js";
 import { type BusyName, LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { seesClients } from "../../net/api/auth/sees-clients.js";
 import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -13,13 +14,11 @@ import { heard } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fallbacks } from "../../server/process/resources.js";
-import { CpuWait } from "../../storage/wal/cpu-wait.js";
 import { BusyNames, nobody } from "./busy-names.js";
 
 export const load: Extension = {
   configure: () => (context) => {
     const busy = new BusyNames(context.clock);
-    const cpuWait = new CpuWait();
     return {
       wrapMethod: (method) => {
         const { keys } = method;
@@ -32,18 +31,14 @@ export const load: Extension = {
           return undefined;
         });
       },
-      methods: (joined) => [memberLoad(busy, cpuWait, joined), slowRequests(joined)],
-      close: () => {
-        busy.close();
-        cpuWait.close();
-      },
+      methods: (joined) => [memberLoad(busy, joined), slowRequests(joined)],
+      close: () => busy.close(),
     };
   },
 };
 
 function memberLoad(
   busyNames: BusyNames,
-  cpuWait: CpuWait,
   { member, clock, disk, measured, peerExposure, safeguards }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
@@ -53,15 +48,14 @@ function memberLoad(
     logged: "refusals",
     handle: async (_request, caller) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
-      const { user, system } = process.cpuUsage();
       const busy = seesClients(member, caller) ? busyNames.busiest() : nobody;
       return {
         header: generatedHeader(member),
         release: quorateVersion,
         commit: quorateCommit() ?? "",
         uptimeMs: BigInt(Math.round(process.uptime() * 1_000)),
-        processorMs: BigInt(Math.round((user + system) / 1_000)),
-        processorWaitMs: BigInt(Math.round(cpuWait.totalMs())),
+        processorMs: BigInt(Math.round(processLoop.readings.cpuMs())),
+        processorWaitMs: BigInt(Math.round(processLoop.readings.cpuWaitMs())),
         memoryBytes: BigInt(residentBytes()),
         diskBytes: BigInt(sizeBytes),
         diskFreeBytes: BigInt(freeBytes),

@@ -9,6 +9,7 @@ import { respectHalfOpen } from "../../base/runtime/http1-steps.js";
 import { startHeaderTimeouts } from "../../base/runtime/http1-timeouts.js";
 import { withSharedReads } from "../../base/runtime/shared-reads.js";
 import { setTimeout } from "../../base/timers.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { Memory } from "../../memory/memory.js";
 import { fairInterval, fairTimeout } from "../fair-timer.js";
 import { ConnectionError, ErrorCode } from "../frames/protocol.js";
@@ -48,6 +49,7 @@ export class GrpcServer {
   /** Gets the TLS connections of `listener`. */
   private readonly tls: ServerTls | undefined;
   private stopSweeps: (() => void) | undefined;
+  private stopSamples: (() => void) | undefined;
   private draining = false;
   private paused = false;
   private listenerClosed = Promise.resolve();
@@ -111,6 +113,8 @@ export class GrpcServer {
     this.stopSweeps = fairInterval(Math.max(10, Math.min(1000, shortestMs / 4)), (nowMs) => {
       for (const { connection } of this.sessions) connection.sweep(nowMs);
     });
+    // Its handlers ask whether the process was frozen.
+    this.stopSamples = processLoop.samples.watch();
     const bound = listener.address();
     return { port: typeof bound === "object" && bound !== null ? bound.port : 0 };
   }
@@ -149,6 +153,7 @@ export class GrpcServer {
   async close(options: { readonly graceMs: number }): Promise<void> {
     await this.drain(options);
     this.stopSweeps?.();
+    this.stopSamples?.();
     for (const session of [...this.sessions]) session.end();
     await this.emptied(Math.min(options.graceMs, http2Limits.farewellMs));
     for (const socket of [...this.sockets]) socket.destroy();

@@ -122,7 +122,7 @@ export class HealthMonitor {
     const voters = isProbing ? jointVoterIds(tracker.config) : [];
     detector.step(own, probes.step(voters.filter((id) => id !== this.options.memberId)));
     // Overload takes any member to its CPU limit. Another one is then clearly better off only if a whole core would be.
-    const ownFactor = this.deps.requests.overload.hasWaits ? healthFigures.clearFactor : 1;
+    const ownFactor = own.isOverloaded ? healthFigures.clearFactor : 1;
     if (this.now++ < until.busy) this.cpu.sample(ownFactor);
     if (isProbing) driver.stayAwake();
     if (detector.degradation === undefined && health.degradation === undefined) return;
@@ -177,7 +177,7 @@ export class HealthMonitor {
         2 * log.memory.unsyncedBytes > this.deps.memory.shares.unsyncedBytesMax ||
         2 * core.state.records.pendingBytes > this.deps.memory.shares.pendingRevisionBytesMax,
       isPaused: this.deps.intake.isPaused,
-      isOverloaded: requests.overload.hasWaits,
+      isOverloaded: requests.overload.hasWaits || this.deps.loop.isOverloaded,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

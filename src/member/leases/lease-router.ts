@@ -13,6 +13,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import { type FailpointName, failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import { WallTime } from "../../base/wall-time.js";
+import { admissionFigures } from "../../core/admission/figures.js";
 import { type Caller, otherMember } from "../../core/auth/caller.js";
 import type { Lease } from "../../core/lease/lease.js";
 import type { LeaseTable } from "../../core/lease/lease-table.js";
@@ -45,7 +46,7 @@ export class LeaseRouter implements Leases {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs" | "renewalTimeoutMs" | "heartbeatMs">,
-    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "loop"> & {
       readonly leaders: LeaderWatch;
       readonly requests: MemberRequests;
     },
@@ -72,6 +73,10 @@ export class LeaseRouter implements Leases {
     return renewal;
   }
 
+  nextRenewals({ call }: Caller): Promise<void> {
+    return this.deps.loop.nextRenewals(call);
+  }
+
   times(id: LeaseId, caller: Caller): Promise<LeaseTimes | "gone"> {
     const deadline = this.deadline(this.options.requestTimeoutMs, caller);
     return this.askLeader(deadline, (leader, timeoutMs) =>
@@ -85,7 +90,9 @@ export class LeaseRouter implements Leases {
   async keys(id: LeaseId, caller: Caller): Promise<IndexedKeys | "gone"> {
     await this.deps.requests.linearize(caller);
     const { leases, mvcc } = this.deps.core.state;
-    return leases.find(id) === undefined ? "gone" : inSteps(mvcc.keysOf(id).sorted());
+    if (leases.find(id) === undefined) return "gone";
+    const keys = mvcc.keysOf(id);
+    return this.listFor(caller, keys.length, keys.sorted());
   }
 
   holdKeys(): () => void {
@@ -94,9 +101,10 @@ export class LeaseRouter implements Leases {
     return () => held.release(hold);
   }
 
-  async list(): Promise<readonly LeaseId[]> {
+  async list(caller?: Caller): Promise<readonly LeaseId[]> {
     await this.deps.requests.applyAnnounced();
-    return inSteps(listLeases(this.deps.core.state.leases, this.deps.clock.monotonicMs()));
+    const { leases } = this.deps.core.state;
+    return this.listFor(caller, leases.count, listLeases(leases, this.deps.clock.monotonicMs()));
   }
 
   /** Renews as the leader, if this member is one; also for other members. Errors: Stopped, RequestTooManyRequests. */
@@ -125,6 +133,13 @@ export class LeaseRouter implements Leases {
   stop(): void {
     this.stopped = true;
     this.renewals.rejectAll(storeError("Stopped"));
+  }
+
+  /** The first step of a long list waits too, because one round of the quorum may confirm thousands of calls. */
+  private listFor<Result>(caller: Caller | undefined, count: number, steps: Steps<Result>): Promise<Result> {
+    const pause = (): Promise<void> => this.deps.loop.nextStep(caller?.call);
+    const run = (): Promise<Result> => inSteps(steps, pause);
+    return count > admissionFigures.shortListKeysMax ? pause().then(run) : run();
   }
 
   private deadline(timeoutMs: number, { untilMs }: Caller): Deadline {

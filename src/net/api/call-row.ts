@@ -20,6 +20,8 @@ export interface CallRow<Request> {
   readonly keys?: (request: Request) => NamedKeys;
   /** Router and proxy read this before they send a call again. */
   readonly effect: Effect | ((request: Request) => Effect);
+  /** True for a request that reads little, however large the store is. Other reads share the time of a turn (shared-time.ts). */
+  readonly isShort?: (request: Request) => boolean;
   readonly logged: Logged | ((request: Request) => Logged);
   /** For the audit log: what a request is about other than `keys`. Undefined: the names and ids among its fields. */
   readonly about?: ((request: Request) => About) | undefined;

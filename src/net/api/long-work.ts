@@ -1,6 +1,6 @@
 /** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
 
-import { waitOver } from "../../base/async/next-turn.js";
+import { inParts, waitOver } from "../../base/async/next-turn.js";
 import { type Steps, type Wait, waitIn } from "../../base/async/steps.js";
 import { limits } from "../../base/limits.js";
 import type { CallContext } from "../../http2/rpc.js";
@@ -26,6 +26,14 @@ export async function turnOf(call: Wanted, bytes: number): Promise<void> {
   const reserved = bytes > 0 ? call.reserve(bytes) : undefined;
   if (reserved !== undefined) await reserved;
   if (call.cancelled) throw cancelledStatus();
+}
+
+/** The items of a long list in parts, each in a step of its own. */
+export function partsFor<Part>(
+  call: Origin,
+  items: Parameters<typeof inParts<Part>>[0],
+): AsyncGenerator<Part> {
+  return inParts(items, () => processLoop.nextStep(call));
 }
 
 /** Runs all steps. `first`: the result of the first one, if it has run. Errors: as of `nextTurnOf`, and those of the steps. */

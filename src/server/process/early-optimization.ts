@@ -4,12 +4,9 @@
  * 150 requests with early optimisation, and 330 without (load average 25 on two cores).
  */
 
-import { sharedInterval } from "../../base/async/shared-interval.js";
 import type { Thresholds } from "../../base/runtime/early-optimizer.js";
-import type { CpuWait } from "../../storage/wal/cpu-wait.js";
-import { cpuMeter } from "./idle-collector.js";
+import type { Samples } from "../../loop/samples.js";
 
-const intervalMs = 500;
 /**
  * A member that uses more of one core than this, or waits for one, is busy. Three members that share two cores do not get much more
  * each.
@@ -19,15 +16,11 @@ const busyShare = 0.35;
 /** Calls `optimize` when the load changes, until the returned function is called. */
 export function startEarlyOptimization(
   optimize: (thresholds: Thresholds) => void,
-  wait: Pick<CpuWait, "totalMs">,
+  samples: Samples,
 ): () => void {
-  const usedCpuMs = cpuMeter();
-  let waitedMs = wait.totalMs();
   let current: Thresholds = "usual";
-  return sharedInterval(intervalMs, () => {
-    const before = waitedMs;
-    waitedMs = wait.totalMs();
-    const wanted = usedCpuMs() + waitedMs - before > busyShare * intervalMs ? "usual" : "early";
+  return samples.watch(({ cpuPart, cpuWaitPart }) => {
+    const wanted = cpuPart + cpuWaitPart > busyShare ? "usual" : "early";
     if (wanted === current) return;
     current = wanted;
     optimize(current);

@@ -2,13 +2,13 @@
  * Decides when an idle member collects garbage: after each busy time. V8 collects only when it needs room, and memory
  * outside its heap hardly counts for that, so the garbage of a busy time would stay in memory.
  */
-import v8 from "node:v8";
-import { sharedInterval } from "../../base/async/shared-interval.js";
-import { limits } from "../../base/limits.js";
 
-/** The CPU time of the member is measured in intervals of this length. */
-const intervalMs = 500;
-/** An interval is idle if the member used less of one core than this: heartbeats and a few requests. */
+import v8 from "node:v8";
+import { limits } from "../../base/limits.js";
+import { processLoop } from "../../loop/process-loop.js";
+import type { Sample } from "../../loop/samples.js";
+
+/** The interval between two samples is idle if the member used less of one core than this: heartbeats and a few requests. */
 const idleShare = 0.05;
 const idleIntervals = 3;
 /**
@@ -17,29 +17,16 @@ const idleIntervals = 3;
  */
 const quietIntervals = 15;
 
-/** Returns a function that returns the CPU time of this process since its last call, in ms. */
-export function cpuMeter(): () => number {
-  let before = process.cpuUsage();
-  return () => {
-    const now = process.cpuUsage();
-    const usedUs = now.user + now.system - before.user - before.system;
-    before = now;
-    return usedUs / 1_000;
-  };
-}
-
 /**
- * Checks every `intervalMs` whether to call `collect`, until the returned function is called. `cachedBytes` is the memory that a
+ * Checks at each sample whether to call `collect`, until the returned function is called. `cachedBytes` is the memory that a
  * cache takes. What the cache drops is garbage from then on, but V8 reports as much memory as before.
  */
 export function startIdleCollector(collect: () => void, cachedBytes: () => number): () => void {
-  const usedCpuMs = cpuMeter();
   let idle = 0;
   let aliveBytes = 0;
   let collecting = false;
   let collected = false;
-  const look = (): void => {
-    const usedMs = usedCpuMs();
+  const look = ({ cpuPart }: Sample): void => {
     // `process.memoryUsage()` fails on a Linux without /proc.
     const { used_heap_size: heapBytes, external_memory: externalBytes } = v8.getHeapStatistics();
     const besideCacheBytes = heapBytes + externalBytes - cachedBytes();
@@ -49,7 +36,7 @@ export function startIdleCollector(collect: () => void, cachedBytes: () => numbe
       aliveBytes = besideCacheBytes;
       return;
     }
-    idle = usedMs < idleShare * intervalMs ? idle + 1 : 0;
+    idle = cpuPart < idleShare ? idle + 1 : 0;
     if (idle < idleIntervals) return;
     // Collecting a larger heap would pause the member long enough to disturb clients or an election.
     if (heapBytes > limits.collectedHeapBytesMax) return;
@@ -62,5 +49,5 @@ export function startIdleCollector(collect: () => void, cachedBytes: () => numbe
     collect();
     collecting = true;
   };
-  return sharedInterval(intervalMs, look);
+  return processLoop.samples.watch(look);
 }

@@ -18,7 +18,7 @@
  * the pool until the debt is zero. Example: after an answer of 30 ms the pool is used for the next 150 ms.
  *
  * Durations measured through the pool include the time that the event loop was busy, so only the smallest of a window
- * counts. On the loop they are exact, without the time that the thread waited for a CPU (cpu-wait.ts).
+ * counts. On the loop they are exact, without the time that the thread waited for a CPU.
  *
  * On a busy machine each handover between threads waits for a CPU, often for several milliseconds. The pool is then
  * the worst choice, and its durations say nothing about the disk. So the loop is tried after each window, and its debt shows
@@ -31,6 +31,8 @@ export const syncPolicyFigures = {
   windowSyncs: 32,
   /** It is also tried if the event loop had to wait for a CPU for this long at each of them, on average. */
   busyMachineMs: 0.2,
+  /** After a slower answer, the wait for a CPU is read around each one for this long. A reading takes 5 µs, too much for a calm machine. */
+  watchMs: 10_000,
   /** The average share of time that slower answers may block the loop. */
   debtShare: 0.2,
   /** The debt that sends everything to the pool. */
@@ -53,6 +55,9 @@ export class SyncPolicy {
   private debtMs = 0;
   private debtAtMs = 0;
   private inDebt = false;
+  private watchUntilMs = 0;
+  /** The wait for a CPU before the operation on the loop, while it is watched. */
+  private waitedBeforeMs: number | undefined;
 
   /** `processorWaitMs` returns how long the event loop has waited for a CPU so far. */
   constructor(private readonly processorWaitMs: () => number) {}
@@ -67,9 +72,18 @@ export class SyncPolicy {
     return this.fast && sizeBytes <= syncPolicyFigures.loopSyncBytesMax && !this.mustRepay(nowMs);
   }
 
-  /** Call after a write or an fdatasync on the event loop, which ended at `nowMs`. */
-  tookOnLoop(durationMs: number, nowMs: number): void {
-    const { fastMs, debtMsMax } = syncPolicyFigures;
+  /** Call before a write or an fdatasync on the event loop. */
+  beginsOnLoop(nowMs: number): void {
+    this.waitedBeforeMs = nowMs < this.watchUntilMs ? this.processorWaitMs() : undefined;
+  }
+
+  /** Call after it, at `nowMs`. */
+  tookOnLoop(tookMs: number, nowMs: number): void {
+    const { fastMs, debtMsMax, watchMs } = syncPolicyFigures;
+    if (tookMs <= fastMs) return;
+    this.watchUntilMs = nowMs + watchMs;
+    const { waitedBeforeMs } = this;
+    const durationMs = tookMs - (waitedBeforeMs === undefined ? 0 : this.processorWaitMs() - waitedBeforeMs);
     if (durationMs <= fastMs) return;
     this.payOff(nowMs);
     this.debtMs += durationMs - fastMs;

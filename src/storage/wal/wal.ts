@@ -9,6 +9,7 @@
  * refuses all further calls, and the process is expected to stop. There is one exception: a write that finds the disk
  * full is repeated when there is space, because it has changed nothing but its own byte range.
  */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -17,9 +18,9 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AppendOptions, DurableLog, LogAppend } from "../../core/ports/durable-log.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { renameDurably, syncDirectory } from "../directory.js";
 import { isDiskFull, type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
-import { CpuWait } from "./cpu-wait.js";
 import type { LogWriter, PlannedWrite } from "./log-writer.js";
 import { SegmentFile } from "./segment-file.js";
 import type { SegmentRef } from "./segment-name.js";
@@ -57,8 +58,7 @@ const slowSyncMs = 1_000;
 const overlapsMax = 16;
 
 export class Wal implements DurableLog {
-  private readonly cpuWait = new CpuWait();
-  private readonly policy = new SyncPolicy(() => this.cpuWait.totalMs());
+  private readonly policy = new SyncPolicy(() => processLoop.readings.cpuWaitMs());
   private readonly writer: LogWriter;
   private file: SegmentFile;
   /** The last append, while it runs. */
@@ -118,7 +118,6 @@ export class Wal implements DurableLog {
     if (this.closed) return;
     await this.appending?.catch(() => {});
     this.closed = true;
-    this.cpuWait.close();
     if (this.failure === undefined && !this.writer.synced) await this.file.sync();
     await this.file.close();
   }
@@ -178,7 +177,7 @@ export class Wal implements DurableLog {
     const { clock, observer } = this.deps;
     const start = clock.monotonicMs();
     if (!this.policy.writesOnLoop(lengthBytes, start)) return false;
-    this.cpuWait.begin(start);
+    this.policy.beginsOnLoop(start);
     try {
       this.file.writeOnLoop(parts, offsetBytes);
     } catch (error) {
@@ -186,7 +185,7 @@ export class Wal implements DurableLog {
       return false;
     }
     const end = clock.monotonicMs();
-    this.policy.tookOnLoop(this.cpuWait.diskMs(end - start, end), end);
+    this.policy.tookOnLoop(end - start, end);
     observer.wrote(lengthBytes, end - start);
     return true;
   }
@@ -211,10 +210,10 @@ export class Wal implements DurableLog {
     if (options.mayBlock !== true) return this.syncInPool(sizeBytes);
     const start = this.deps.clock.monotonicMs();
     if (!this.policy.syncsOnLoop(sizeBytes, start)) return this.syncInPool(sizeBytes);
-    this.cpuWait.begin(start);
+    this.policy.beginsOnLoop(start);
     this.file.syncOnLoop();
     const end = this.deps.clock.monotonicMs();
-    this.policy.tookOnLoop(this.cpuWait.diskMs(end - start, end), end);
+    this.policy.tookOnLoop(end - start, end);
     return this.afterSync(end - start);
   }
 

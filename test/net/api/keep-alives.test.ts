@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { Later } from "../../../src/base/async/later.js";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { limits } from "../../../src/base/limits.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
@@ -24,10 +25,12 @@ function answer(
   renew: (id: number) => Promise<number>,
   take: (id: number) => Promise<void> | undefined,
   call = patientCall,
+  nextRenewals = async (): Promise<void> => {},
 ): Promise<void> {
   const member = {
     header: () => ({}) as HeaderFields,
     leases: {
+      nextRenewals,
       renew: (id: LeaseId) => {
         const renewed = new Later<number>();
         renew(Number(id)).then(
@@ -61,6 +64,24 @@ async function answered(
 test("answers have the order of the requests, however long each takes", async () => {
   const given = await answered(leases(20), (id) => after((id * 7) % 5, 60));
   expect(given).toEqual(Array.from({ length: 20 }, (_, at) => at));
+});
+
+test("a stream with a backlog lets the event loop decide when it continues", async () => {
+  let renewed = 0;
+  const pausedAt: number[] = [];
+  const pause = async (): Promise<void> => {
+    const before = renewed;
+    await nextTurn();
+    if (renewed === before) pausedAt.push(before);
+  };
+  await answer(
+    leases(200),
+    async () => ++renewed,
+    () => undefined,
+    patientCall,
+    pause,
+  );
+  expect(pausedAt).toEqual([64, 128, 192]);
 });
 
 test("requests run in parallel up to the limit, and not above it", async () => {

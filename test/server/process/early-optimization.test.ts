@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { afterEach, expect, it, vi } from "vitest";
 import type { Thresholds } from "../../../src/base/runtime/early-optimizer.js";
 import { startEarlyOptimization } from "../../../src/server/process/early-optimization.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 
 afterEach(() => {
   vi.useRealTimers();
@@ -54,12 +55,9 @@ it("a member optimises early, but not while it is busy or other programs are", (
   let cpuMs = 0;
   let waitedMs = 0;
   vi.useFakeTimers();
-  vi.spyOn(process, "cpuUsage").mockImplementation((before) => ({
-    user: cpuMs * 1_000 - (before?.user ?? 0),
-    system: 0,
-  }));
+  const { samples } = testLoop({ cpuMs: () => cpuMs, cpuWaitMs: () => waitedMs });
   const seen: Thresholds[] = [];
-  const stop = startEarlyOptimization((thresholds) => seen.push(thresholds), { totalMs: () => waitedMs });
+  const stop = startEarlyOptimization((thresholds) => seen.push(thresholds), samples);
   const intervals = [
     { used: 0.1, waited: 0 },
     { used: 0.9, waited: 0 },

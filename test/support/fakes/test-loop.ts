@@ -3,8 +3,10 @@ import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { Loop } from "../../../src/loop/loop.js";
 import type { LoopSource } from "../../../src/loop/port.js";
 
+const settled = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve));
+
 export function testLoop(source: Partial<LoopSource> = {}): Loop {
   const zero = (): number => 0;
   const readings = { nowMs: zero, cpuMs: zero, cpuWaitMs: zero, idleMs: zero, turnCount: zero };
-  return new Loop({ ...readings, nextTurn, settled: async () => {}, ...source });
+  return new Loop({ ...readings, nextTurn, settled, ...source });
 }

@@ -5,11 +5,13 @@ import { quorateCommit } from "../../../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import type { Logger } from "../../../base/logger.js";
 import { onlyGet, respond, respondError, respondNotFound, targetOf } from "../../../http2/http/respond.js";
+import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { type AccessOptions, withAccessControl } from "./access-control.js";
 import { debugVarsEndpoint } from "./debug-vars.js";
-import { type Endpoint, healthEndpoints } from "./health.js";
+import { type Endpoint, healthEndpoints, isProbe } from "./health.js";
 import { metricsEndpoint } from "./metrics.js";
 import { withPathTarget, withPlainPath } from "./request-target.js";
 
@@ -85,6 +87,7 @@ function monitoringEndpoints(
   ]);
 }
 
+/** All pages but those of probes share the time of a turn (loop/README.md). */
 function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHandler {
   return (request, response) => {
     const { path, query } = targetOf(request);
@@ -93,7 +96,12 @@ function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHand
       respondNotFound(response);
       return;
     }
-    endpoint(request, response, query).catch((error: unknown) => {
+    const serve = async (): Promise<void> =>
+      response.destroyed ? undefined : endpoint(request, response, query);
+    const served = isProbe(path)
+      ? serve()
+      : processLoop.begin({ peer: formatRemoteAddress(request.socket) }, serve);
+    served.catch((error: unknown) => {
       log.error("api/http", "request failed", { path, error });
       if (!response.headersSent) respondError(response, 500, "Internal Server Error");
     });

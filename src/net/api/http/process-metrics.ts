@@ -1,16 +1,17 @@
 /** Metrics of this process, refreshed at each scrape. Some come from /proc, and stay 0 where that does not exist. */
+
 import { readdirSync, readFileSync } from "node:fs";
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { residentBytes } from "../../../base/resident-bytes.js";
 import { WallTime } from "../../../base/wall-time.js";
 import { openFileLimit } from "../../../http2/server/open-connections.js";
+import { processLoop } from "../../../loop/process-loop.js";
 
 /** Only a real correction of the clock may look like another start. */
 const startTime = new WallTime(1_000);
 
 export function refreshProcessMetrics(registry: MetricRegistry): void {
-  const { user, system } = process.cpuUsage();
-  registry.counter("process_cpu_seconds_total").value = (user + system) / 1e6;
+  registry.counter("process_cpu_seconds_total").value = processLoop.readings.cpuMs() / 1_000;
   registry.gauge("process_start_time_seconds").set(Math.round(startTime.originMs()) / 1_000);
   registry.gauge("process_resident_memory_bytes").set(residentBytes());
   registry.gauge("process_virtual_memory_bytes").set(virtualMemoryBytes());

@@ -8,7 +8,6 @@
 
 import { followed } from "../../../base/async/later.js";
 import { socketsRead } from "../../../base/async/next-turn.js";
-import { wasFrozen } from "../../../base/async/shared-interval.js";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -22,6 +21,7 @@ import { cancelledStatus } from "../../../http2/served-call.js";
 import { accountOf } from "../../../http2/server/open-connections.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
 import type { BufferPool } from "../../../memory/port.js";
@@ -121,7 +121,7 @@ async function serve(
   // Its length is unknown, so it takes the turn of the longest request. A short one would hold up others for nothing.
   request.holdMessage = (bytes) =>
     bytes > limits.largeAccountBytes ? turnOfBody(bytes, receiveBytesMax) : undefined;
-  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold, account);
+  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold, account, call);
   meter.started.add();
   try {
     call.begin();
@@ -166,7 +166,7 @@ async function run(
   const request = decode(first.done === true ? emptyBytes : first.value);
   if (method.kind === "unary") {
     // The client may have left long ago. The end of its connection is read only after its request.
-    if (wasFrozen()) await socketsRead();
+    if (processLoop.samples.wasFrozen) await socketsRead();
     else call.isHalfClosed = call.cancelled;
     const handle = () => method.handle(request, call);
     call.answer(await followed(handle, (_error, answer) => call.hold(answer)));

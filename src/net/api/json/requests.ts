@@ -5,8 +5,8 @@ import type { DescMessage } from "@bufbuild/protobuf";
 import { limits } from "../../../base/limits.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
-import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
+import type { Origin } from "../../../loop/client.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import { unlimitedAccount } from "../../../memory/budget.js";
 import { invalid } from "./json-tokens.js";
@@ -27,6 +27,7 @@ export async function* readRequests(
   textBytesMax: number,
   hold: (bytes: number) => Promise<void> | undefined = () => undefined,
   account = unlimitedAccount,
+  origin: Origin = {},
 ): AsyncGenerator<Uint8Array> {
   const body = new RequestBody(textBytesMax);
   for await (const chunk of chunks(request)) {
@@ -40,7 +41,7 @@ export async function* readRequests(
         if (step.done === true) yield step.value;
         else account.note(stepTextBytes);
         if (performance.now() > untilMs) {
-          await processLoop.nextStep({ peer: formatRemoteAddress(request.socket) });
+          await processLoop.nextStep(origin);
           // A request that was yielded may have had its effect.
           if (step.done !== true) await hold(heldBytes);
           untilMs = performance.now() + limits.jsonTurnMs;

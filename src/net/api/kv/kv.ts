@@ -114,6 +114,7 @@ function rangeMethod(
     path: "/etcdserverpb.KV/Range",
     json: ["kv/range"],
     ...rangeRow,
+    isShort: ({ message }) => isShort(message),
     decode: keepBytes(decodeRangeRequest),
     checkShape: ({ message }) => checkRange(message),
     encode: passThrough,

@@ -5,7 +5,6 @@
  */
 
 import { assert } from "../../../base/assert.js";
-import { inParts } from "../../../base/async/next-turn.js";
 import type { Steps } from "../../../base/async/steps.js";
 import { partsBytes } from "../../../base/bytes.js";
 import { sleepAt } from "../../../base/etcd/failpoint.js";
@@ -35,7 +34,7 @@ import type { Member } from "../../../member/contract.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
 import type { BufferPool } from "../../../memory/port.js";
 import { type CallRow, reading } from "../call-row.js";
-import { nextTurnOf, resultFor, turnOf, type Wanted } from "../long-work.js";
+import { nextTurnOf, partsFor, resultFor, turnOf, type Wanted } from "../long-work.js";
 import { keepBytes, type Received } from "../received.js";
 import type { ServerStreamService } from "../service.js";
 import type { ReadTimes } from "./read-times.js";
@@ -179,7 +178,7 @@ export function lateAnswer(
 ): Promise<LongAnswer> {
   return answerLater(reading, call, pool, async (txn) => {
     const parts: AnswerPart[] = [...encodeTxnResponse(header, { ...txn, responses: [] })];
-    for await (const responses of inParts(txn.responses)) parts.push(...encodeTxnResponses(responses));
+    for await (const responses of partsFor(call, txn.responses)) parts.push(...encodeTxnResponses(responses));
     return parts;
   });
 }

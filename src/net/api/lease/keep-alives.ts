@@ -25,6 +25,8 @@ type Renewing = Pick<Member, "header" | "leases">;
 
 /** What a renewal counts for while it waits for the leader: mostly promises. Its request has a few bytes. */
 const renewalBytes = 2_048;
+/** About 1 ms where each is forwarded to the leader. */
+const keepAlivesPerStep = 64;
 
 export function keepAliveMethod(
   member: Renewing,
@@ -82,6 +84,7 @@ class KeepAlives implements RequestTaker<LeaseId> {
   private first: KeptAlive | undefined;
   private last: KeptAlive | undefined;
   private count = 0;
+  private taken = 0;
   /** True while no answer may be sent: the client is behind, or an answer has failed. */
   private isHalted = false;
   private wake: (() => void) | undefined;
@@ -127,7 +130,10 @@ class KeepAlives implements RequestTaker<LeaseId> {
       if (this.account.isFlooded) return this.fewerThan(1);
     }
     const { keepAlivesPerStreamMax } = limits;
-    return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
+    const room = this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
+    // The next request of an ordinary client comes long after this pause.
+    if (++this.taken % keepAlivesPerStep !== 0) return room;
+    return Promise.resolve(room).then(() => this.member.leases.nextRenewals(caller));
   }
 
   /** Sends the known answers up to the first that is missing. */

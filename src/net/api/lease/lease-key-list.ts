@@ -1,6 +1,5 @@
 /** The answer of LeaseTimeToLive with keys. One lease may have all keys of a full member, so they are encoded as the client reads. */
 
-import { inParts } from "../../../base/async/next-turn.js";
 import { latin1ToBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -8,6 +7,7 @@ import { bytesFieldSize, ProtoWriter } from "../../../base/protobuf/protowire.js
 import type { KeyList } from "../../../core/mvcc/key-index/indexed-keys.js";
 import type { Answered } from "../../../http2/rpc.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
+import { partsFor, type Wanted } from "../long-work.js";
 
 const keysField = 5;
 /** Of a key in the list. Its text belongs to the index. */
@@ -17,12 +17,13 @@ const referenceBytes = 8;
 export async function withKeys(
   head: Uint8Array,
   keys: KeyList,
-  account: MemoryAccount,
+  call: Wanted,
   release: () => void,
 ): Promise<Answered<readonly Uint8Array[]>> {
   let bytes = head.length;
-  for await (const part of inParts(keys)) for (const { length } of part) bytes += bytesFieldSize(length);
-  if (bytes > limits.answerStepBytes) return new LongKeyList(head, keys, bytes, account, release);
+  for await (const part of partsFor(call, keys))
+    for (const { length } of part) bytes += bytesFieldSize(length);
+  if (bytes > limits.answerStepBytes) return new LongKeyList(head, keys, bytes, call.account, release);
   const writer = new ProtoWriter(bytes).raw(head);
   for (const key of keys) writer.bytesFieldAlways(keysField, latin1ToBytes(key));
   return [writer.finish()];

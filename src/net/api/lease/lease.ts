@@ -1,6 +1,5 @@
 /** The Lease service. */
 import { randomBytes } from "node:crypto";
-import { inParts } from "../../../base/async/next-turn.js";
 import type { LeaseId } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -22,7 +21,7 @@ import { generatedCodec } from "../../../http2/grpc/generated-codec.js";
 import type { Access, Member } from "../../../member/contract.js";
 import { generatedHeader } from "../header.js";
 import { lackOfSpace, refuseForSpace, refuseWithoutMemory } from "../kv/quota.js";
-import { turnOf } from "../long-work.js";
+import { partsFor, turnOf } from "../long-work.js";
 import { type ServiceMethod, type UnaryService, unary } from "../service.js";
 import { keepAliveMethod } from "./keep-alives.js";
 import { withKeys } from "./lease-key-list.js";
@@ -129,9 +128,10 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
         const [TTL, grantedTTL] =
           times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
         const header = generatedHeader(member);
-        for await (const part of inParts(listed)) member.access.keys.checkKeysRead(caller.identity, part);
+        for await (const part of partsFor(call, listed))
+          member.access.keys.checkKeysRead(caller.identity, part);
         const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
-        const answer = await withKeys(head, listed, call.account, release);
+        const answer = await withKeys(head, listed, call, release);
         if (!(answer instanceof LongMessage)) release();
         return answer;
       } catch (error) {
@@ -159,13 +159,13 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,
-    handle: async (_request, _caller, call) => {
+    handle: async (_request, caller, call) => {
       const header = headerBytes(member.header());
       await turnOf(call, limits.listingBytes);
-      const leases = await member.leases.list();
+      const leases = await member.leases.list(caller);
       const parts = [header];
       // There may be a million.
-      for await (const ids of inParts(leases)) {
+      for await (const ids of partsFor(call, leases)) {
         const writer = new ProtoWriter(256);
         for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
         parts.push(writer.finish());

@@ -9,11 +9,14 @@ import { quorateCommit } from "../../../../src/base/etcd/release.js";
 import { quorateVersion } from "../../../../src/base/etcd/version.js";
 import { silentLogger } from "../../../../src/base/logger.js";
 import { respond } from "../../../../src/http2/http/respond.js";
+import { loopFigures } from "../../../../src/loop/figures.js";
+import { processLoop } from "../../../../src/loop/process-loop.js";
 import {
   createHttpHandler,
   createMetricsHandler,
   type HttpOptions,
 } from "../../../../src/net/api/http/handler.js";
+import type { Endpoint } from "../../../../src/net/api/http/health.js";
 import { startServer } from "../../../support/network/grpc-server.js";
 import { fakeMember, healthyState, type MemberState, timeout } from "./fake-member.js";
 
@@ -105,6 +108,31 @@ test("/debug/vars shows the process and its place in raft, but no password", asy
       applied: state.status.appliedIndex,
     },
   });
+});
+
+test("in a turn without time, pages wait and probes do not", async () => {
+  const served: string[] = [];
+  const page: Endpoint = async (_request, response) => void response.end(`${served.push("extension")}`);
+  const endpoints = new Map([["/of-an-extension", page]]);
+  const refreshMetrics = () => void served.push("metrics");
+  const refusal = () => void served.push("probe");
+  const handler = createHttpHandler(fakeMember(state), registry, {
+    ...options,
+    endpoints,
+    refreshMetrics,
+    refusal,
+  });
+  const atOnce: string[] = [];
+  await serve((incoming, response) => {
+    processLoop.begin({}, () => {
+      for (const untilMs = performance.now() + loopFigures.stepMs + 1; performance.now() < untilMs; );
+    });
+    const before = served.length;
+    handler(incoming, response);
+    atOnce.push(...served.slice(before));
+  });
+  for (const path of ["/metrics", "/of-an-extension", "/readyz/takes_writes"]) await call(path);
+  expect([served, atOnce]).toEqual([["metrics", "extension", "probe"], ["probe"]]);
 });
 
 describe("/health, as a load balancer sees it", () => {

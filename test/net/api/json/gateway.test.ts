@@ -2,7 +2,7 @@ import { EventEmitter, once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { sharedInterval, sharedIntervalMs } from "../../../../src/base/async/shared-interval.js";
+import { sharedIntervalMs } from "../../../../src/base/async/shared-interval.js";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
 import { newMessage } from "../../../../src/base/protobuf/new-message.js";
 import {
@@ -20,6 +20,7 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../../../src/http2/rpc.js";
+import { processLoop } from "../../../../src/loop/process-loop.js";
 import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { jsonLines, openPost, postJson } from "../../../support/clients/http-post.js";
@@ -88,7 +89,7 @@ describe("gateway", () => {
     );
     // The first call loads the conversion.
     await postJson(`${url}/kv/put`, {});
-    onTestFinished(sharedInterval(sharedIntervalMs, () => {}));
+    onTestFinished(processLoop.samples.watch());
     const now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 3 * sharedIntervalMs);
     onTestFinished(() => now.mockRestore());
     const socket = connect(Number(new URL(url).port), "127.0.0.1").resume();
