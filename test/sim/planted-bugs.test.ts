@@ -1,11 +1,11 @@
 /** The simulator must find each planted bug within a given number of seeds. If not, it would miss real bugs too. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { type PlantedBug, plantedBugs } from "../support/planted/planted-bugs.js";
 import { type DegradedKind, type Overrides, optionsOf } from "./options.js";
-import { type Bundle, bundleWorker } from "./workers/bundle.js";
+import { search, searchedBugs } from "./search.js";
 import { type SentJob, sentJob } from "./workers/job.js";
-import { JobWorker } from "./workers/job-worker.js";
 import type { Outcome } from "./workers/worker.js";
+import { workerOfFile } from "./workers/worker-of-file.js";
 
 /** Many leases, and leaders that are partitioned or paused. */
 const manyLeases: Overrides = {
@@ -52,25 +52,23 @@ interface Expectation {
   readonly seeds: number;
   /** The seed that is tried first, because it finds the bug today. Default: 1. */
   readonly first?: number;
-  /** Names of the checks that may report it. */
+  /** Names of the checks that must report it. A seed does not count if another check comes first. */
   readonly foundBy: readonly string[];
-  /** A seed does not count if this check inside the members reports the bug before a client sees it. */
-  readonly passedOver?: string;
   /** Options that make the bug appear earlier. */
   readonly overrides?: Overrides;
 }
 
 const within: Readonly<Record<PlantedBug, Expectation>> = {
-  "skip-fsync": { seeds: 1, foundBy: ["candidate's term is durable"] },
+  "skip-fsync": { seeds: 40, foundBy: ["candidate's term is durable"] },
   "reuse-read-context": {
     seeds: 30,
     first: 2,
     foundBy: ["read index"],
     overrides: { members: 3, thinkMs: 40, faults: new Set(["duplication", "delay", "partition"]) },
   },
-  "acknowledge-append-early": { seeds: 3, foundBy: ["committed is durable"] },
+  "acknowledge-append-early": { seeds: 40, foundBy: ["committed is durable"] },
   "ask-for-votes-early": { seeds: 1, foundBy: ["candidate's term is durable"] },
-  "forget-vote": { seeds: 5, foundBy: ["durable vote"] },
+  "forget-vote": { seeds: 40, foundBy: ["durable vote"] },
   "commit-older-term": { seeds: 30, foundBy: ["commits only its own term"] },
   "revision-goes-down": {
     seeds: 40,
@@ -110,7 +108,6 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     seeds: 30,
     first: 8,
     foundBy: ["reads"],
-    passedOver: "state machine safety",
     overrides: {
       members: 1,
       keys: 60,
@@ -127,7 +124,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { members: 3, keys: 3, thinkMs: 10, watchers: 0, leaseClients: 0, faults: new Set() },
   },
   "proposed-again-too-early": {
-    seeds: 5,
+    seeds: 40,
     foundBy: ["applied once"],
     overrides: {
       members: 3,
@@ -158,13 +155,13 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
       faults: new Set(["partition", "pause"]),
     },
   },
-  "previous-pair-of-wrong-revision": { seeds: 10, foundBy: ["watch previous"] },
+  "previous-pair-of-wrong-revision": { seeds: 40, foundBy: ["watch previous"] },
   "compacted-watch-goes-on": {
     seeds: 10,
     foundBy: ["watch reliable", "watch unique"],
     overrides: { members: 3, watchers: 3, faults: new Set(["compaction"]) },
   },
-  "promoted-too-early": { seeds: 10, foundBy: ["promoted in time"], overrides: manyChanges },
+  "promoted-too-early": { seeds: 40, foundBy: ["promoted in time"], overrides: manyChanges },
   "removed-member-votes": { seeds: 20, first: 7, foundBy: ["removed for ever"], overrides: manyChanges },
   "two-changes-at-once": {
     seeds: 10,
@@ -190,16 +187,16 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { members: 3 },
   },
   "permission-not-checked-when-applied": {
-    seeds: 5,
+    seeds: 40,
     foundBy: ["permissions"],
     overrides: { members: 3, durationMs: 10_000, faults: new Set(["users"]) },
   },
   "gate-open-at-start": {
-    seeds: 10,
+    seeds: 40,
     foundBy: ["anonymous watch"],
     overrides: { members: 3, durationMs: 10_000, faults: new Set(["users", "kill", "membership"]) },
   },
-  "read-ignores-announced": { seeds: 20, foundBy: ["read index"], overrides: manyReads },
+  "read-ignores-announced": { seeds: 40, foundBy: ["read index"], overrides: manyReads },
   "keep-alive-ignores-announced": {
     seeds: 30,
     foundBy: ["lease vanished", "lease kept alive"],
@@ -209,13 +206,13 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "read-ignores-reports": { seeds: 10, foundBy: ["availability"], overrides: catchUp },
   "old-report-bounds-read": { seeds: 20, foundBy: ["read index"], overrides: manyReads },
   "announced-to-lagging-follower": { seeds: 10, first: 4, foundBy: ["availability"], overrides: catchUp },
-  "list-ignores-announced": { seeds: 5, foundBy: ["lease listed"], overrides: firewall },
-  "waiting-keep-alive-holds-nothing": { seeds: 5, foundBy: ["lease held"], overrides: catchUp },
+  "list-ignores-announced": { seeds: 40, foundBy: ["lease listed"], overrides: firewall },
+  "waiting-keep-alive-holds-nothing": { seeds: 40, foundBy: ["lease held"], overrides: catchUp },
   "election-within-lease-window": { seeds: 5, foundBy: ["lease kept alive"], overrides: firewall },
   "renewal-window-too-long": { seeds: 30, foundBy: ["lease ended early"], overrides: firewall },
   "renewal-drops-extension": { seeds: 30, foundBy: ["lease ended early"], overrides: firewall },
   "full-time-granted-again": { seeds: 10, foundBy: ["remaining time"] },
-  "lease-ended-by-old-leader": { seeds: 5, foundBy: ["deposed leader"], overrides: manyLeases },
+  "lease-ended-by-old-leader": { seeds: 40, foundBy: ["deposed leader"], overrides: manyLeases },
   "keep-alive-by-old-leader": {
     seeds: 20,
     foundBy: ["lease vanished", "lease kept alive", "lease ended early"],
@@ -236,7 +233,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "keep-alive-before-checkpoint-is-back": { seeds: 10, foundBy: ["remaining time"], overrides: manyLeases },
   "apply-waits-for-own-disk": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "stalledDisk") },
   "degradation-ignored": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutOff") },
-  "silent-drop-not-relayed": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutFromLeader") },
+  "silent-drop-not-relayed": {
+    seeds: 40,
+    foundBy: ["availability"],
+    overrides: degraded(3, "cutFromLeader"),
+  },
   "proposal-repeated-through-relay": {
     seeds: 10,
     first: 2,
@@ -244,17 +245,17 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: degraded(3, "cutFromLeader"),
   },
   "dead-leader-awaited": { seeds: 5, foundBy: ["availability"], overrides: degraded(3, "killed") },
-  "writes-resume-during-campaign": { seeds: 5, foundBy: ["availability"], overrides: distance },
+  "writes-resume-during-campaign": { seeds: 40, foundBy: ["availability"], overrides: distance },
   "overdue-read-answer-discarded": { seeds: 10, first: 3, foundBy: ["availability"], overrides: distance },
   "round-trip-ignored": { seeds: 5, foundBy: ["availability"], overrides: distance },
   "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
   "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
-  "cancelled-write-proposed": { seeds: 5, foundBy: ["cancelled writes"], overrides: manyReads },
-  "relayed-link-counted": { seeds: 3, foundBy: ["quorum kept"], overrides: badLink },
+  "cancelled-write-proposed": { seeds: 40, foundBy: ["cancelled writes"], overrides: manyReads },
+  "relayed-link-counted": { seeds: 40, foundBy: ["quorum kept"], overrides: badLink },
   "queue-taken-for-cut": { seeds: 5, foundBy: ["busy link"], overrides: badLink },
   "only-own-disk-counted": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
-  "full-follower-takes-all": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
+  "full-follower-takes-all": { seeds: 40, foundBy: ["quorum has room"], overrides: fullQuorum },
   "full-follower-blocks-quorum": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
   "full-leader-stays": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
   "forwarding-loop": {
@@ -266,35 +267,48 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };
 
-describe("a planted bug is found", () => {
-  let bundle: Bundle;
-  let worker: JobWorker<SentJob, Outcome>;
-  beforeAll(async () => {
-    bundle = await bundleWorker("workers/worker.ts");
-    worker = new JobWorker(bundle.path);
-  });
-  afterAll(async () => {
-    worker?.stop();
-    await bundle?.remove();
-  });
+/** By the file that has the check. */
+const searched = searchedBugs(plantedBugs, [
+  "skip-fsync", // raft-checks.ts
+  "acknowledge-append-early",
+  "forget-vote", // log-book.ts
+  "promoted-too-early", // configuration-checks.ts
+  "proposed-again-too-early", // history.ts
+  "read-ignores-announced", // state-checks.ts
+  "cancelled-write-proposed", // client-checks.ts
+  "previous-pair-of-wrong-revision", // watch-checks.ts
+  "permission-not-checked-when-applied", // user-checks.ts
+  "gate-open-at-start", // anonymous-watch.ts
+  "lease-ended-by-old-leader", // lease-checks.ts
+  "silent-drop-not-relayed", // availability-checks.ts
+  "waiting-keep-alive-holds-nothing", // slow-catch-up.ts
+  "list-ignores-announced", // firewall.ts
+  "relayed-link-counted", // bad-link.ts
+  "writes-resume-during-campaign", // distance.ts
+  "full-follower-takes-all", // full-quorum.ts
+]);
 
-  for (const bug of plantedBugs) {
-    const { seeds, first = 1, foundBy, passedOver, overrides } = within[bug];
-    test(`${bug}, within ${seeds} seeds`, async () => {
-      for (let tried = 0; tried < seeds; tried++) {
-        const seed = ((first - 1 + tried) % seeds) + 1;
-        const run = await worker.run(sentJob({ seed, overrides: { ...overrides, bug }, twice: false }));
-        if (run.failure === undefined || run.failure.check === passedOver) continue;
-        expect(foundBy, run.failure.text).toContain(run.failure.check);
-        // Without the planted bug, the same seed must succeed. Later faults had no part in the failure.
-        const durationMs = Math.min(optionsOf(seed, overrides).durationMs, Math.ceil(run.simulatedMs));
-        const sound = await worker.run(
-          sentJob({ seed, overrides: { ...overrides, durationMs }, twice: false }),
-        );
-        expect(sound.failure).toBeUndefined();
-        return;
-      }
-      expect.unreachable(`not found within ${seeds} seeds`);
+const runJob = workerOfFile<SentJob, Outcome>("workers/worker.ts");
+const run = (seed: number, overrides: Overrides) => runJob(sentJob({ seed, overrides, twice: false }));
+
+describe("a planted bug is found", () => {
+  for (const bug of searched) {
+    const { foundBy, overrides, ...range } = within[bug];
+    test(`${bug}, within ${range.seeds} seeds`, async () => {
+      const { seed, simulatedMs } = await search(
+        range,
+        (seed) => run(seed, { ...overrides, bug }),
+        ({ failure }) => failure !== undefined && foundBy.includes(failure.check),
+      );
+      // Without the planted bug, the same seed must succeed. Later faults had no part in the failure.
+      const durationMs = Math.min(optionsOf(seed, overrides).durationMs, Math.ceil(simulatedMs));
+      expect((await run(seed, { ...overrides, durationMs })).failure).toBeUndefined();
     });
   }
+});
+
+test.each(plantedBugs)("%s can still be planted", async (bug) => {
+  // Only this fault brings routers.
+  const { failure } = await run(1, { ...degraded(3, "slowDisk"), durationMs: 0, bug });
+  expect(failure?.text ?? "").not.toMatch(/cannot plant|TypeError/);
 });

@@ -3,8 +3,12 @@
  * another one has too, or on a write that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
  */
 import { expect, test, vi } from "vitest";
+import { workerOfFile } from "../workers/worker-of-file.js";
 import { describeLibraryOptions, libraryOptionsOf } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
+import type { LibraryJob, LibraryOutcome } from "./worker.js";
+
+const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");
 
 /** Short, because they run on each change. */
 const durationMs = 10_000;
@@ -16,9 +20,9 @@ test.each([
   [4, "locks"],
   [5, "writes"],
 ] as const)("seed %i keeps the promises about %s", async (seed, subject) => {
-  const options = libraryOptionsOf(seed, { durationMs, subject });
-  const { violation, answered } = await simulateLibrary(options);
-  expect(violation?.message, describeLibraryOptions(options)).toBeUndefined();
+  const overrides = { durationMs, subject };
+  const { violation, answered } = await run({ seed, overrides, twice: false });
+  expect(violation, describeLibraryOptions(libraryOptionsOf(seed, overrides))).toBeUndefined();
   expect(answered).toBeGreaterThan(20);
 });
 

@@ -1,38 +1,57 @@
 /** The simulator must find each planted mistake of the client library within a given number of seeds. If not, it would miss real ones too. */
 import { expect, test } from "vitest";
+import { search, searchedBugs } from "../search.js";
+import { workerOfFile } from "../workers/worker-of-file.js";
 import type { Promised } from "./findings.js";
 import type { LibraryOptions } from "./options.js";
-import { type PlantedLibraryBug, plantedLibraryBugs } from "./planted-bugs.js";
-import { type LibrarySummary, runLibrarySeeds } from "./run-seeds.js";
+import { type PlantedLibraryBug, plant, plantedLibraryBugs } from "./planted-bugs.js";
+import type { LibraryJob, LibraryOutcome } from "./worker.js";
 
 interface Expectation {
   readonly subject: LibraryOptions["subject"];
   /** Few seeds choose these together, so naming them saves time. */
   readonly faults?: LibraryOptions["faults"];
+  /** One saves time. */
+  readonly members?: number;
   /** The promise that it breaks. */
   readonly foundBy: Promised;
 }
 
-const seeds = { from: 1, to: 100, limitMs: Number.POSITIVE_INFINITY };
 const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
-  "loop-too-slow": { subject: "copies", foundBy: "every change" },
+  "loop-too-slow": { subject: "copies", members: 1, foundBy: "every change" },
   "sampled-history": { subject: "copies", foundBy: "right copy" },
   "kept-lock": { subject: "locks", foundBy: "given up" },
   "adopted-key": { subject: "locks", faults: ["change", "failover", "cut"], foundBy: "one holder" },
   "unchecked-unlock": { subject: "locks", faults: ["change", "failover"], foundBy: "given up" },
   "forgotten-unlock": { subject: "locks", faults: ["change", "failover", "cut"], foundBy: "given up" },
-  "foreign-key-deleted": { subject: "locks", faults: [], foundBy: "lease" },
+  "foreign-key-deleted": { subject: "locks", members: 1, faults: [], foundBy: "lease" },
   "repeated-clean-up": { subject: "locks", foundBy: "small cost" },
-  "endless-clean-up": { subject: "locks", foundBy: "nothing left" },
+  "endless-clean-up": { subject: "locks", members: 1, foundBy: "nothing left" },
   "unproved-timeline": { subject: "copies", foundBy: "small cost" },
   "repeated-write": { subject: "writes", foundBy: "one write" },
-  "denied-write": { subject: "writes", foundBy: "true outcome" },
+  "denied-write": { subject: "writes", members: 1, foundBy: "true outcome" },
   "exact-clocks": { subject: "locks", faults: ["outage", "drift"], foundBy: "lease" },
 };
 
-test.each(plantedLibraryBugs)("%s is found within a hundred seeds", async (bug) => {
-  const { subject, faults, foundBy } = expected[bug];
-  const isFound = ({ violations }: LibrarySummary): boolean =>
-    [...violations.values()].some((text) => text.startsWith(`${foundBy}:`));
-  expect(isFound(await runLibrarySeeds(seeds, { bug, subject, faults }, isFound))).toBe(true);
+/** By the file that has the check. */
+const searched = searchedBugs(plantedLibraryBugs, [
+  "loop-too-slow", // copy-program.ts
+  "foreign-key-deleted", // lock-judge.ts
+  "endless-clean-up", // meter.ts
+  "denied-write", // set-programs.ts
+]);
+
+const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");
+
+test.each(searched)("%s is found within a hundred seeds", async (bug) => {
+  const { foundBy, ...overrides } = expected[bug];
+  await search(
+    { seeds: 100 },
+    (seed) => run({ seed, overrides: { ...overrides, bug }, twice: false }),
+    ({ violation }) => violation?.startsWith(`${foundBy}:`) === true,
+  );
+});
+
+test.each(plantedLibraryBugs)("%s can still be planted", (bug) => {
+  expect(() => plant(bug)()).not.toThrow();
 });

@@ -13,11 +13,16 @@ export interface LibraryJob {
 export interface LibraryOutcome {
   readonly seed: number;
   readonly violation: string | undefined;
+  readonly answered: number;
 }
 
 serveJobs(async ({ seed, overrides, twice }: LibraryJob): Promise<LibraryOutcome> => {
   const options = libraryOptionsOf(seed, overrides);
-  const { violation, traceHash } = await simulateLibrary(options);
+  const { violation, traceHash, answered } = await simulateLibrary(options);
   const isSame = !twice || (await simulateLibrary(options)).traceHash === traceHash;
-  return { seed, violation: isSame ? violation?.message : "determinism: two runs of this seed differ" };
+  return {
+    seed,
+    answered,
+    violation: isSame ? violation?.message : "determinism: two runs of this seed differ",
+  };
 });

@@ -144,7 +144,7 @@ export class Host implements Machine {
           );
       },
     });
-    return { process, programs: runtime.load(process, this, env) };
+    return { process, programs: runtime.load(process, this, env, this.world.options.bug) };
   }
 
   protected logged(line: string): void {

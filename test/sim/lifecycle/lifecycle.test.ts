@@ -1,7 +1,25 @@
 /** A failure means that a lost volume or a twin can end in lost data. `npm run sim -- --lifecycle` runs many more seeds. */
-import { expect, test } from "vitest";
-import { passing } from "./passing.js";
-import { twiceEvery } from "./run-seeds.js";
+import { beforeAll, expect, test } from "vitest";
+import { workerOfFile } from "../workers/worker-of-file.js";
+import { describeLifecycleOptions, type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
+import type { LifecycleResult } from "./simulate-lifecycle.js";
+import { bundleProduct } from "./system/product.js";
+import type { LifecycleJob } from "./worker.js";
+
+const run = workerOfFile<LifecycleJob, LifecycleResult>("lifecycle/worker.ts");
+let source: string;
+beforeAll(async () => {
+  source = await bundleProduct({});
+});
+
+/** Runs one seed, which must have no violation. Returns its trace. */
+async function passing(seed: number, overrides: LifecycleOverrides, { twice = false } = {}): Promise<string> {
+  const options = lifecycleOptionsOf(seed, overrides);
+  const { violation, acknowledged, lines } = await run({ options, source, twice });
+  expect(violation, describeLifecycleOptions(options)).toBeUndefined();
+  expect(acknowledged).toBeGreaterThan(10);
+  return lines.join("\n");
+}
 
 test("a cluster that has lost two volumes is recovered with the advice of why", async () => {
   const trace = await passing(5, { members: 3, setup: "plain", faults: ["wipeTwo"] });
@@ -9,15 +27,31 @@ test("a cluster that has lost two volumes is recovered with the advice of why", 
 });
 
 test("a restore beside a twin asks which backups to take, and its seed gives the same run again", async () => {
-  const trace = await passing(twiceEvery, {
-    members: 1,
-    setup: "directoryStandby",
-    faults: ["emptyTwin", "restore"],
-  });
+  const trace = await passing(
+    20,
+    {
+      members: 1,
+      setup: "directoryStandby",
+      faults: ["emptyTwin", "restore"],
+    },
+    { twice: true },
+  );
   expect(trace).toContain("snapshot restore /backups#");
 });
 
 test("a self-managed cluster has advice for a member that was restored alone, and for one with other flags", async () => {
   const trace = await passing(2, { auto: true, setup: "plain", faults: ["restoreOne", "otherFlag"] });
   expect(trace).toMatch(/\$ \w+ member repair/);
+});
+
+// If these fail, the loss of one volume leaves the cluster a member short, and its operator without advice.
+test("a member whose volume was rolled back names the command that repairs it", async () => {
+  const trace = await passing(1, { members: 3, setup: "plain", faults: ["rollBackOne"] });
+  expect(trace).toMatch(/fatal.*its volume was rolled back.*etcdctl member repair/);
+  expect(trace).not.toContain("opens the manual");
+});
+
+test("a self-managed cluster replaces a lost volume without a command, and its seed gives the same run again", async () => {
+  const trace = await passing(20, { auto: true, setup: "plain", faults: ["wipeOne"] }, { twice: true });
+  expect(trace).not.toContain(" $ ");
 });

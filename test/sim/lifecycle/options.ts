@@ -1,5 +1,6 @@
 /** What a seed chooses. */
 import { Dice } from "../../support/dice.js";
+import type { PlantedLifecycleBug } from "./planted-bugs.js";
 
 /** accidents.ts has what they do. */
 export const accidents = [
@@ -69,6 +70,7 @@ export interface SelfManagedOptions {
   readonly setup: (typeof setups)[number];
   /** In this order. */
   readonly faults: readonly (Accident | AutoAccident | Intervention)[];
+  readonly bug: PlantedLifecycleBug | undefined;
   readonly verbose: boolean;
 }
 
@@ -78,7 +80,7 @@ export type LifecycleOverrides = {
 
 export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): SelfManagedOptions {
   const dice = (name: string): Dice => Dice.of(seed, name);
-  const { auto = false, verbose = false } = overrides;
+  const { auto = false, bug, verbose = false } = overrides;
   const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
   const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
   const isPossible = (accident: Accident): boolean => {
@@ -97,13 +99,21 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
     throw new Error(
       `${impossible} cannot happen with ${auto ? "--auto " : ""}--members ${members} --setup ${setup}`,
     );
-  return { seed, auto, members, setup, faults, verbose };
+  return { seed, auto, members, setup, faults, bug, verbose };
 }
 
 export function hasBackups({ setup }: Pick<SelfManagedOptions, "setup">): boolean {
   return setup === "backups" || setup === "directoryStandby";
 }
 
-export function describeLifecycleOptions({ seed, auto, members, setup, faults }: SelfManagedOptions): string {
-  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}`;
+export function describeLifecycleOptions({
+  seed,
+  auto,
+  members,
+  setup,
+  faults,
+  bug,
+}: SelfManagedOptions): string {
+  const planted = bug === undefined ? "" : ` --bug ${bug}`;
+  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}${planted}`;
 }

@@ -1,12 +1,12 @@
 /** The simulator must find each planted way to lose data. If not, it would miss real ones too. */
-import { expect, test } from "vitest";
-import type { LifecycleOverrides } from "./options.js";
-import type { PlantedLifecycleBug } from "./planted-bugs.js";
-import { runLifecycleSeeds } from "./run-seeds.js";
+import { beforeAll, expect, test } from "vitest";
+import { search, searchedBugs } from "../search.js";
+import { workerOfFile } from "../workers/worker-of-file.js";
+import { type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
+import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
 import type { LifecycleResult } from "./simulate-lifecycle.js";
-
-/** One process, so that no seed runs after the one that finds the bug: with a planted bug, a run can take minutes. */
-const seeds = { from: 1, to: 50, limitMs: Number.POSITIVE_INFINITY, processes: 1 };
+import { bundleProduct } from "./system/product.js";
+import type { LifecycleJob } from "./worker.js";
 
 /** Naming the accidents saves time. */
 const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { readonly foundBy: string }>> = {
@@ -37,16 +37,32 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "kept-learner": { auto: true, setup: "plain", faults: ["wipeOne"], foundBy: "full size" },
 };
 
-test.each(Object.keys(expected) as PlantedLifecycleBug[])(
-  "%s is found by a seed that passes without it",
-  async (bug) => {
-    const { foundBy, ...overrides } = expected[bug];
-    const isFound = ({ violation }: LifecycleResult): boolean =>
-      violation?.startsWith(`${foundBy}:`) === true;
-    const found = (await runLifecycleSeeds(seeds, { ...overrides, bug }, isFound)).find(isFound);
-    expect(found).toBeDefined();
-    const { seed } = found!.options;
-    const [control] = await runLifecycleSeeds({ ...seeds, from: seed, to: seed }, overrides, () => true);
-    expect(control!.violation).toBeUndefined();
-  },
-);
+/** By the file that has the check. */
+const searched = searchedBugs(Object.keys(expected) as PlantedLifecycleBug[], [
+  "second-cluster", // accidents.ts
+  "prunes-any", // host.ts
+  "restores-any", // operator.ts
+  "standby-follows-any", // standby.ts
+  "ignored-backups", // auto/checks.ts
+  "ignored-twin", // auto/interventions.ts
+]);
+
+const runJob = workerOfFile<LifecycleJob, LifecycleResult>("lifecycle/worker.ts");
+const run = (seed: number, overrides: LifecycleOverrides) =>
+  runJob({ options: lifecycleOptionsOf(seed, overrides), source, twice: false });
+
+let source: string;
+// It has all bugs, so a short run also fails if one can no longer be planted.
+beforeAll(async () => {
+  source = await bundleProduct(plantedLifecycleBugs);
+});
+
+test.each(searched)("%s is found by a seed that passes without it", async (bug) => {
+  const { foundBy, ...overrides } = expected[bug];
+  const { options } = await search(
+    { seeds: 50 },
+    (seed) => run(seed, { ...overrides, bug }),
+    ({ violation }) => violation?.startsWith(`${foundBy}:`) === true,
+  );
+  expect((await run(options.seed, overrides)).violation).toBeUndefined();
+});

@@ -4,7 +4,7 @@ import type { Edit } from "./system/product.js";
 /** Makes `statement` the first one of a function or a private method. */
 function beginning(file: string, name: string, statement: string): Edit {
   const head = new RegExp(`(?:function|private|private async) ${name}\\(.*?\\{\\n`, "s");
-  return { file, from: head, to: `$&${statement};\n` };
+  return { file, from: head, to: (isPlanted) => `$&if (${isPlanted}) ${statement};\n` };
 }
 
 const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
@@ -67,7 +67,7 @@ export const plantedLifecycleBugs = {
   /** A copy runs as its member. */
   "ignored-twin": [
     beginning("core/identity/origin.ts", "isTwin", "return false"),
-    { file: "net/peer/peer-process.ts", from: /this\.id !== id/, to: "false" },
+    { file: "net/peer/peer-process.ts", from: /this\.id !== id/, to: (isPlanted) => `(!${isPlanted} && $&)` },
   ],
   /** `member replace` makes a quorum without an initial member. */
   "unchecked-replace": [beginning("core/self-managed/size.ts", "changeRefusal", "return undefined")],

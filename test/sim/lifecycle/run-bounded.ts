@@ -8,8 +8,8 @@ const sliceEvents = 25_000;
 const sliceUsMin = 1e6;
 const runUsMax = 3_600e6;
 
-/** `sliceMsMax` is real time, of which a slice needs about a second. Throws Violation. */
-export function runBounded(scheduler: Scheduler, isOver: () => boolean, sliceMsMax = 120_000): void {
+/** `sliceMsMax` is real time, of which a slice needs some seconds, and minutes on an overloaded host. Throws Violation. */
+export function runBounded(scheduler: Scheduler, isOver: () => boolean, sliceMsMax = 600_000): void {
   while (!isOver()) {
     const { count, nowUs } = scheduler;
     const run = () => scheduler.run(runUsMax, () => isOver() || scheduler.count >= count + sliceEvents);

@@ -1,21 +1,22 @@
 /** Runs seeds of the life cycle in worker processes. */
 import { forEachSeed, type SeedRange } from "../workers/each-seed.js";
 import { type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
-import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
+import { plantedLifecycleBugs } from "./planted-bugs.js";
 import type { LifecycleResult } from "./simulate-lifecycle.js";
 import { bundleProduct } from "./system/product.js";
 import type { LifecycleJob } from "./worker.js";
 
 /** One seed in this many runs twice. Both runs must have the same trace. */
-export const twiceEvery = 20;
+const twiceEvery = 20;
 
 /** No further seed starts once `isLast` has returned true. */
 export async function runLifecycleSeeds(
   range: SeedRange,
-  { bug, ...overrides }: LifecycleOverrides & { readonly bug?: PlantedLifecycleBug | undefined },
+  overrides: LifecycleOverrides,
   isLast: (result: LifecycleResult) => boolean,
 ): Promise<readonly LifecycleResult[]> {
-  const source = await bundleProduct(bug === undefined ? [] : plantedLifecycleBugs[bug]);
+  const { bug } = overrides;
+  const source = await bundleProduct(bug === undefined ? {} : { [bug]: plantedLifecycleBugs[bug] });
   const results: LifecycleResult[] = [];
   let isOver = false;
   await forEachSeed<LifecycleJob, LifecycleResult>(range, {

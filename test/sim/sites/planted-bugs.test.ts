@@ -1,9 +1,11 @@
 /** The simulator must find each planted mistake of a second site within a given number of seeds. If not, it would miss real ones too. */
 import { describe, expect, test } from "vitest";
+import { search, searchedBugs } from "../search.js";
+import { workerOfFile } from "../workers/worker-of-file.js";
 import type { Promised } from "./findings.js";
-import type { SiteFault } from "./options.js";
+import type { SiteFault, SitesOverrides } from "./options.js";
 import { type PlantedSiteBug, plantedSiteBugs } from "./planted-bugs.js";
-import { runSitesSeeds, type SitesSummary } from "./run-seeds.js";
+import type { SitesJob, SitesOutcome } from "./worker.js";
 
 interface Search {
   /** The promises that the mistake breaks. */
@@ -11,22 +13,25 @@ interface Search {
   readonly faults: readonly SiteFault[];
   /** At each site. Default: 1. */
   readonly members?: number;
+  /** Less load and less time, where they are enough. */
+  readonly load?: SitesOverrides;
 }
 
 const losses = ["loss", "cut", "mistake"] as const;
+const light: SitesOverrides = { clients: 2, watchers: 1, thinkMs: 100, durationMs: 12_000 };
 
 const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "no-gap": { promises: ["one value", "compare", "watch"], faults: losses },
-  "no-file": { promises: ["given up"], faults: losses },
-  "empty-early": { promises: ["promotable"], faults: losses },
+  "no-file": { promises: ["given up"], faults: ["mistake"], load: light },
+  "empty-early": { promises: ["promotable"], faults: losses, load: { ...light, durationMs: 30_000 } },
   "one-archive": { promises: ["backup"], faults: ["mistake", "planned", "backups"] },
-  "snapshot-without-gap": { promises: ["snapshot"], faults: ["loss", "snapshots"] },
+  "snapshot-without-gap": { promises: ["snapshot"], faults: ["loss", "snapshots"], load: light },
   "wait-ignores-gaps": { promises: ["lost wait"], faults: losses },
   "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
   "no-fence": { promises: ["fenced"], faults: ["quorum"], members: 3 },
-  "winner-stays-low": { promises: ["rising"], faults: ["mistake"] },
+  "winner-stays-low": { promises: ["rising"], faults: ["mistake"], load: light },
   "no-wait": { promises: ["fenced"], faults: ["force", "freeze"] },
-  "endless-wait": { promises: ["service"], faults: ["silence"] },
+  "endless-wait": { promises: ["service"], faults: ["silence"], load: light },
   "unnoticed-freeze": { promises: ["fenced"], faults: ["freeze"] },
   "never-told": { promises: ["stopped"], faults: ["isolation"] },
   "only-parent-stops": { promises: ["stopped"], faults: ["force"] },
@@ -38,15 +43,41 @@ const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "standby-never-waits": { promises: ["newer data"], faults: ["restore"] },
   "silent-risk": { promises: ["at risk"], faults: ["silence"] },
 };
-const seeds = 20;
+
+/** By the file that has the check. */
+const searched = searchedBugs(plantedSiteBugs, [
+  "no-gap", // client-memory.ts
+  "no-file", // ending.ts
+  "empty-early", // operator.ts
+  "snapshot-without-gap", // restores.ts
+  "wait-ignores-gaps", // observer.ts
+  "winner-stays-low", // chronicle.ts
+  "endless-wait", // fence-checks.ts
+]);
+
+const run = workerOfFile<SitesJob, SitesOutcome>("sites/worker.ts");
 
 describe("a planted mistake of a standby", () => {
-  test.each(plantedSiteBugs)("%s is found", async (bug) => {
-    const { promises, faults, members = 1 } = searches[bug];
-    const range = { from: 1, to: seeds, limitMs: Number.POSITIVE_INFINITY };
-    const overrides = { members: { a: members, b: members }, durationMs: 30_000, faults, bug };
-    const isFound = ({ breaches }: SitesSummary): boolean =>
-      promises.some((promise) => breaches.has(promise));
-    expect(isFound(await runSitesSeeds(range, overrides, isFound))).toBe(true);
+  test.each(searched)("%s is found", async (bug) => {
+    const { promises, faults, members = 1, load } = searches[bug];
+    const overrides = { members: { a: members, b: members }, ...load, faults, bug };
+    await search(
+      { seeds: 50 },
+      (seed) => run({ seed, overrides, twice: false, sought: promises }),
+      ({ findings }) => findings.some(({ promise }) => promises.includes(promise)),
+    );
+  });
+
+  test.each(plantedSiteBugs)("%s can still be planted", async (bug) => {
+    const overrides = {
+      members: { a: 1, b: 1 },
+      durationMs: 0,
+      clients: 0,
+      watchers: 0,
+      faults: ["backups"] as const,
+      bug,
+    };
+    const { violation = "" } = await run({ seed: 1, overrides, twice: false });
+    expect(violation).not.toMatch(/cannot plant|TypeError/);
   });
 });

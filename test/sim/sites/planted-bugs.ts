@@ -4,7 +4,9 @@ import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
 import { revisionKey } from "../../../src/core/member/replicated-state.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
+import { noBackups } from "../../../src/member/ports.js";
 import { writeStep } from "../../../src/replication/standby/steps.js";
+import { replaceMembers } from "../../support/planted/replace-method.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import { fenceBugs } from "./planted-fence-bugs.js";
 
@@ -70,8 +72,7 @@ function leaveNoGap({ running }: MemberProcess, applies = () => true): void {
 }
 
 function saveNoWrites({ running }: MemberProcess): void {
-  const stores = running!.stores as unknown as { saveOwnWrites: () => Promise<undefined> };
-  stores.saveOwnWrites = async () => undefined;
+  replaceMembers(running!.stores, { saveOwnWrites: async () => undefined });
 }
 
 const largeStoreUs = 60_000_000;
@@ -98,8 +99,9 @@ function emptyEarly({ running, sleep }: MemberProcess): void {
 }
 
 function keepOneArchive({ running }: MemberProcess): void {
+  if (running!.backups === noBackups) return;
   const identity = { timelines: [], branchPoint: "", dataIds: ["any"] };
-  Object.defineProperty(running!.backups, "identity", { value: identity });
+  replaceMembers(running!.backups, { identity });
 }
 
 function snapshotWithoutGap({ running }: MemberProcess): void {
@@ -125,11 +127,13 @@ function snapshotWithoutGap({ running }: MemberProcess): void {
 
 function hideGaps({ running }: MemberProcess): void {
   const { core, timelines } = running!;
-  Object.defineProperty(timelines, "history", {
-    get: () => ({
-      timelines: core.state.standby.timelines.map((timeline) => ({ ...timeline, firstRevision: 0n })),
-      revision: core.state.mvcc.revision,
-    }),
+  replaceMembers(timelines, {
+    get history() {
+      return {
+        timelines: core.state.standby.timelines.map((timeline) => ({ ...timeline, firstRevision: 0n })),
+        revision: core.state.mvcc.revision,
+      };
+    },
   });
 }
 

@@ -7,7 +7,7 @@ import { supervised } from "../supervised.js";
 import { Chronicle } from "./chronicle.js";
 import { Program, type ProgramDeps } from "./clients.js";
 import { SitesEnding } from "./ending.js";
-import { type Finding, Findings } from "./findings.js";
+import { type Finding, Findings, type Promised } from "./findings.js";
 import { LinkFaults } from "./link-faults.js";
 import { Observer } from "./observer.js";
 import { Operator } from "./operator.js";
@@ -35,18 +35,19 @@ export interface SitesResult {
 const endingUsMax = 180_000_000;
 const disasterUsMax = 300_000_000;
 
-export function simulateSites(options: SitesOptions): Promise<SitesResult> {
+/** The run ends as soon as one of the promises in `sought` is broken. */
+export function simulateSites(options: SitesOptions, sought: readonly Promised[] = []): Promise<SitesResult> {
   return outsidePromises(() => {
     const takeBack = plantShared(options.bug);
     try {
-      return runSites(options);
+      return runSites(options, sought);
     } finally {
       takeBack();
     }
   });
 }
 
-function runSites(options: SitesOptions): SitesResult {
+function runSites(options: SitesOptions, sought: readonly Promised[]): SitesResult {
   const world = new World({ a: clusterOptionsOf(options, "a"), b: clusterOptionsOf(options, "b") }, options);
   const { scheduler, trace, coverage } = world;
   const findings = new Findings(trace);
@@ -60,6 +61,7 @@ function runSites(options: SitesOptions): SitesResult {
   if (options.faults.includes("snapshots")) operator.onPromoted = (site) => void restores.checkSnapshot(site);
   const users = new UserAdministrator({ ...deps, operator });
   const trouble = new LinkFaults(world, options);
+  const isFound = (): boolean => sought.some((promise) => findings.has(promise));
   const act = (): void => {
     let operated: Promise<void> | undefined;
     scheduler.after(0, undefined, () => {
@@ -67,8 +69,9 @@ function runSites(options: SitesOptions): SitesResult {
       for (const actor of [...programs, ...watchers, ...observers, trouble, restores, users])
         void actor.run();
     });
-    world.until(() => false, options.durationMs * 1_000);
-    world.until(() => !operator.isBusy, disasterUsMax);
+    world.until(isFound, options.durationMs * 1_000);
+    world.until(() => !operator.isBusy || isFound(), disasterUsMax);
+    if (isFound()) return;
     if (operator.isBusy) world.violated(new Error("the operator did not come to an end"));
     if (world.isOver()) return;
     trace.event("all faults have ended");
@@ -86,7 +89,7 @@ function runSites(options: SitesOptions): SitesResult {
           hasEnded = true;
         });
     });
-    world.until(() => hasEnded, endingUsMax);
+    world.until(() => hasEnded || isFound(), endingUsMax);
     for (const actor of [...watchers, ...observers]) actor.stop();
   };
   supervised(options.seed, (error) => world.violated(error), act);

@@ -3,19 +3,31 @@
  * which a site is lost, or get wrong data without a word. `npm run sim -- --sites` repeats a single seed, or runs many more.
  */
 import { expect, test } from "vitest";
-import { describeSitesOptions, sitesOptionsOf } from "./options.js";
-import { simulateSites } from "./simulate-sites.js";
+import { runs } from "../../support/vitest/runs.js";
+import { workerOfFile } from "../workers/worker-of-file.js";
+import { describeSitesOptions, disasters, type SitesOverrides, sitesOptionsOf } from "./options.js";
+import type { SitesJob, SitesOutcome } from "./worker.js";
 
-/** Short, because they run on each change. */
-const overrides = { durationMs: 10_000 };
+const run = workerOfFile<SitesJob, SitesOutcome>("sites/worker.ts");
+
+async function passing(seed: number, overrides: SitesOverrides): Promise<SitesOutcome> {
+  const outcome = await run({ seed, overrides, twice: false });
+  const { violation, findings } = outcome;
+  expect({ violation, findings }, describeSitesOptions(sitesOptionsOf(seed, overrides))).toEqual({
+    violation: undefined,
+    findings: [],
+  });
+  return outcome;
+}
 
 test.each([1, 2, 3, 4])("seed %i keeps the promises of a second site", async (seed) => {
-  const options = sitesOptionsOf(seed, overrides);
-  const { violation, findings, answered } = await simulateSites(options);
-  const broken = [...findings.map((finding) => finding.violation), ...(violation ? [violation] : [])];
-  expect(
-    broken.map(({ message }) => message),
-    describeSitesOptions(options),
-  ).toEqual([]);
+  // Short, because they run on each change.
+  const { answered } = await passing(seed, { durationMs: 10_000 });
   expect(answered).toBeGreaterThan(20);
+});
+
+// Few seeds draw a given disaster, so each runs here by name. If this fails, two sites accept writes, or none does.
+test.each(disasters)("the fence keeps its promises after %s", async (disaster) => {
+  for (let seed = 1; seed <= runs(4); seed++)
+    await passing(seed, { durationMs: 8_000, clients: 2, faults: [disaster] });
 });

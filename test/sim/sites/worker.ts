@@ -9,6 +9,8 @@ export interface SitesJob {
   readonly overrides: SitesOverrides;
   /** Run the seed twice and compare the traces. */
   readonly twice: boolean;
+  /** The run ends as soon as one of these is broken. */
+  readonly sought?: readonly Promised[];
 }
 
 export interface SitesOutcome {
@@ -22,12 +24,12 @@ export interface SitesOutcome {
   readonly answered: number;
 }
 
-async function run({ seed, overrides, twice }: SitesJob): Promise<SitesOutcome> {
+async function run({ seed, overrides, twice, sought }: SitesJob): Promise<SitesOutcome> {
   const options = sitesOptionsOf(seed, overrides);
   const before = process.cpuUsage();
-  const { violation, findings, traceHash, simulatedMs, answered } = await simulateSites(options);
+  const { violation, findings, traceHash, simulatedMs, answered } = await simulateSites(options, sought);
   const { user, system } = process.cpuUsage(before);
-  const isSame = !twice || (await simulateSites(options)).traceHash === traceHash;
+  const isSame = !twice || (await simulateSites(options, sought)).traceHash === traceHash;
   return {
     seed,
     violation: isSame ? violation?.message : "determinism: two runs of this seed differ",

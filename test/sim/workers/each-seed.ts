@@ -20,15 +20,19 @@ export interface SeedJobs<Job, Outcome> {
   isOver(): boolean;
 }
 
+/** A seed takes a few seconds. */
+const briefSeedsMax = 10;
+
 export async function forEachSeed<Job extends object, Outcome>(
   { from, to, limitMs, processes = availableParallelism() }: SeedRange,
   jobs: SeedJobs<Job, Outcome>,
 ): Promise<void> {
+  const seeds = to - from + 1;
   const bundle = await bundleWorker(jobs.program);
   const startedMs = performance.now();
   let next = from;
   const work = async (): Promise<void> => {
-    const worker = new JobWorker<Job, Outcome>(bundle.path);
+    const worker = new JobWorker<Job, Outcome>(bundle.path, { isBrief: seeds <= briefSeedsMax });
     try {
       while (next <= to && performance.now() - startedMs <= limitMs && !jobs.isOver())
         jobs.done(await worker.run(jobs.jobOf(next++)));
@@ -37,7 +41,7 @@ export async function forEachSeed<Job extends object, Outcome>(
     }
   };
   try {
-    await Promise.all(Array.from({ length: processes }, work));
+    await Promise.all(Array.from({ length: Math.min(processes, seeds) }, work));
   } finally {
     await bundle.remove();
   }

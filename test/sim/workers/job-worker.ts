@@ -5,11 +5,14 @@ export class JobWorker<Job extends object, Outcome> {
   readonly #child: ChildProcess;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** `path`: of a bundle (bundle.ts). */
-  constructor(path: string) {
+  /**
+   * `path`: of a bundle (bundle.ts). `isBrief`: the worker gets less than a minute of work. V8's optimizing compiler would then
+   * cost more CPU time than it saves, because the work is spread over the whole product.
+   */
+  constructor(path: string, { isBrief }: { readonly isBrief: boolean }) {
     // More space for young objects makes collections rare. Most objects are garbage when the next event starts.
     this.#child = fork(path, {
-      execArgv: ["--max-semi-space-size=32"],
+      execArgv: ["--max-semi-space-size=32", ...(isBrief ? ["--no-opt"] : [])],
       stdio: ["ignore", "inherit", "inherit", "ipc"],
     });
   }
@@ -30,7 +33,7 @@ export class JobWorker<Job extends object, Outcome> {
         this.#child.off("exit", ended);
         resolve(outcome);
       });
-      this.#child.send(job);
+      this.#child.send(job, (error) => error && reject(error));
     });
   }
 

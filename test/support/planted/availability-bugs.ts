@@ -4,6 +4,7 @@ import { direct, type PeerRoute } from "../../../src/core/health/peer-route.js";
 import type { ReadTable } from "../../../src/core/member/reads.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import type { WaitingWrites } from "../../../src/member/requests/waiting-writes.js";
+import { replaceMembers } from "./replace-method.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedAvailabilityBugs = [
@@ -33,33 +34,33 @@ export const availabilitySabotages: Readonly<
 > = {
   /** A member applies only what its own log has durably, as etcd does. */
   "apply-waits-for-own-disk": {
-    core: ({ raft }) => void Object.assign(raft.state.log, { shares: { unsyncedBytesMax: 0 } }),
+    core: ({ raft }) => void replaceMembers(raft.state.log, { shares: { unsyncedBytesMax: 0 } }),
   },
 
   /** A write that has waited for a leader is proposed although its client has gone. */
   "cancelled-write-proposed": {
-    parts: ({ requests }) => void Object.assign(requests, { givenUp: () => [] }),
+    parts: ({ requests }) => void replaceMembers(requests, { givenUp: () => [] }),
   },
 
   /** A member admits puts as long as it has free space itself. */
   "only-own-disk-counted": {
-    parts: ({ space }) => void Object.assign(space, { commonRoom: () => Number.POSITIVE_INFINITY }),
+    parts: ({ space }) => void replaceMembers(space, { commonRoom: () => Number.POSITIVE_INFINITY }),
   },
 
   /** A follower takes entries without a look at its disk. */
-  "full-follower-takes-all": { parts: ({ intake }) => void Object.assign(intake, { fits: () => true }) },
+  "full-follower-takes-all": { parts: ({ intake }) => void replaceMembers(intake, { fits: () => true }) },
 
   /** A full follower ignores a put although nothing after it can be committed then. */
   "full-follower-blocks-quorum": {
-    parts: ({ intake }) => void Object.assign(intake, { isNeeded: () => false }),
+    parts: ({ intake }) => void replaceMembers(intake, { isNeeded: () => false }),
   },
 
   /** The only member with a full disk keeps its leadership. */
-  "full-leader-stays": { parts: ({ intake }) => void Object.assign(intake, { leaveFullDisk() {} }) },
+  "full-leader-stays": { parts: ({ intake }) => void replaceMembers(intake, { leaveFullDisk() {} }) },
 
   /** The checks of a change take a relayed link for a sound one. */
   "relayed-link-counted": {
-    decisions: (decisions) => void Object.assign(decisions, { async checkLinks() {} }),
+    decisions: (decisions) => void replaceMembers(decisions, { async checkLinks() {} }),
   },
 
   /** The first answer through a relay changes the route, however long it has queued itself. */
@@ -67,12 +68,14 @@ export const availabilitySabotages: Readonly<
     parts: ({ peers }) => {
       const links = peers as typeof peers & { route(peer: bigint): PeerRoute };
       const route = links.route.bind(links);
-      links.route = (peer) => Object.assign(route(peer), { distanceTicks: () => Number.POSITIVE_INFINITY });
+      links.route = (peer) => replaceMembers(route(peer), { distanceTicks: () => Number.POSITIVE_INFINITY });
     },
   },
 
   /** A member that cannot serve keeps its calls. */
-  "degradation-ignored": { routing: ({ policy }) => void Object.assign(policy, { routes: () => undefined }) },
+  "degradation-ignored": {
+    routing: ({ policy }) => void replaceMembers(policy, { routes: () => undefined }),
+  },
 
   /** Followers wait for the election timeout although their leader's port is closed. */
   "dead-leader-awaited": {
@@ -122,7 +125,7 @@ export const availabilitySabotages: Readonly<
     parts: ({ peers }) => {
       const links = peers as typeof peers & { route(peer: bigint): object };
       const route = links.route.bind(links);
-      links.route = (peer) => Object.assign(route(peer), { asked() {}, sent() {} });
+      links.route = (peer) => replaceMembers(route(peer), { asked() {}, sent() {} });
     },
   },
 
@@ -166,7 +169,7 @@ export const availabilitySabotages: Readonly<
   /** A forwarded write is sent again after its connection broke. */
   "forwarded-write-repeated": {
     routing: ({ rows }) => {
-      for (const row of rows) Object.assign(row, { effect: "read" });
+      for (const row of rows) replaceMembers(row, { effect: "read" });
     },
   },
 

@@ -8,6 +8,7 @@ import type { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import type { WaitingKeepAlives } from "../../../src/core/lease/waiting-keep-alives.js";
 import type { MemberCore } from "../../../src/core/member/core.js";
 import type { LeaderLeases } from "../../../src/core/member/leader-leases.js";
+import { replaceMembers } from "./replace-method.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedLeaseBugs = [
@@ -27,7 +28,6 @@ export const plantedLeaseBugs = [
 /** The members of LeaderLeases that planted bugs replace. Types catch a renamed public method, which would hide a bug. */
 interface LeaderLeasesInside extends Pick<LeaderLeases, "adopt" | "isSure" | "propose" | "renew"> {
   table: LeaseTable;
-  sureMs: number;
   holding: Map<unknown, unknown>;
   stepDown(): void;
 }
@@ -35,7 +35,6 @@ interface LeaderLeasesInside extends Pick<LeaderLeases, "adopt" | "isSure" | "pr
 interface CountdownsInside {
   extendMs: number;
   expired: { readonly lease: Lease }[];
-  takeOverMs(lease: Lease): number;
   toClear: Countdown[];
   keepAlives: WaitingKeepAlives;
 }
@@ -65,7 +64,9 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
     core: (core) =>
       eachLeaseTable(core, ({ countdowns }) => {
         const inside = countdownsInside(countdowns);
-        inside.takeOverMs = ({ ttlSeconds }) => ttlSeconds * 1_000 + inside.extendMs;
+        replaceMembers(inside, {
+          takeOverMs: ({ ttlSeconds }: Lease) => ttlSeconds * 1_000 + inside.extendMs,
+        });
       }),
   },
 
@@ -114,7 +115,7 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
   /** A leader answers keep-alives for longer after a confirmation than other members wait before they elect another one. */
   "keep-alive-after-old-confirmation": {
     core: (core) => {
-      leaderLeasesOf(core).sureMs = 5_000;
+      replaceMembers(core.leases, { sureMs: 5_000 });
     },
   },
 
@@ -156,9 +157,11 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
   /** Voters forget a leader that seems dead at once, while it may still renew leases on the strength of their last response. */
   "election-within-lease-window": {
     parts: ({ election }) => {
-      Object.defineProperty(election, "heartbeatAtMs", {
-        get: () => Number.NEGATIVE_INFINITY,
-        set: () => {},
+      replaceMembers(election, {
+        get heartbeatAtMs() {
+          return Number.NEGATIVE_INFINITY;
+        },
+        set heartbeatAtMs(_) {},
       });
     },
   },

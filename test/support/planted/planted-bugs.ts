@@ -22,6 +22,7 @@ import { availabilitySabotages, plantedAvailabilityBugs } from "./availability-b
 import { commitSabotages, plantedCommitBugs } from "./commit-bugs.js";
 import { leaseSabotages, plantedLeaseBugs } from "./lease-bugs.js";
 import { membershipSabotages, plantedMembershipBugs } from "./membership-bugs.js";
+import { replaceMembers } from "./replace-method.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedBugs = [
@@ -200,7 +201,9 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   "block-named-before-it-is-durable": {
     openedStore: (store) => {
       const { blockDisk } = contentOf(store).ordered;
-      blockDisk.append = async (writes) => blockDisk.write(writes);
+      replaceMembers(blockDisk, {
+        append: async (writes: readonly BlockAppend[]) => blockDisk.write(writes),
+      });
       return store;
     },
   },
@@ -277,7 +280,11 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   /** Every leader acts as if it were the only voter. */
   "decide-alone-among-others": {
     core: ({ raft }) =>
-      Object.defineProperty(raft.state.tracker, "isSingleton", { get: () => raft.state.role === "leader" }),
+      replaceMembers(raft.state.tracker, {
+        get isSingleton() {
+          return raft.state.role === "leader";
+        },
+      }),
   },
 
   /** A progress notification is sent while some watches of the stream are still catching up. */
@@ -294,8 +301,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
           stream.lagging = lagging;
           return isAnswered;
         };
-        inside<{ isUpToDate(watch: Watch): boolean }>(stream).isUpToDate = ({ state }) => state !== "ended";
-        return stream;
+        return replaceMembers(stream, { isUpToDate: ({ state }: Watch) => state !== "ended" });
       };
     },
   },
@@ -317,10 +323,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   /** When a snapshot replaces the store, live watches stay live and miss the changes in the snapshot. */
   "watch-not-told-of-snapshot": {
     hub: (hub) => {
-      const hubInside = inside<{ adopt(store: unknown): void; store: unknown }>(hub);
-      hubInside.adopt = (store) => {
-        hubInside.store = store;
-      };
+      replaceMembers(hub, { adopt: (store: MvccStore) => void replaceMembers(hub, { store }) });
     },
   },
 
@@ -349,16 +352,18 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   "compacted-watch-goes-on": {
     hub: (hub) => {
       const { behind } = inside<{ behind: CatchUpInside }>(hub);
-      behind.endCompacted = (store) => {
-        for (const watch of behind.watches) watch.next = store.watchableFrom(watch.next);
-      };
+      replaceMembers(behind, {
+        endCompacted(store: MvccStore) {
+          for (const watch of behind.watches) watch.next = store.watchableFrom(watch.next);
+        },
+      });
     },
   },
 
   /** The leader gives a learner its vote as soon as an operator asks for it. */
   "promoted-too-early": {
     decisions: (decisions) => {
-      inside<{ checkSynced(): void }>(decisions).checkSynced = () => {};
+      replaceMembers(decisions, { checkSynced() {} });
     },
   },
 
@@ -372,9 +377,16 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   /** A leader does not wait for the end of a change of the members before it makes the next. */
   "two-changes-at-once": {
     core: (core) =>
-      Object.defineProperty(core.raft.state.leadership, "pendingConfIndex", { get: () => 0, set: () => {} }),
+      replaceMembers(core.raft.state.leadership, {
+        get pendingConfIndex() {
+          return 0;
+        },
+        set pendingConfIndex(_) {},
+      }),
     decisions: (decisions) =>
-      Object.defineProperty(decisions, "decided", { get: () => Promise.resolve(), set: () => {} }),
+      replaceMembers(inside<{ decisions: object }>(decisions).decisions, {
+        run: (act: () => unknown) => act(),
+      }),
   },
 
   /** The store of one member has other values on disk than in its cache, with valid checksums. */
@@ -444,13 +456,11 @@ interface CatchUpInside {
   readonly watches: ReadonlySet<Watch>;
   readonly host: { promote(watch: Watch): void };
   step(source: { readonly store: { readonly revision: number } }): void;
-  endCompacted(store: MvccStore): void;
 }
 
 interface ContentInside {
   readonly ordered: {
     readonly blockDisk: {
-      append(writes: readonly BlockAppend[]): Promise<void>;
       write(writes: readonly BlockAppend[]): void;
       remove(file: number): Promise<void>;
     };

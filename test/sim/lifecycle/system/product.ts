@@ -6,15 +6,17 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 
-/** Replaces the first match of `from` in a file below src/. */
+/** Replaces the first match of `from` in a file below src/. `to` gets a condition that is true in a run with this bug. */
 export interface Edit {
   readonly file: string;
   readonly from: RegExp;
-  readonly to: string;
+  readonly to: (isPlanted: string) => string;
 }
 
-/** Returns a CommonJS module. Rejects if an edit no longer matches. */
-export async function bundleProduct(edits: readonly Edit[]): Promise<string> {
+type EditsByBug = Readonly<Record<string, readonly Edit[]>>;
+
+/** Returns a CommonJS module, whose global `plantedBug` turns on one of `bugs`. Rejects if an edit no longer matches. */
+export async function bundleProduct(bugs: EditsByBug): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [join(import.meta.dirname, "entry.ts")],
     bundle: true,
@@ -27,18 +29,19 @@ export async function bundleProduct(edits: readonly Edit[]): Promise<string> {
     external: ["level"],
     define: { "import.meta.filename": '"/quorate.js"' },
     logLevel: "error",
-    plugins: [editing(edits)],
+    plugins: [editing(bugs)],
   });
   return outputFiles[0]!.text;
 }
 
-function editing(edits: readonly Edit[]): Plugin {
+function editing(bugs: EditsByBug): Plugin {
   const edited = new Map<string, string>();
-  for (const { file, from, to } of edits) {
+  const edits = Object.entries(bugs).flatMap(([bug, edits]) => edits.map((edit) => ({ ...edit, bug })));
+  for (const { bug, file, from, to } of edits) {
     const path = join(import.meta.dirname, "../../../../src", file);
     const text = edited.get(path) ?? readFileSync(path, "utf8");
-    edited.set(path, text.replace(from, to));
-    if (edited.get(path) === text) throw new Error(`cannot plant the bug: src/${file} no longer has ${from}`);
+    edited.set(path, text.replace(from, to(`(plantedBug === "${bug}")`)));
+    if (edited.get(path) === text) throw new Error(`cannot plant ${bug}: src/${file} no longer has ${from}`);
   }
   return {
     name: "planted bug",

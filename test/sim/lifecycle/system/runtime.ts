@@ -36,7 +36,12 @@ export class Runtime {
   /** `source` comes from product.ts. */
   constructor(private readonly source: string) {}
 
-  load(process: Process, machine: Machine, env: Readonly<Record<string, string>>): Programs {
+  load(
+    process: Process,
+    machine: Machine,
+    env: Readonly<Record<string, string>>,
+    plantedBug: string | undefined,
+  ): Programs {
     const globals = globalsOf(process, env);
     const files = new FileCalls(machine.root, process, globals.Date.now);
     const modules: Readonly<Record<string, object>> = {
@@ -50,6 +55,7 @@ export class Runtime {
     };
     const scope = {
       ...globals,
+      plantedBug,
       globalThis: Object.setPrototypeOf({ ...globals }, globalThis),
       require: (name: string) => strict(name, modules[name.replace("node:", "")] ?? {}, process),
       module: { exports: {} as typeof entry },
