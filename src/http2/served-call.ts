@@ -53,7 +53,7 @@ export abstract class ServedCall {
   protected armDeadline(graceMs: number = http2Limits.deadlineGraceMs): void {
     const { timeoutMs } = this;
     if (timeoutMs === undefined || this.over) return;
-    this.timer = setTimeout(() => this.abort(deadlineExceeded()), Math.ceil(timeoutMs) + graceMs);
+    this.timer = setTimeout(() => this.abort(deadlineExceeded), Math.ceil(timeoutMs) + graceMs);
   }
 
   protected end(code: StatusCode): void {

@@ -108,6 +108,9 @@ export function storeError(code: PlainErrorCode): StoreError {
 /** One for all refusals: a new error would record its stack, which costs more than a put. */
 export const tooManyRequests = storeError("RequestTooManyRequests");
 
+/** The same for the calls that a client has left behind. */
+export const canceled = storeError("Canceled");
+
 /** NoSpace, with the reason after etcd's text. */
 export function noSpaceError(reason: string): StoreError {
   const [status, text] = failures.NoSpace;

@@ -88,10 +88,8 @@ export function isOverdue(timeoutMs: number | undefined): boolean {
   return timeoutMs !== undefined && timeoutMs < timeoutMsMin;
 }
 
-/** The end of a call whose client waits no longer. */
-export function deadlineExceeded(): RpcStatus {
-  return new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded");
-}
+/** The end of a call whose client waits no longer. One for all, because a new error would record its stack. */
+export const deadlineExceeded = new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
 /**
  * The `grpc-timeout` value for a number of milliseconds: in milliseconds, or in seconds if that takes more than eight

@@ -163,10 +163,11 @@ export class SingleRequestCall<Request, Response>
     try {
       const response = method.handle(this.decode(message, "grpc: error unmarshalling request"), this);
       if (response instanceof Later || response instanceof Promise) {
-        this.armDeadline();
         this.handlerBytes = http2Limits.streamBytes + message.length;
         if (response instanceof Later) response.settle(this);
         else this.await(response);
+        // A call that was refused on arrival has ended by now, and gets no timer.
+        this.armDeadline();
       } else {
         this.answer(response);
       }

@@ -152,5 +152,5 @@ function refuse(head: RequestHead): Buffer | undefined {
       ]);
     }
   }
-  return isOverdue(head.timeoutMs) ? trailersOnly(deadlineExceeded()) : undefined;
+  return isOverdue(head.timeoutMs) ? trailersOnly(deadlineExceeded) : undefined;
 }

@@ -4,6 +4,10 @@ import { type StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { PartContext } from "../context.js";
 
+/** Thousands of calls can time out in one tick, and each new error would record its stack. */
+const timeout = storeError("Timeout");
+const leaderLostTimeout = storeError("TimeoutDueToLeaderFail");
+
 type LeaderTest = (leader: MemberId) => boolean;
 
 interface Waiter {
@@ -97,6 +101,6 @@ export class LeaderWatch {
     // A leader may be gone for two election timeouts before the next one is elected.
     const lostMs = this.electedMs - 2 * this.options.electionMs;
     const leaderWasLost = startedMs > lostMs && startedMs < this.electedMs;
-    return storeError(leaderWasLost ? "TimeoutDueToLeaderFail" : "Timeout");
+    return leaderWasLost ? leaderLostTimeout : timeout;
   }
 }

@@ -2,7 +2,7 @@
  * Linearizable reads, from their arrival until they may be answered. One round of the quorum confirms any number of them, but their answers
  * take time. So they are admitted after the confirmation, for a part of each turn, and each costs its client the time that it took.
  */
-import { storeError } from "../../base/etcd/errors.js";
+import { canceled } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity } from "../../core/admission/queue.js";
@@ -14,9 +14,6 @@ import type { Settings } from "../settings.js";
 import type { OverloadReport } from "./overload-report.js";
 import { Read } from "./proposal.js";
 import { WaitTable } from "./waiters.js";
-
-/** One for all: a client can leave thousands of reads behind. */
-const canceled = storeError("Canceled");
 
 export class WaitingReads implements Capacity<Read> {
   readonly takesMs = 0;

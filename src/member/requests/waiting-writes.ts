@@ -7,10 +7,10 @@
  */
 import type { RequestId, Term } from "../../base/brand.js";
 import {
+  canceled,
   noSpaceError,
   notBegunError,
   StoreError,
-  storeError,
   tooManyRequests,
 } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
@@ -262,7 +262,7 @@ export class WaitingWrites {
 
   private refusalError(reason: RefusedRequest["reason"], { caller, startedMs }: Proposal): Error {
     if (reason === "tooManyRequests") return tooManyRequests;
-    return isCancelled(caller) ? storeError("Canceled") : this.deps.leaders.timeoutError(startedMs);
+    return isCancelled(caller) ? canceled : this.deps.leaders.timeoutError(startedMs);
   }
 
   private reject(proposal: Proposal, error: Error): void {

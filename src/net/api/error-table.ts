@@ -1,10 +1,11 @@
 /** What clients see of a failure. */
 
-import { failures, type PlainErrorCode, StoreError, tooManyRequests } from "../../base/etcd/errors.js";
+import { failures, type PlainErrorCode, StoreError } from "../../base/etcd/errors.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../http2/rpc.js";
 
-const overloadStatus = new RpcStatus(StatusCode[tooManyRequests.shown[0]], tooManyRequests.shown[1]);
+/** The status of each of etcd's failures is made once: an overloaded member sends thousands, and each new one would record its stack. */
+const statuses = new Map<string, RpcStatus>();
 
 /** Returns etcd's text for a failure. */
 export function errorText(code: PlainErrorCode): string {
@@ -34,13 +35,15 @@ export async function asUnknown<Answer>(handle: () => Promise<Answer>): Promise<
  */
 export function toRpcStatus(error: unknown, onUnexpected: (error: unknown) => void): RpcStatus {
   if (error instanceof RpcStatus) return error;
-  if (error === tooManyRequests) return overloadStatus;
-  if (error instanceof StoreError) {
-    const [status, text] = error.shown;
-    const Status = "hadNoEffect" in error.detail ? RefusedStatus : RpcStatus;
-    return new Status(StatusCode[status], text);
-  }
+  if (error instanceof StoreError) return statusOf(error);
   if (error instanceof ProtoError) return new RpcStatus(StatusCode.Internal, `grpc: ${error.message}`);
   onUnexpected(error);
   return new RpcStatus(StatusCode.Unknown, "etcdserver: internal error");
+}
+
+function statusOf({ detail, shown: [status, text] }: StoreError): RpcStatus {
+  if ("hadNoEffect" in detail) return new RefusedStatus(StatusCode[status], text);
+  if (detail.code === "Other") return new RpcStatus(StatusCode[status], text);
+  if (!statuses.has(detail.code)) statuses.set(detail.code, new RpcStatus(StatusCode[status], text));
+  return statuses.get(detail.code)!;
 }

@@ -31,3 +31,8 @@ test("200,000 keep-alives that wait for a leader do not stop the member when it 
   expect(reached).toBe(400_000);
   expect(performance.now() - startedMs).toBeLessThan(5_000);
 });
+
+test("calls that time out share their error, because thousands can do so in one tick", () => {
+  const leaders = new LeaderWatch({ electionMs: 1_000, startedMs: 0 });
+  expect(leaders.timeoutError(5_000)).toBe(leaders.timeoutError(6_000));
+});

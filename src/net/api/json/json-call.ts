@@ -88,7 +88,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     const text = this.request.headers["grpc-timeout"];
     if (text !== undefined && parseTimeoutMs(String(text)) === undefined)
       throw new RpcStatus(StatusCode.InvalidArgument, `invalid grpc-timeout: ${text}`);
-    if (isOverdue(this.timeoutMs)) throw deadlineExceeded();
+    if (isOverdue(this.timeoutMs)) throw deadlineExceeded;
     this.armDeadline(0);
   }
 
