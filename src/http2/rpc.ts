@@ -31,11 +31,6 @@ export class RefusedStatus extends RpcStatus {}
 /** clientv3 repeats a unary call at its next endpoint after this status, also a write, because it says that the call was never sent. */
 export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no connection available");
 
-/** True for etcd's clientv3, and so for etcdctl and Kubernetes. No other client sends this. */
-export function isGoClient(call: Pick<CallContext, "metadata">): boolean {
-  return call.metadata("client-api-version") !== undefined;
-}
-
 export interface CallContext {
   /** First value of a metadata key (lower case), ASCII. */
   metadata(key: string): string | undefined;

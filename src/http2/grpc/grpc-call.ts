@@ -6,6 +6,7 @@
 import { AssertionError } from "../../base/assert.js";
 import { waitOver } from "../../base/async/next-turn.js";
 import { copyBytes, emptyBytes, partsBytes } from "../../base/bytes.js";
+import { clientHas } from "../../base/etcd/known-clients.js";
 import { LongMessage } from "../../base/protobuf/long-message.js";
 import { processLoop } from "../../loop/process-loop.js";
 import type { MemoryAccount } from "../../memory/budget.js";
@@ -18,7 +19,6 @@ import { encodeHeaders } from "../hpack/hpack-encoder.js";
 import type { HeaderField } from "../hpack/hpack-table.js";
 import {
   type CallContext,
-  isGoClient,
   type MethodCodec,
   noConnection,
   RefusedStatus,
@@ -144,7 +144,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   /** Each kind of client gets a status after which it tries again. */
   protected memoryRefusal(): Error {
     const refusal = this.account.refusal();
-    return isGoClient(this) ? noConnection : refusal;
+    return clientHas(this, "retriesBlindly") ? noConnection : refusal;
   }
 
   sendAway({ ageMsMin, awayMs }: Parameters<CallContext["sendAway"]>[0]): void {

@@ -8,10 +8,12 @@
  * A proxy takes a reset for a broken server, so only two calls of clientv3 get one, which gRPC repeats once at its next endpoint. One has a
  * stream of responses, which clientv3 never repeats. The other keeps coming back: if it does so at once, it is no loop of equal calls.
  */
+
 import type { StoreError } from "../../base/etcd/errors.js";
+import { clientHas } from "../../base/etcd/known-clients.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
+import { RpcStatus, StatusCode } from "../../http2/rpc.js";
+import { noConnection, refused } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
 import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
@@ -26,7 +28,7 @@ export class Refusals {
   /** The error for a call that has had no effect. */
   ofNewCall(refusal: StoreError, routed: RoutedCall): Error {
     const { method, call } = routed;
-    if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
+    if (!clientHas(call, "retriesBlindly") || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
     const attempts = this.retries.note(routed);
     const isStream = method.kind === "serverStream";
     const { wasReset } = attempts;
@@ -43,8 +45,8 @@ export class Refusals {
   /** The error that ends a stream, or a call that waits for a lock. */
   ofOpenCall(refusal: StoreError, { method, call }: RoutedCall): Error {
     if (method.kind !== "bidi" && call.way === "grpc") {
-      if (isGoClient(call)) return noConnection;
-      if (readsText(call)) return refusal;
+      if (clientHas(call, "retriesBlindly")) return noConnection;
+      if (clientHas(call, "readsRefusals")) return refusal;
     }
     return unavailable(refusal);
   }
@@ -61,9 +63,4 @@ export class Refusals {
 /** Patroni and npm's etcd3 try another endpoint after this code alone, and all clients open a stream again. */
 function unavailable(refusal: StoreError): RpcStatus {
   return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
-}
-
-/** True for quorate/client, which finds the primary by the text. All libraries of gRPC send a user agent. */
-function readsText(call: CallContext): boolean {
-  return wantsRedirects(call) || call.metadata("user-agent") === undefined;
 }

@@ -6,6 +6,7 @@
  */
 
 import { StoreError, storeError } from "../../base/etcd/errors.js";
+import { clientHas } from "../../base/etcd/known-clients.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeRangeRequest } from "../../core/mvcc/codec.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -13,10 +14,10 @@ import { WritesElsewhereError } from "../../core/replication/errors.js";
 import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { wantsLeader } from "../../net/api/leader-loss.js";
-import { isGoClient, isLogin, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
+import { isLogin, noConnection } from "../../net/api/routing/clients.js";
 import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import type { Need } from "../../net/api/routing/needs.js";
-import type { RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
+import type { FailedForward, RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
 import { isUntraceable } from "../../net/api/routing/retries.js";
 import { Waits } from "../../net/api/routing/waits.js";
 import { standbyLimits } from "./limits.js";
@@ -119,23 +120,27 @@ export class StandbyPolicy implements RoutingPolicy {
     if (isPartial || !follows || this.hasLostLeader(routed)) blocks.push("updates");
     if (!blocks.includes(routed.need)) return undefined;
     const { call, need } = routed;
-    const isGoLogin = isLogin(routed) && isGoClient(call);
+    const isRetriedLogin = isLogin(routed) && clientHas(call, "retriesBlindly");
     // Nothing would show that its client has no other endpoint, so it could be redirected for ever.
-    const isStuck = isGoLogin && isUntraceable(call);
+    const isStuck = isRetriedLogin && isUntraceable(call);
     const mayForward =
       isStuck || (this.forwarding?.isOn && !this.wouldGainRights(call) && !isHealthCheck(routed));
     const forward = mayForward === true && this.forwarder?.isReachable() === true;
-    return { serve: need === "preferPrimary", forward, redirect: isGoLogin && this.primary().length > 0 };
+    return {
+      serve: need === "preferPrimary",
+      forward,
+      redirect: isRetriedLogin && this.primary().length > 0,
+    };
   }
 
-  async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {
+  async redirect(routed: RoutedCall, failed?: FailedForward): Promise<"serve" | "again"> {
     const { call, need } = routed;
     if (need === "preferPrimary") {
       if (this.refusals.insistsOnLogin(routed)) return "serve";
       throw noConnection;
     }
     if (isHealthCheck(routed)) return this.answerHealthCheck(call);
-    const error = this.errorFor(routed, "ofNewCall", objection);
+    const error = this.errorFor(routed, "ofNewCall", failed?.objection);
     const holdMs = this.holdMs(routed);
     if (holdMs > 0) {
       const { changes } = this;
@@ -221,11 +226,11 @@ export class StandbyPolicy implements RoutingPolicy {
     const { call, method, need } = routed;
     if (isPartial && need !== "primary") return notReady(others);
     const { sendAwayMsMin, keepAwayMs } = standbyLimits;
-    const isGoStream = isGoClient(call) && method.kind === "bidi";
+    const mayReturn = clientHas(call, "rotatesEndpoints") && method.kind === "bidi";
     const closedForMs = this.clock.monotonicMs() - (this.closedMs ?? Number.NEGATIVE_INFINITY);
     call.sendAway({
-      ageMsMin: Math.min(closedForMs, isGoStream ? keepAwayMs : sendAwayMsMin),
-      awayMs: isGoStream ? keepAwayMs : 0,
+      ageMsMin: Math.min(closedForMs, mayReturn ? keepAwayMs : sendAwayMsMin),
+      awayMs: mayReturn ? keepAwayMs : 0,
     });
     const refusal = this.refusal!;
     const reason = this.forwarding?.isOn && this.wouldGainRights(call) ? notForwardedText : objection;
@@ -234,14 +239,14 @@ export class StandbyPolicy implements RoutingPolicy {
 
   /** How long a call waits before it is refused. It is served if this cluster accepts writes again meanwhile. */
   private holdMs({ call, method }: RoutedCall): number {
-    if (method.kind !== "unary" || wantsRedirects(call) || wantsLeader(call)) return 0;
+    if (method.kind !== "unary" || clientHas(call, "hasOtherEndpoint") || wantsLeader(call)) return 0;
     const { member, roles } = this.site!;
     const { timeoutMs = Number.POSITIVE_INFINITY } = call;
     // A fence ends by itself once there is a leader, for which the call would wait anyway. clientv3 waits by repeating it.
     if (roles.awaited !== undefined && roles.role.kind !== "joining")
-      return isGoClient(call) ? standbyLimits.fencedAttemptMs : standbyLimits.fencedHoldMs;
-    const isEtcd3 = call.metadata("user-agent")?.includes("grpc-node-js") === true;
-    if (!isEtcd3 || !member.access.standby.isDemoted || this.closedMs === undefined) return 0;
+      return clientHas(call, "retriesBlindly") ? standbyLimits.fencedAttemptMs : standbyLimits.fencedHoldMs;
+    const wouldAvoidPrimary = clientHas(call, "hasCircuitBreaker") && member.access.standby.isDemoted;
+    if (!wouldAvoidPrimary || this.closedMs === undefined) return 0;
     return Math.min(this.closedMs + standbyLimits.breakerMs - this.clock.monotonicMs(), timeoutMs / 2);
   }
 
@@ -257,7 +262,8 @@ export class StandbyPolicy implements RoutingPolicy {
 
 /** True for the read by which `etcdctl endpoint health` asks whether a member takes part in its own cluster. */
 function isHealthCheck({ method, call, need, request }: RoutedCall): boolean {
-  if (method.path !== "/etcdserverpb.KV/Range" || need !== "primary" || !isGoClient(call)) return false;
+  if (method.path !== "/etcdserverpb.KV/Range" || need !== "primary" || !clientHas(call, "readsHealthKey"))
+    return false;
   const { key, rangeEnd } = decodeRangeRequest(request);
   return rangeEnd.length === 0 && key.length === 6 && String.fromCharCode(...key) === "health";
 }

@@ -1,4 +1,5 @@
 /** The ports of a process that is no member yet. It is alive and not ready, and tells each caller why. */
+import { clientHas } from "../../base/etcd/known-clients.js";
 import { waitingStatus } from "../../base/etcd/waiting-status.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
@@ -10,7 +11,7 @@ import type { StartLoop } from "../../member/start/start-loop.js";
 import { withAccessControl } from "../../net/api/http/access-control.js";
 import { waitingMetrics } from "../../net/api/http/metrics.js";
 import { refuse } from "../../net/api/json/json-call.js";
-import { noConnection, repeatsUnaryCalls } from "../../net/api/routing/clients.js";
+import { noConnection } from "../../net/api/routing/clients.js";
 import { waitingMethods } from "../../net/peer/waiting.js";
 import { connectionOptions } from "../compose-services.js";
 import { errorMapper } from "../error-mapper.js";
@@ -32,7 +33,7 @@ export async function openWaitingPorts(
 ): Promise<void> {
   const refusal = (call: CallContext): RpcStatus => {
     call.sendAway({ ageMsMin: reconnectMs, awayMs: 0 });
-    if (repeatsUnaryCalls(call)) return noConnection;
+    if (clientHas(call, "repeatsCalls")) return noConnection;
     const { message, details } = waitingStatus(loop.waiting);
     return new RpcStatus(StatusCode.Unavailable, message, details);
   };

@@ -13,9 +13,10 @@
 
 import type { Later } from "../../../base/async/later.js";
 import { noSpaceError, StoreError, storeError } from "../../../base/etcd/errors.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
 import type { Caller } from "../../../core/auth/caller.js";
-import { type CallContext, isGoClient, noConnection } from "../../../http2/rpc.js";
+import { type CallContext, noConnection } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import { raiseAlarm } from "../../../member/upkeep/alarm-request.js";
 import { passingShortage } from "../../../memory/data-limit.js";
@@ -71,7 +72,8 @@ export function refuseWithoutMemory(
 }
 
 export function shortageError(shortage: string, call: CallContext | undefined): Error {
-  if (shortage === passingShortage && call !== undefined && isGoClient(call)) return noConnection;
+  if (shortage === passingShortage && call !== undefined && clientHas(call, "retriesBlindly"))
+    return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
   return noSpaceError(shortage);

@@ -9,7 +9,7 @@ import { pause } from "../../../member/pause.js";
 import { refused, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
 import { isLongLived } from "./needs.js";
-import { decide, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
+import { decide, type FailedForward, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
 import { isUnavailable, onlyResponse, type RelayedCall } from "./relay.js";
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
@@ -45,9 +45,7 @@ type End = (error: unknown) => void;
 export class CallRouter {
   /** Policies that have chosen to serve the call after all. */
   private passed: readonly RoutingPolicy[] = [];
-  private mayForward = true;
-  /** Why the target has handed the call back. */
-  private objection: string | undefined;
+  private failed: FailedForward | undefined;
   private startedMs = 0;
 
   constructor(
@@ -61,7 +59,7 @@ export class CallRouter {
       const routes =
         policy.isActive && !this.passed.includes(policy) ? policy.routes(this.routed) : undefined;
       if (routes === undefined) continue;
-      const route = decide(this.mayForward ? routes : { ...routes, forward: false }, this.routed);
+      const route = decide(this.failed ? { ...routes, forward: false } : routes, this.routed);
       if (route !== "serve") return { route, policy, canServe: routes.serve };
     }
     return undefined;
@@ -82,10 +80,10 @@ export class CallRouter {
     this.startedMs = performance.now();
     for (let lateRefusals = 0; ; ) {
       if (this.routed.call.cancelled) throw cancelledStatus();
-      const plan = this.plan();
+      let plan = this.plan();
       if (plan?.route === "redirect") {
-        await this.redirect(plan);
-        continue;
+        if ((await this.redirect(plan)) !== "forward") continue;
+        plan = { ...plan, route: "forward" };
       }
       try {
         return await (plan === undefined ? handlers.serve() : this.forward(plan, handlers));
@@ -189,12 +187,13 @@ export class CallRouter {
     }
   }
 
-  private async redirect(plan: Plan): Promise<void> {
+  private async redirect(plan: Plan): ReturnType<RoutingPolicy["redirect"]> {
     this.count(plan);
     // The forwarding member knows the client, and may know another target.
     if (this.routed.isForwarded) throw refused("etcdserver: this member cannot serve a forwarded call");
-    if ((await plan.policy.redirect(this.routed, this.objection)) === "serve")
-      this.passed = [...this.passed, plan.policy];
+    const next = await plan.policy.redirect(this.routed, this.failed);
+    if (next === "serve") this.passed = [...this.passed, plan.policy];
+    return next;
   }
 
   private async forward<Result>(plan: Plan, handlers: Handlers<Result>): Promise<Result> {
@@ -208,13 +207,13 @@ export class CallRouter {
   /** Throws `error` if the call may have had an effect. Otherwise prepares the next decision. */
   private async afterFailedForward(error: unknown, plan: Plan, handlers: Handlers<unknown>): Promise<void> {
     const forwarder = plan.policy.forwarder!;
-    if (isUnvouched(error)) this.objection = error.message.replace("etcdserver: ", "");
-    else if (!(await forwarder.lacksToken(error, this.routed.call))) {
+    const objection = isUnvouched(error) ? error.message.replace("etcdserver: ", "") : undefined;
+    if (objection === undefined && !(await forwarder.lacksToken(error, this.routed.call))) {
       if (!this.maySendAgain(error, handlers)) throw error;
       const pauseMs = plan.canServe ? undefined : forwarder.retryPauseMs();
       if (pauseMs !== undefined) return pause(this.deps.clock, pauseMs);
     }
-    this.mayForward = false;
+    this.failed = { objection };
   }
 
   /** A write that was lost with its connection may have been applied. */

@@ -1,33 +1,16 @@
 /** Which calls may be redirected, and the status that does it. */
-import { StoreError } from "../../../base/etcd/errors.js";
-import {
-  type CallContext,
-  isGoClient,
-  noConnection,
-  RefusedStatus,
-  type RpcMethod,
-  RpcStatus,
-  StatusCode,
-} from "../../../http2/rpc.js";
-import type { CallRow } from "../call-row.js";
-import { wantsLeader } from "../leader-loss.js";
 
-type Sender = Pick<CallContext, "metadata">;
+import { StoreError } from "../../../base/etcd/errors.js";
+import { type ClientCall, clientHas } from "../../../base/etcd/known-clients.js";
+import { noConnection, RefusedStatus, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import type { CallRow } from "../call-row.js";
+
 type Call = {
   readonly method: Pick<RpcMethod, "kind"> & Pick<CallRow<unknown>, "path">;
-  readonly call: Sender;
+  readonly call: ClientCall;
 };
 
-export { isGoClient, noConnection };
-
-/** True if the client says that it has another endpoint, and repeats a redirected call there. */
-export function wantsRedirects(call: Sender): boolean {
-  return call.metadata("quorate-redirect") === "true";
-}
-
-export function repeatsUnaryCalls(call: Sender): boolean {
-  return isGoClient(call) || wantsRedirects(call);
-}
+export { noConnection };
 
 export function isKeepAlive({ method }: Call): boolean {
   return method.path === "/etcdserverpb.Lease/LeaseKeepAlive";
@@ -37,17 +20,10 @@ export function isLogin({ method }: Call): boolean {
   return method.path === "/etcdserverpb.Auth/Authenticate";
 }
 
-/** True if the client opens a watch or keep-alive stream again after Unavailable. Python's and npm's clients end their watches for good. */
-export function reopensStreams(call: CallContext): boolean {
-  // Unlike gRPC's libraries, quorate/client sends no user agent.
-  const isOwnClient = call.way === "grpc" && wantsLeader(call) && call.metadata("user-agent") === undefined;
-  return isOwnClient || repeatsUnaryCalls(call);
-}
-
-/** True if the client loses nothing by a redirect of this new call. clientv3 would block in `Watch`, also for events that this member has. */
+/** True if the client loses nothing by a redirect of this new call. */
 export function followsRedirects(routed: Call): boolean {
-  const { method, call } = routed;
-  return method.kind === "unary" || isKeepAlive(routed) ? repeatsUnaryCalls(call) : wantsRedirects(call);
+  const isRepeated = routed.method.kind === "unary" || isKeepAlive(routed);
+  return clientHas(routed.call, isRepeated ? "repeatsCalls" : "hasOtherEndpoint");
 }
 
 /** Resets the stream of a gRPC call that has had no effect. Other callers get the text. */

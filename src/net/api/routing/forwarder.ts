@@ -2,12 +2,13 @@
 
 import { atMost } from "../../../base/async/at-most.js";
 import { emptyBytes } from "../../../base/bytes.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { stretched, type Timers } from "../../../member/settings.js";
 import { tokenOf } from "../auth/identification.js";
-import { isGoClient, refused } from "./clients.js";
+import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
@@ -136,7 +137,7 @@ export class Forwarder {
       () => false,
     );
     // The rejection must reach the client before its deadline, so that it logs in again.
-    const waitMs = isGoClient(call) ? this.stalledMs / 4 : call.timeoutMs && call.timeoutMs / 2;
+    const waitMs = clientHas(call, "logsInAgain") ? this.stalledMs / 4 : call.timeoutMs && call.timeoutMs / 2;
     await (waitMs === undefined ? judged : atMost(waitMs, judged, this.deps.clock));
     return isValid;
   }

@@ -23,6 +23,12 @@ export type Route = "serve" | "forward" | "redirect";
  */
 export type Routes = Readonly<Record<Route, boolean>>;
 
+/** A forward that has failed without effect. The call is not forwarded again. */
+export interface FailedForward {
+  /** Why the target has handed the call back, if it has said so. */
+  readonly objection: string | undefined;
+}
+
 export interface RoutingPolicy {
   /** For the metric of routed calls. */
   readonly reason: string;
@@ -34,10 +40,10 @@ export interface RoutingPolicy {
   /** A read that this member can serve too waits so long for the other member, ms. Undefined: until its deadline. */
   readonly forwardMsMax?: number;
   /**
-   * Rejects with the error that sends the client to its next endpoint. For a client that turns out to have none, it may instead resolve:
-   * "serve" to serve the call here, "again" for a new decision after a wait. `objection`: why the other member has handed the call back.
+   * Rejects with the error that sends the client to its next endpoint. For a client that turns out to have none, it may instead resolve
+   * with another route, or with "again" for a new decision after a wait.
    */
-  redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again">;
+  redirect(routed: RoutedCall, failed?: FailedForward): Promise<"serve" | "forward" | "again">;
   /** Returns the error that ends a long-lived call which this member serves; undefined: it stays. */
   interruption?(routed: RoutedCall): unknown;
   /** The same for one that was forwarded to a member which is no target any more. */

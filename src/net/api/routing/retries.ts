@@ -10,7 +10,7 @@ import type { RoutedCall } from "./policy.js";
 /** A client that retries backs off. An equal call after a shorter or longer pause is a new one, ms. */
 const backoffMs = { min: 15, max: 250 };
 /** A call that has been coming back for so long has no other endpoint that serves it, ms. */
-const comesBackMsMax = 200;
+export const comesBackMsMax = 200;
 
 /** Equal calls of one connection that follow each other closely. */
 export class Attempts {

@@ -1,6 +1,7 @@
 /** The routing policy of a member that stops or was removed. It forwards nothing, because it might be gone before the answer comes. */
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { Health } from "../../../member/contract.js";
-import { followsRedirects, noConnection, repeatsUnaryCalls, withdrawn } from "./clients.js";
+import { followsRedirects, noConnection, withdrawn } from "./clients.js";
 import type { RoutedCall, Routes, RoutingPolicy } from "./policy.js";
 
 export class StoppingPolicy implements RoutingPolicy {
@@ -14,7 +15,10 @@ export class StoppingPolicy implements RoutingPolicy {
   begin(): void {
     this.isActive = true;
     this.listener?.();
-    this.health.withdraw(({ oneStepCall: call }) => call !== undefined && repeatsUnaryCalls(call), withdrawn);
+    this.health.withdraw(
+      ({ oneStepCall: call }) => call !== undefined && clientHas(call, "repeatsCalls"),
+      withdrawn,
+    );
   }
 
   routes(routed: RoutedCall): Routes | undefined {

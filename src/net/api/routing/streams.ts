@@ -1,14 +1,16 @@
 /** Streams of requests. One is served here or forwarded from its start, and never moves. */
+
 import { emptyBytes, equalBytes } from "../../../base/bytes.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { RequestStream, RequestTaker, ResponseSink } from "../../../http2/rpc.js";
 import type { CallRouter, Plan } from "./call-router.js";
-import { isGoClient, resumeWatches } from "./clients.js";
+import { resumeWatches } from "./clients.js";
 
 /** The taker that a handler passes to `takeEach`, if its client needs something to resume the stream elsewhere. */
 export interface ResumableTaker<Request> extends RequestTaker<Request> {
   /**
    * The stream is about to end with an error, after which its client opens it again. `which` watches get a progress notification: those
-   * that asked for them, or all, which makes npm's etcd3 throw. Default: the former, and only after a compaction.
+   * that asked for them, or all. Default: the former, and only after a compaction.
    */
   prepareResume?(which?: "asked" | "all"): void;
 }
@@ -41,7 +43,8 @@ function serve<Request>(router: CallRouter, ends: StreamEnds<Request>): void | P
   let taker: ResumableTaker<Request> | undefined;
   const end = (error: unknown): undefined => {
     // Without progress, clientv3 resumes an idle watch at its start, which the next member may have compacted.
-    if (error === resumeWatches) taker?.prepareResume?.(isGoClient(call) ? "all" : "asked");
+    if (error === resumeWatches)
+      taker?.prepareResume?.(clientHas(call, "acceptsAnyProgress") ? "all" : "asked");
     else taker?.prepareResume?.();
     call.abort(error);
   };

@@ -35,7 +35,11 @@ function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {
     onChange: () => () => {},
     withdraw: () => {},
   } as unknown as Health;
-  const forwarder = { setEndpoints: () => {}, isReachable: () => isJoining } as unknown as Forwarder;
+  const forwarder = {
+    setEndpoints: () => {},
+    isReachable: () => isJoining,
+    lacksLogin: () => false,
+  } as unknown as Forwarder;
   const policy = new DegradedPolicy(
     { requestTimeoutMs: 7_000 },
     {
@@ -65,14 +69,10 @@ function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {
       isForwarded: false,
     };
     last = routed;
-    if (policy.routes(routed)?.forward) return Promise.resolve("forward");
-    return policy.redirect(routed).then(
-      (next) => (policy.routes(routed)?.forward ? "forward" : next),
-      (error: unknown) => policy.finalError(routed, error),
-    );
+    return policy.redirect(routed).catch((error: unknown) => policy.finalError(routed, error));
   };
   const finalError = (error: unknown) => policy.finalError(last, error);
-  return { time, attempt, failForward: () => policy.redirect(last), finalError };
+  return { time, attempt, failForward: () => policy.redirect(last, { objection: undefined }), finalError };
 }
 
 test.each([undefined, 60_000])(
@@ -186,8 +186,19 @@ test("a joining member that can forward redirects first, and forwards a call tha
   }
   expect(outcome).toBe("forward");
   const failedMs = time.nowMs;
-  await failForward();
-  expect(time.nowMs, "without a wait, the router would spin").toBeGreaterThan(failedMs);
+  await expect(failForward()).rejects.toBe(noConnection);
+  expect(time.nowMs).toBeGreaterThan(failedMs);
+});
+
+test("a call whose forward keeps failing times out, and does not use up its attempts", async () => {
+  const { time, attempt, failForward } = cutOff({ isJoining: true });
+  let outcome: unknown = noConnection;
+  for (let attempts = 0; attempts < 100 && outcome === noConnection; attempts++) {
+    outcome = await attempt(60_000 - time.nowMs);
+    if (outcome === "forward") outcome = await failForward().catch((error: unknown) => error);
+    time.nowMs += 25;
+  }
+  expect(isStoreError(outcome, "Timeout")).toBe(true);
 });
 
 test.each([true, false])(

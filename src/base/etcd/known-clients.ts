@@ -1,0 +1,51 @@
+/**
+ * What the server knows of client libraries: how a call shows its client, and which client has which trait. No other file tells clients
+ * apart. A client without a trait is treated as etcd treats it.
+ */
+
+export interface ClientCall {
+  readonly way: "grpc" | "json";
+  metadata(key: string): string | undefined;
+}
+
+/** etcd's clientv3, and so etcdctl and Kubernetes. */
+const go = (call: ClientCall) => call.metadata("client-api-version") !== undefined;
+/** Any client that asks for redirects. */
+const optedIn = (call: ClientCall) => call.metadata("quorate-redirect") === "true";
+const npmEtcd3 = (call: ClientCall) => call.metadata("user-agent")?.includes("grpc-node-js") === true;
+/** quorate/client. Unlike gRPC's libraries, it sends no user agent. Neither does a member or proxy that forwards a call. */
+const quorate = (call: ClientCall) => call.way === "grpc" && call.metadata("user-agent") === undefined;
+/** Its streams and waiting calls, which require a leader. */
+const quorateStream = (call: ClientCall) => quorate(call) && call.metadata("hasleader") === "true";
+
+const traits = {
+  /** It repeats a unary call or a keep-alive at its next endpoint after `noConnection`. */
+  repeatsCalls: [go, optedIn],
+  /** It repeats a write after no other status, up to `goAttemptsMax` times, also if it has only one endpoint. */
+  retriesBlindly: [go],
+  /** It has another endpoint, and takes any redirected call there. clientv3 would block in `Watch`, also for events that this member has. */
+  hasOtherEndpoint: [optedIn],
+  /** It reopens a watch or keep-alive stream after Unavailable. Python's and npm's clients end their watches for good. */
+  reopensStreams: [go, optedIn, quorateStream],
+  /** It reopens a stream at the next endpoint in its rotation, which may be the one that has just refused it. */
+  rotatesEndpoints: [go],
+  /** It closes its watches after "no leader", and after a timeout of the login that precedes a new stream. */
+  closesWatchesOnError: [go],
+  /** It accepts a progress notification that it has not asked for. npm's etcd3 throws. */
+  acceptsAnyProgress: [go],
+  /** It logs in again and repeats the call if its token is rejected. */
+  logsInAgain: [go],
+  /** It finds the primary by the text of a standby's refusal. */
+  readsRefusals: [optedIn, quorate],
+  /** It avoids an endpoint for some seconds after three refusals. */
+  hasCircuitBreaker: [npmEtcd3],
+  /** `etcdctl endpoint health` reads the key "health", and takes PermissionDenied for success. */
+  readsHealthKey: [go],
+} as const;
+
+/** clientv3 gives up a call after so many attempts. */
+export const goAttemptsMax = 100;
+
+export function clientHas(call: ClientCall, trait: keyof typeof traits): boolean {
+  return traits[trait].some((isClient) => isClient(call));
+}
