@@ -260,6 +260,17 @@ describe("layers", () => {
     expect(pausing.filter((file) => !own.includes(file))).toEqual([]);
   });
 
+  test("only the table of known clients tells clients apart", () => {
+    const signs = /user-?agent|client-api-version|quorate-redirect/i;
+    expect(sources.filter((file) => signs.test(code(file)))).toEqual([
+      "src/base/etcd/known-clients.ts",
+      // These decide nothing: HPACK's static table, a metric, and the metadata of a forwarded call.
+      "src/http2/hpack/hpack-table.ts",
+      "src/net/api/client-versions.ts",
+      "src/net/api/routing/relay.ts",
+    ]);
+  });
+
   test("only one file knows the LevelDB package, and none another gRPC library", () => {
     const importers = (name: string): string[] =>
       sources.filter((file) => new RegExp(`(from|import\\()\\s*"${name}"`).test(code(file)));
