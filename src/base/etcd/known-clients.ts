@@ -21,7 +21,7 @@ const quorateStream = (call: ClientCall) => quorate(call) && call.metadata("hasl
 const traits = {
   /** It repeats a unary call or a keep-alive at its next endpoint after `noConnection`. */
   repeatsCalls: [go, optedIn],
-  /** It repeats a write after no other status, up to `goAttemptsMax` times, also if it has only one endpoint. */
+  /** It repeats a write after no other status, up to 100 times, also if it has only one endpoint. */
   retriesBlindly: [go],
   /** It has another endpoint, and takes any redirected call there. clientv3 would block in `Watch`, also for events that this member has. */
   hasOtherEndpoint: [optedIn],
@@ -42,9 +42,6 @@ const traits = {
   /** `etcdctl endpoint health` reads the key "health", and takes PermissionDenied for success. */
   readsHealthKey: [go],
 } as const;
-
-/** clientv3 gives up a call after so many attempts. */
-export const goAttemptsMax = 100;
 
 export function clientHas(call: ClientCall, trait: keyof typeof traits): boolean {
   return traits[trait].some((isClient) => isClient(call));

@@ -1,10 +1,13 @@
 /** What a degraded or joining member does with a call. A call that is neither forwarded nor redirected waits here, as in etcd. */
-import { clientHas, goAttemptsMax } from "../../../base/etcd/known-clients.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import { wantsLeader } from "../leader-loss.js";
 import { followsRedirects, isKeepAlive, isLogin } from "./clients.js";
 import { isLongLived } from "./needs.js";
 import type { RoutedCall, Routes } from "./policy.js";
 import { comesBackMsMax, isUntraceable } from "./retries.js";
+
+/** clientv3 gives up a call after so many attempts. */
+const goAttemptsMax = 100;
 
 export interface Situation {
   readonly state: "lagging" | "cutOff" | "joining";
