@@ -6,13 +6,10 @@ export const admissionFigures = {
   writeCost: 4 * kib,
   /** The smallest window still lets some writes share a sync. */
   costMin: 64 * kib,
-  /** The delay that queueing in the log may add: half a heartbeat interval. A distant cluster gets half its best delay. */
+  /** The delay that queueing in the log may add: half a heartbeat interval. A distant or slow cluster may double its delay. */
   queueMs: 50,
-  /** A member with idle time allows so many best delays more. At any load, a write can find a sync under way at each member on its path. */
-  idleDelays: 3,
-  /** A window that is not in use is ready for a burst at this rate, 4,000 small writes a second, and for at least 64 of them. */
-  burstCostPerMs: 16 * kib,
-  burstCostMin: 256 * kib,
+  /** A window that is not in use is ready for a burst at this rate: 1,250 small writes a second, so at least 62 of them. */
+  burstCostPerMs: 5 * kib,
   /**
    * A write that has waited for this part of its time gets at least this window. Patient clients gather at the member with the smallest
    * window, and would be refused there although the cluster can serve them.
@@ -21,7 +18,7 @@ export const admissionFigures = {
   urgentCostMin: 512 * kib,
   /** The calls of a client that is being refused cost so many times more: it also takes the time that its refused calls need. */
   refusedCostFactor: 8,
-  /** Calls of light clients that start between two turns of the others. Without a bound, a stream of new connections would starve those. */
+  /** Calls of light clients that start without room, until another call finds some. Without a bound, they would fill the log and starve the others. */
   passesMax: 8,
   /** Time in one turn for the answers to linearizable reads, as for any step of long work. */
   readAnswersMs: 10,

@@ -60,6 +60,7 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     assert(call.link === undefined, "a call is in one queue at most");
     const room = this.capacity.room(call, false);
     if (this.size === 0 && room === "any") {
+      this.passes = 0;
       this.capacity.start(call, nowMs);
       return;
     }
@@ -104,7 +105,6 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
       if (this.refuses(call, flow, nowMs, 0)) events.refused(call);
       else this.lastCost = this.run(call, flow, nowMs);
     }
-    this.passes = 0;
   }
 
   tick(nowMs: number): void {

@@ -1,20 +1,19 @@
 /**
- * Decides how much one member may have on its way through the log. The bound follows the delay of its writes above the best that the cluster
- * has shown, as in TCP Vegas. So a distant or slow cluster keeps its throughput, and a saturated one keeps a short queue.
+ * Decides how much one member may have on its way through the log. The bound follows the delay of its writes above the delay without a queue,
+ * as in TCP Vegas. So a distant or slow cluster keeps its throughput, and a saturated one keeps a short queue.
  *
  * Example: the best delay is 4 ms, so the target is 54 ms. After a round at 27 ms the window doubles. After two at 81 ms it is halved.
- *
- * The best delay rises only while the whole cluster has little in flight. Otherwise each member would take the queue of the others for
- * distance, and all would raise their targets in turn.
  */
 import { assert } from "../../base/assert.js";
-import { admissionFigures } from "./figures.js";
+import { admissionFigures as figures } from "./figures.js";
 
 export interface Window {
   /** Writes start while less than this is in flight. */
   readonly cost: number;
-  /** Undefined before the first round. */
-  readonly bestMs: number | undefined;
+  /** The delay without a queue. It is infinite before the first round. */
+  readonly bestMs: number;
+  /** The shortest delay under this leader. Unlike `bestMs`, it has none of the time that a thin link needs for large writes. */
+  readonly leastMs: number;
   /** The delay of the last round. */
   readonly lastMs: number;
   /** The shorter delay of the last two rounds. One pause of a process does not raise it. */
@@ -33,48 +32,52 @@ export interface Round {
   readonly voterCount: number;
   /** The time that the disks of a quorum take for a sync. No queue adds to it. */
   readonly diskMs: number;
-  /** The part of the round in which this member had nothing to do. */
-  readonly idlePart: number;
 }
 
-const { costMin, queueMs, burstCostPerMs, burstCostMin, idleDelays, urgentCostMin } = admissionFigures;
-/** The part of a longer delay that the best one takes on in each round. */
-const learningRate = 1 / 4;
-
-export const firstWindow: Window = {
-  cost: burstCostMin,
-  bestMs: undefined,
-  lastMs: 0,
-  delayMs: 0,
-};
+export function firstWindow(): Window {
+  return {
+    cost: figures.burstCostPerMs * figures.queueMs,
+    bestMs: Infinity,
+    leastMs: Infinity,
+    lastMs: 0,
+    delayMs: 0,
+  };
+}
 
 export function nextWindow(window: Window, round: Round): Window {
-  assert(round.voterCount > 0, "a cluster that applies writes has a voter");
   const delayMs = Math.min(window.lastMs, round.delayMs);
+  // Under load, each member would take the queue of the others for distance, and all would raise their targets in turn.
+  const bestMs = Math.min(round.delayMs, isQuiet(round) ? Math.max(window.bestMs, delayMs) : window.bestMs);
+  // A write waits for the sync under way, and then for its own.
+  const syncsMs = 2 * round.diskMs;
+  const leastMs = Math.min(window.leastMs, round.delayMs);
+  const targetMs = targetOf(Math.max(bestMs, syncsMs));
+  const burstCost = figures.burstCostPerMs * targetOf(Math.max(leastMs, syncsMs));
   const usedCost = Math.min(window.cost, round.peakCost);
-  const fairWrites = round.clusterWrites / (2 * round.voterCount);
-  const fairCost = fairWrites * round.meanCost;
-  // From 0 for a member that is at least half busy, to 1. Every member applies every write, so an idle one waits for disks or the network.
-  const slack = Math.max(0, 2 * round.idlePart - 1);
-  const isClusterQuiet = fairCost <= Math.max(costMin, slack * urgentCostMin) || fairWrites <= 1;
+  const fit = targetMs / round.delayMs;
 
-  let bestMs = window.bestMs ?? round.delayMs;
-  if (round.delayMs < bestMs) bestMs = (bestMs + round.delayMs) / 2;
-  else if (isClusterQuiet) bestMs += Math.max(0, delayMs - bestMs) * learningRate;
-  // Slow disks count at once, and only while they are slow: a best delay that rose under load would not fall again.
-  const baseMs = Math.max(bestMs, round.diskMs);
-  const targetMs = baseMs + Math.max(queueMs, baseMs / 2, 2 * round.diskMs, slack * idleDelays * baseMs);
+  let cost: number;
+  // Too slow: half empties the queue, which shows the best delay again.
+  if (delayMs > targetMs) cost = Math.max(usedCost / 2, fit * fairCostOf(round), figures.costMin);
+  // Hardly in use: it is ready for a burst.
+  else if (2 * usedCost < window.cost) cost = Math.max(2 * usedCost, burstCost);
+  // In use: it grows towards the target. With slow disks, rounds are too long to wait for that.
+  else cost = Math.max(window.cost, usedCost * Math.min(fit, 2), figures.burstCostPerMs * syncsMs);
+  assert(cost >= figures.costMin, "some writes are always admitted");
+  return { cost, bestMs, leastMs, lastMs: round.delayMs, delayMs };
+}
 
-  let { cost } = window;
-  // Half empties the queue, which shows whether the best delay is lower than thought. A member keeps half an equal part of the cluster's
-  // throughput, also beside others that hold back less.
-  if (delayMs > targetMs) cost = Math.max(costMin, usedCost / 2, (fairCost * targetMs) / round.delayMs);
-  else if (2 * usedCost < cost) cost = Math.max(2 * usedCost, burstCostMin, burstCostPerMs * bestMs);
-  else if (round.delayMs < targetMs) {
-    // With slow disks a round takes so long that calls would miss their deadlines before the window has grown.
-    const syncCost = (burstCostPerMs * round.diskMs) / round.voterCount;
-    cost = Math.max(cost, syncCost, usedCost * Math.min(targetMs / round.delayMs, 2));
-  }
-  assert(cost >= costMin, "some writes are always admitted");
-  return { cost, bestMs, lastMs: round.delayMs, delayMs };
+function targetOf(baseMs: number): number {
+  return baseMs + Math.max(figures.queueMs, baseMs);
+}
+
+/** Half an equal part of what the cluster has in flight. A member keeps that part of the throughput beside others that hold back less. */
+function fairCostOf({ clusterWrites, meanCost, voterCount }: Round): number {
+  assert(voterCount > 0, "a cluster that applies writes has a voter");
+  return (clusterWrites * meanCost) / (2 * voterCount);
+}
+
+/** True if the cluster has so little in flight that smaller windows could hardly shorten the delay. */
+function isQuiet(round: Round): boolean {
+  return fairCostOf(round) <= Math.max(figures.costMin, round.meanCost);
 }

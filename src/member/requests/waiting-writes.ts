@@ -33,7 +33,7 @@ import { WritesInFlight } from "./writes-in-flight.js";
 const unknownTerm = Number.POSITIVE_INFINITY;
 
 export interface WaitingWritesDeps
-  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "loop">,
+  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes">,
     Pick<SpaceHoldDeps, "space"> {
   readonly quorumDiskMs: (nowMs: number) => number;
   readonly leaders: LeaderWatch;
@@ -144,7 +144,8 @@ export class WaitingWrites {
       return leaders.timeoutError(proposal.startedMs);
     });
     if (ids.length > 0) driver.push({ type: "abandon", ids, reads: [] });
-    this.endOverdue(overdueMs);
+    this.endLost();
+    this.flight.tick(overdueMs);
     this.queue.tick(nowMs);
     this.advance();
   }
@@ -161,12 +162,11 @@ export class WaitingWrites {
   }
 
   /** When a write last came closer to its outcome, because one ahead of it was applied. One that was overtaken in flight is lost. */
-  private progressMs({ startedMs, admittedMs, data }: Proposal): number {
+  private progressMs(proposal: Proposal): number {
+    const { startedMs, admittedMs, data } = proposal;
     // Raft can drop a change of the configuration without a word.
     if (data === undefined) return startedMs;
-    const { applied } = this.flight;
-    const isOvertaken = admittedMs >= 0 && admittedMs < applied.admittedMs;
-    return isOvertaken ? admittedMs : Math.max(startedMs, applied.atMs);
+    return this.flight.isLost(proposal) ? admittedMs : Math.max(startedMs, this.flight.applied.atMs);
   }
 
   private get isSweepDue(): boolean {
@@ -178,15 +178,15 @@ export class WaitingWrites {
     if (!this.queue.isIdle) this.queue.advance(this.deps.clock.monotonicMs());
   }
 
-  /** Writes from before `overdueMs` may have been lost on their way to the leader. They must not hold up others until they time out. */
-  private endOverdue(overdueMs: number): void {
-    const isOverdue = ({ term, admittedMs }: Proposal): boolean => term > 0 && admittedMs <= overdueMs;
+  /** Lost writes must not hold up others until they time out. */
+  private endLost(): void {
+    const isLost = (proposal: Proposal): boolean => proposal.term > 0 && this.flight.isLost(proposal);
     for (const proposal of this.abandoned.values()) {
-      if (!isOverdue(proposal)) continue;
+      if (!isLost(proposal)) continue;
       this.abandoned.delete(proposal.id);
       this.flight.end(proposal);
     }
-    if (this.queue.size > 0) for (const proposal of this.table.filter(isOverdue)) this.flight.end(proposal);
+    if (this.queue.size > 0) for (const proposal of this.table.filter(isLost)) this.flight.end(proposal);
   }
 
   private noteProposed({ ids, term }: ProposedRequests): void {

@@ -1,6 +1,9 @@
 /**
  * The writes of this member that are on their way through the log. They are bounded by a window that follows their delay
  * (core/admission/window.ts), and by memory. A write counts until it is applied, also if its caller has gone: it still costs as much.
+ *
+ * Writes can be lost on their way to the leader. Their age does not show that, because a thin link is slow too. But they keep their order, so
+ * those before an applied one are lost. If none has started or been applied for an election timeout, one more starts, to find that out.
  */
 import { admissionFigures } from "../../core/admission/figures.js";
 import type { Capacity } from "../../core/admission/queue.js";
@@ -12,14 +15,16 @@ import type { Proposal } from "./proposal.js";
 export class WritesInFlight implements Capacity<Proposal> {
   private count = 0;
   private bytes = 0;
-  private window = firstWindow;
-  private round = this.roundFrom(0, 0);
+  private window = firstWindow();
+  private round = roundFrom(0);
+  private startedMs = 0;
+  private needsProbe = false;
   /** When a write was last applied, and when that one was admitted. */
   readonly applied = { atMs: Number.NEGATIVE_INFINITY, admittedMs: Number.NEGATIVE_INFINITY };
 
   constructor(
     private readonly options: Settings<"admissionControl">,
-    private readonly deps: PartContext<"core" | "driver" | "memory" | "loop"> & {
+    private readonly deps: PartContext<"core" | "driver" | "memory"> & {
       readonly quorumDiskMs: (nowMs: number) => number;
     },
   ) {}
@@ -29,6 +34,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   }
 
   room({ bytes, caller }: Proposal, isUrgent: boolean): "any" | "light" | "none" {
+    if (this.needsProbe) return "any";
     if (this.count > 0 && this.bytes + bytes > this.deps.memory.shares.proposedBytesMax) return "none";
     // The member's own writes are few, or have their own window.
     const isExempt = !this.options.admissionControl || caller.identity.kind === "server";
@@ -37,6 +43,8 @@ export class WritesInFlight implements Capacity<Proposal> {
   }
 
   start(proposal: Proposal, nowMs: number): number {
+    this.startedMs = nowMs;
+    this.needsProbe = false;
     proposal.admittedMs = nowMs;
     proposal.admittedAt = this.deps.core.applied;
     proposal.isInFlight = true;
@@ -51,6 +59,15 @@ export class WritesInFlight implements Capacity<Proposal> {
   propose({ id, data }: Proposal): void {
     this.deps.driver.take({ type: "propose", id, data: data! });
     this.deps.driver.schedule();
+  }
+
+  isLost({ admittedMs }: Proposal): boolean {
+    return admittedMs >= 0 && admittedMs < this.applied.admittedMs;
+  }
+
+  /** To be called in each tick, with the time one election timeout ago. */
+  tick(overdueMs: number): void {
+    this.needsProbe = Math.max(this.startedMs, this.applied.atMs) <= overdueMs;
   }
 
   /** The write no longer holds up others. Does nothing the second time. */
@@ -74,34 +91,33 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
   adjust(nowMs: number): void {
-    const { count, cost, totalMs, peakCost, entries, startedMs, idleMs } = this.round;
+    const { count, cost, totalMs, peakCost, entries, startedMs } = this.round;
     if (count === 0 || 2 * cost < peakCost) return;
     // A window that holds nobody up is in no hurry.
     if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
     const { core, quorumDiskMs } = this.deps;
-    this.round = this.roundFrom(nowMs);
+    this.round = roundFrom(nowMs);
     this.window = nextWindow(this.window, {
       delayMs: totalMs / count,
       peakCost,
       meanCost: cost / count,
       clusterWrites: entries / count,
       diskMs: quorumDiskMs(nowMs),
-      idlePart: Math.min(1, (this.round.idleMs - idleMs) / Math.max(1, nowMs - startedMs)),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });
   }
 
   /** A new leader is at another distance, and the wait for its election says nothing about the load. */
   restart(nowMs: number): void {
-    this.window = { ...firstWindow, cost: this.window.cost };
-    this.round = this.roundFrom(nowMs);
+    this.window = { ...firstWindow(), cost: this.window.cost };
+    this.round = roundFrom(nowMs);
   }
 
   private get cost(): number {
     return this.bytes + this.count * admissionFigures.writeCost;
   }
+}
 
-  private roundFrom(startedMs: number, idleMs = this.deps.loop.readings.idleMs()) {
-    return { startedMs, idleMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
-  }
+function roundFrom(startedMs: number) {
+  return { startedMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
 }

@@ -42,17 +42,17 @@ test.for([
   // name, best, last delay, delay, own writes, those of the cluster, new window, new best
   ["doubles far below the target", 10, 10, 10, 300, 900, 600, 10],
   ["grows up to the target", 10, 40, 40, 300, 900, 450, 10],
-  ["grows in a distant cluster", 200, 200, 200, 300, 900, 450, 200],
+  ["grows in a distant cluster", 200, 200, 200, 300, 900, 600, 200],
   ["stays after one pause", 10, 10, 900, 300, 900, 300, 10],
   ["is halved by a lasting queue", 10, 100, 100, 300, 900, 150, 10],
   ["keeps a share beside a member without a window", 10, 600, 600, 20, 6_000, 100, 10],
   ["never closes", 10, 6_000, 6_000, 20, 600, 16, 10],
-  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 16, 30],
-  ["learns a shorter one at any load", 200, 400, 100, 300, 900, 600, 150],
-  ["is ready for a burst while it is unused", 200, 200, 200, 1, 1, 800, 200],
+  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 75, 90],
+  ["learns a shorter one at any load", 200, 400, 100, 300, 900, 600, 100],
+  ["is ready for a burst while it is unused", 200, 200, 200, 1, 1, 500, 200],
 ] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
   const meanCost = 4_096;
-  const window = { cost: 300 * meanCost, bestMs, lastMs, delayMs: 0 };
+  const window = { cost: 300 * meanCost, bestMs, leastMs: bestMs, lastMs, delayMs: 0 };
   const round = {
     delayMs,
     peakCost: own * meanCost,
@@ -60,18 +60,19 @@ test.for([
     clusterWrites,
     voterCount: 3,
     diskMs: 1,
-    idlePart: 0,
   };
   expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
 });
 
 test.for([
-  ["an idle member with slow disks grows", 1, 200, 2],
-  ["a busy member with slow disks grows", 0, 200, 1.5],
-  ["a busy member with fast disks shrinks", 0, 1, 1 / 2],
-] as const)("when writes turn slow, the window of %s", ([, idlePart, diskMs, factor]) => {
-  const cost = 2 ** 22;
-  const round = { delayMs: 400, peakCost: cost, meanCost: 4_096, clusterWrites: 1_024, voterCount: 1 };
-  const window = { cost, bestMs: 1, lastMs: 400, delayMs: 400 };
-  expect(nextWindow(window, { ...round, diskMs, idlePart }).cost).toBe(factor * cost);
+  // name, time of a sync, window, new window
+  ["grows if the disks explain it", 200, 1_000, 2_000],
+  ["is at once as large as slow disks need", 200, 16, 500],
+  ["shrinks if the disks are fast", 1, 1_000, 500],
+] as const)("when writes turn slow, the window %s", ([, diskMs, writes, newWrites]) => {
+  const meanCost = 4_096;
+  const cost = writes * meanCost;
+  const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
+  const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
+  expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });

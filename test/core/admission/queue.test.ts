@@ -58,6 +58,15 @@ test("a light client passes the queue once in each round", () => {
   expect(serve(0)).toBe("b3");
 });
 
+test("clients that are light one by one cannot pass a full window for ever", () => {
+  const { add, serve, queue } = fullQueue("light");
+  for (let at = 0; at < 100; at++) {
+    add("a");
+    serve(0);
+  }
+  expect(queue.size).toBe(100 - admissionFigures.passesMax);
+});
+
 test("a stream of new connections starves nobody", () => {
   const { add, serve } = fullQueue("light");
   add("a1 a2 a3");

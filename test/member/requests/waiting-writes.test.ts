@@ -97,6 +97,21 @@ test("without a quorum, cancelled writes stay neither in the log nor in the queu
   expect(requests.proposalsPending).toBeLessThanOrEqual(5);
 });
 
+test("writes that are only slow keep their room, however old they are", () => {
+  const cluster = elected();
+  const { write, driver, time } = writerAt(cluster.leader);
+  const { log } = cluster.leader.core.raft.state;
+  cluster.leader.cutOff = true;
+  for (let count = 0; count < 10; count++) write();
+  cluster.settle();
+  const before = log.lastIndex();
+  time.nowMs = defaultTimers.electionTicks * defaultTimers.heartbeatMs;
+  driver.passTick(time.nowMs);
+  cluster.settle();
+  // One write finds out whether the others are lost.
+  expect(log.lastIndex() - before).toBe(1);
+});
+
 test("writes that were lost on their way to the leader hold up others for an election timeout only", () => {
   const cluster = elected();
   const follower = cluster.followers[0]!;
