@@ -94,6 +94,12 @@ export class MemberProcess implements Process {
   readonly dice: Dice;
   readonly clock: LocalClock;
   readonly cpu: Cpu | undefined;
+  readonly loop = testLoop({
+    nowMs: () => (this.deps.scheduler.nowUs + (this.cpu?.busyUs ?? 0)) / 1_000,
+    idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
+    turnCount: () => this.cpu?.turnCount ?? 0,
+    cpuMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
+  });
   /** What works beside the member in this process, as the extensions of a server. */
   beside: { close(): unknown } | undefined;
 
@@ -240,12 +246,7 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
-      loop: testLoop({
-        nowMs: () => (this.deps.scheduler.nowUs + (this.cpu?.busyUs ?? 0)) / 1_000,
-        idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
-        turnCount: () => this.cpu?.turnCount ?? 0,
-        cpuMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
-      }),
+      loop: this.loop,
       hashPassword: String,
       observer: this.observer(store, opened.recovered),
       // The machines see in `observed` that a member was removed, and switch it off.

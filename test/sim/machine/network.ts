@@ -124,7 +124,7 @@ export class Network {
       this.delay(route),
       from,
       to,
-      this.slowLinks.pass(to, batch, this.deps.scheduler.nowUs, later),
+      this.slowLinks.pass(to, batch, this.deps.scheduler.nowUs + (from.cpu?.busyUs ?? 0), later),
       route,
     );
     const duplicated =

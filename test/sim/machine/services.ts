@@ -49,6 +49,7 @@ export interface Services {
   readonly watch: AnyStream;
   readonly keepAlive: AnyStream;
   put(request: Uint8Array, call: CallContext): Promise<Uint8Array>;
+  range(request: Uint8Array, call: CallContext): Promise<Uint8Array>;
   grant(request: Uint8Array): Promise<Uint8Array>;
   revoke(request: Uint8Array): Promise<Uint8Array>;
   times(request: Uint8Array): Promise<Uint8Array>;
@@ -102,6 +103,7 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
     watch: methods.get("Watch") as AnyStream,
     keepAlive: methods.get("LeaseKeepAlive") as AnyStream,
     put: (request, call) => answer(methods.get("Put") as AnyUnary, request, call),
+    range: (request, call) => answer(methods.get("Range") as AnyUnary, request, call),
     grant: unary("LeaseGrant"),
     revoke: unary("LeaseRevoke"),
     times: unary("LeaseTimeToLive"),

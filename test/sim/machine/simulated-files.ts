@@ -88,7 +88,9 @@ export class SimulatedFile {
   private grow(needBytes: number): void {
     const sizeBytes = Math.ceil(needBytes / sectorBytes) * sectorBytes;
     const longer = (bytes: Uint8Array): Uint8Array => {
-      const grown = new Uint8Array(sizeBytes);
+      if (sizeBytes <= bytes.buffer.byteLength) return new Uint8Array(bytes.buffer, 0, sizeBytes);
+      // With room to spare, because a copy at each append would take quadratic time.
+      const grown = new Uint8Array(new ArrayBuffer(2 * sizeBytes), 0, sizeBytes);
       grown.set(bytes);
       return grown;
     };

@@ -1,6 +1,8 @@
 /** Three members with slow CPUs and no faults. */
 import type { MemberId } from "../../../src/base/brand.js";
+import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { Dice } from "../../support/dice.js";
+import { replaceValue } from "../../support/planted/replace-method.js";
 import { Coverage } from "../checks/coverage.js";
 import { History } from "../checks/history.js";
 import { RaftChecks } from "../checks/raft-checks.js";
@@ -9,23 +11,46 @@ import { initialMembersOf, Machines } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import { Network } from "../machine/network.js";
 import { optionsOf } from "../options.js";
-import { Scheduler } from "../scheduler.js";
+import { outsidePromises, Scheduler } from "../scheduler.js";
+import { catchingAll } from "../supervised.js";
 import { Trace } from "../trace.js";
 import { type OverloadOptions, slowCpu } from "./options.js";
+
+const windowSizes = ["costMin", "burstCostPerMs", "urgentCostMin"] as const;
+
+/**
+ * Runs a simulation in which each write stands for `scale` real ones. That makes it cheap. The window's sizes shrink too, because it would
+ * otherwise hold seconds of work.
+ */
+export function simulateScaled<Result>(scale: number, simulate: () => Result): Promise<Result> {
+  return outsidePromises(() => {
+    const restores = windowSizes.map((name) =>
+      replaceValue(admissionFigures, name, admissionFigures[name] / scale),
+    );
+    try {
+      return simulate();
+    } finally {
+      for (const restore of restores) restore();
+    }
+  });
+}
 
 export class Cluster {
   readonly scheduler = new Scheduler(() => {});
   readonly trace = new Trace({ verbose: false, now: () => this.scheduler.nowUs });
   readonly members: readonly MemberProcess[];
+  readonly network: Network;
   /** How often a member has become degraded. */
   degraded = 0;
   /** In appends to all followers. Without repetitions, each entry counts twice. */
   entriesSent = 0;
+  private readonly errors: unknown[] = [];
 
-  constructor(flood: OverloadOptions, violated: (error: unknown) => void) {
+  constructor(flood: OverloadOptions) {
+    const violated = (error: unknown): void => void this.errors.push(error);
     const options = optionsOf(flood.seed, {
       ...{ members: 3, faults: new Set(), preVote: true, cpu: slowCpu },
-      ...{ snapshotCount: 10_000, catchUpEntries: 5_000, segmentBytes: 2 ** 20, ...flood.cluster },
+      ...{ snapshotCount: 10_000, catchUpEntries: 5_000, segmentBytes: 2 ** 18, ...flood.cluster },
     });
     const common = {
       scheduler: this.scheduler,
@@ -55,18 +80,26 @@ export class Cluster {
     network.conditions.distanceUs = Math.max(1, 1_000 * flood.linkDelayMs);
     for (const place of machines.places.values()) {
       place.machine.disk.conditions.syncUs = 1_000 * flood.syncMs;
+      if (flood.linkBytesPerSecond !== undefined)
+        network.slowLinks.limit(place.machine.id, flood.linkBytesPerSecond, Infinity);
       machines.start(place);
     }
     this.members = machines.processes();
+    this.network = network;
+  }
+
+  /** Throws the first error of a member. */
+  runUntil(limitUs: number, isOver = (): boolean => false): void {
+    const { errors, scheduler } = this;
+    catchingAll(
+      (error) => errors.push(error),
+      () => scheduler.run(limitUs, () => errors.length > 0 || isOver()),
+    );
+    if (errors.length > 0) throw errors[0];
   }
 
   get term(): number {
     return Math.max(...this.members.map(({ running }) => running!.core.raft.state.term));
-  }
-
-  slowDown({ at, syncMs }: NonNullable<OverloadOptions["slowDisks"]>): void {
-    for (const { role, machine } of this.members)
-      if (at === "all" || role === at) machine.disk.conditions.syncUs = 1_000 * syncMs;
   }
 
   /** Where work waits. */

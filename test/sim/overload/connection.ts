@@ -1,5 +1,6 @@
 /** A client's connection to one member. Its calls arrive in order, cost CPU time, and are cancelled at their deadline. */
 import { isStoreError, StoreError } from "../../../src/base/etcd/errors.js";
+import { http2Limits } from "../../../src/http2/limits.js";
 import { type CallContext, RpcStatus } from "../../../src/http2/rpc.js";
 import { MemoryAccount } from "../../../src/memory/budget.js";
 import { patientCall } from "../../support/fakes/callers.js";
@@ -14,14 +15,37 @@ type Serve<Answer> = (running: Running, call: CallContext) => PromiseLike<Answer
 const hopUs = 150;
 
 export class Connection {
+  close = (): void => {};
   private readonly account = new MemoryAccount(undefined, () => {});
 
   /** `peer` is the client's address. */
   constructor(
     private readonly peer: string,
-    private readonly member: MemberProcess,
+    readonly member: MemberProcess,
     private readonly scheduler: Scheduler,
   ) {}
+
+  /** A TLS handshake, which passes the member's queue if `isPaced`. Resolves to false if it has not ended in time. */
+  open(costUs: number, timeoutMs: number, isPaced: boolean): Promise<boolean> {
+    const { peer, scheduler } = this;
+    const cpu = this.member.cpu!;
+    const { handshakes } = this.member.loop;
+    const untilUs = scheduler.nowUs + 1_000 * timeoutMs;
+    return new Promise((resolve) => {
+      const begin = (closed: () => void): boolean => {
+        if (isPaced && scheduler.nowUs >= untilUs) return false;
+        this.close = closed;
+        cpu.spend(costUs);
+        scheduler.after(cpu.busyUs + hopUs, undefined, () => resolve(true));
+        return true;
+      };
+      // Node.js accepts one connection in each turn, so this takes all the time that a socket has.
+      cpu.receive("listener", 1_000 * http2Limits.readMsMax, () =>
+        isPaced ? handshakes.add({ peer, sinceMs: handshakes.noteAccepted(), begin }) : begin(() => {}),
+      );
+      scheduler.after(1_000 * timeoutMs, undefined, () => resolve(false));
+    });
+  }
 
   call<Answer>(
     bytes: number,

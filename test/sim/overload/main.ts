@@ -8,16 +8,19 @@
  *   --at WHERE          all, follower or leader
  *   --connections N     default 12
  *   --value-bytes N     default 400
- *   --writers N         the patient writers that measure the capacity; default 200
+ *   --writers N         the patient writers that measure the capacity; default 50
  *   --link-delay-ms N   between members, in each direction
  *   --sync-ms N         the time of a sync; default 1
  *   --no-deadline       the calls of the flood have none, instead of 2 s
+ *   --case N            instead of a flood, runs the case of this seed with and without the rules
  *   --trace             prints for each second where work waits
  */
 import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../../support/script-help.js";
 import { type OverloadOptions, usualFlood } from "./options.js";
-import { missesOf, simulateOverload } from "./simulate-overload.js";
+import { compareCase } from "./simulate-case.js";
+import { simulateOverload } from "./simulate-overload.js";
+import { missesOf } from "./targets.js";
 
 const numbers = {
   seed: "seed",
@@ -38,9 +41,16 @@ const values: Readonly<Record<string, unknown>> = parseArgs({
     ...Object.fromEntries(Object.keys(numbers).map((flag) => [flag, { type: "string" } as const])),
     at: { type: "string", default: usualFlood.at },
     "no-deadline": { type: "boolean" },
+    case: { type: "string" },
     trace: { type: "boolean" },
   },
 }).values;
+
+if (values.case !== undefined) {
+  const { harms, text } = await compareCase(Number(values.case));
+  console.log([text, ...harms.map((harm) => harm.text)].join("\n"));
+  process.exit(harms.length > 0 ? 1 : 0);
+}
 
 const at = (["all", "follower", "leader"] as const).find((where) => where === values.at);
 if (at === undefined) throw new Error("--at takes all, follower or leader");

@@ -18,9 +18,11 @@ export interface OverloadOptions {
   readonly leaseHolders: number;
   /** Between members, in each direction. */
   readonly linkDelayMs: number;
+  /** Of the links to each member. Absent: no limit. */
+  readonly linkBytesPerSecond?: number;
   readonly syncMs: number;
-  /** The disks that turn slow one second into the flood. */
-  readonly slowDisks?: { readonly at: "all" | "follower" | "leader"; readonly syncMs: number };
+  /** As of `simulateScaled`. */
+  readonly scale: number;
   readonly cluster: Overrides;
 }
 
@@ -33,15 +35,16 @@ export const usualFlood: OverloadOptions = {
   connections: 12,
   valueBytes: 400,
   deadlineMs: 2_000,
-  patientWriters: 200,
-  leaseHolders: 30,
+  patientWriters: 50,
+  leaseHolders: 6,
   linkDelayMs: 0.2,
   syncMs: 1,
+  scale: 4,
   cluster: {},
 };
 
 /**
- * Chosen, not measured: three members get about the capacity that they have with a quarter of a core each and values of 4 kB. A byte here
- * stands for ten, because a run keeps all data in memory.
+ * Chosen, not measured: three members get a quarter of the capacity that they have with a quarter of a core each and values of 4 kB. A byte
+ * here stands for ten, because a run keeps all data in memory.
  */
-export const slowCpu: CpuCosts = { requestUs: 60, messageUs: 100, byteUs: 0.3, entryUs: 300 };
+export const slowCpu: CpuCosts = { requestUs: 240, messageUs: 400, byteUs: 1.2, entryUs: 1_200 };

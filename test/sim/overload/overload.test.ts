@@ -1,102 +1,142 @@
-/** A flood in virtual time. If the collapse does not show, the model of the CPU is too kind to judge a remedy. */
-import { expect, onTestFinished, test } from "vitest";
-import { AdmissionQueue } from "../../../src/core/admission/queue.js";
-import type { RaftNode } from "../../../src/core/raft/node.js";
-import type { Proposal } from "../../../src/member/requests/proposal.js";
-import { WritesInFlight } from "../../../src/member/requests/writes-in-flight.js";
-import { type Methods, replaceMethod } from "../../support/planted/replace-method.js";
-import { missesOf, simulateOverload } from "./simulate-overload.js";
+/** Overload in virtual time. If these fail, a flood takes a cluster down, or the rules against it harm clients that would do well without them. */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { cases, isLongRun } from "../../support/vitest/runs.js";
+import { type Bundle, bundleWorker } from "../workers/bundle.js";
+import { JobWorker } from "../workers/job-worker.js";
+import { type OverloadOptions, slowCpu } from "./options.js";
+import type { OverloadBug } from "./planted.js";
+import type { Comparison } from "./simulate-case.js";
+import { missesOf, type OverloadResult } from "./targets.js";
+import type { OverloadJob } from "./worker.js";
 
-test("a cluster meets all targets at half its capacity", async () => {
-  const result = await simulateOverload({ times: 0.5, floodSeconds: 3, afterSeconds: 1 });
-  expect(missesOf(result)).toEqual([]);
-  expect(result.wasted).toBe(0);
+let bundle: Bundle;
+/** One for all tests, because compiling the members' code takes longer than many runs. */
+let worker: JobWorker<OverloadJob, object>;
+
+beforeAll(async () => {
+  bundle = await bundleWorker("overload/worker.ts");
+  worker = new JobWorker(bundle.path);
 });
 
-test("a flood takes down a cluster that admits every write, for longer than it lasts", async () => {
-  const result = await simulateOverload({
-    times: 4,
-    floodSeconds: 6,
-    afterSeconds: 8,
-    cluster: { admissionControl: false },
+afterAll(async () => {
+  worker.stop();
+  await bundle.remove();
+});
+
+async function run<Outcome>(job: OverloadJob): Promise<Outcome> {
+  const outcome = await worker.run(job);
+  if ("error" in outcome) throw new Error(`${JSON.stringify(job)}: ${outcome.error}`);
+  return outcome as Outcome;
+}
+
+describe("a flood", () => {
+  const flood = (options: Partial<OverloadOptions>, bug?: OverloadBug): Promise<OverloadResult> =>
+    run({ flood: { floodSeconds: 8, afterSeconds: 2, ...options }, bug });
+
+  test("of half the capacity misses no target", async () => {
+    const result = await flood({ times: 0.5, floodSeconds: 3, afterSeconds: 1 });
+    expect(missesOf(result)).toEqual([]);
+    expect(result.wasted).toBe(0);
   });
-  expect(missesOf(result)).toEqual(expect.arrayContaining(["goodputPercent", "bystanderFailed"]));
-  expect(result.outageMs).toBeGreaterThan(6_000);
-  expect(result.wasted).toBeGreaterThan(6 * result.capacity);
-  expect(result.patientFailed).toBe(0);
+
+  // If the collapse does not show, the model of the CPU is too kind to judge a remedy.
+  test("takes down a cluster that admits every write, for longer than it lasts", async () => {
+    const result = await flood({
+      times: 4,
+      floodSeconds: 6,
+      afterSeconds: 8,
+      cluster: { admissionControl: false },
+    });
+    expect(missesOf(result)).toEqual(expect.arrayContaining(["goodputPercent", "bystanderFailed"]));
+    expect(result.outageMs).toBeGreaterThan(6_000);
+    expect(result.wasted).toBeGreaterThan(6 * result.capacity);
+    expect(result.patientFailed).toBe(0);
+  });
+
+  test.for(
+    cases<[string, Partial<OverloadOptions>]>(
+      [
+        ["at all members", {}],
+        [
+          "over thin links",
+          {
+            linkBytesPerSecond: 800_000,
+            valueBytes: 16_000,
+            patientWriters: 10,
+            times: 3,
+            deadlineMs: 1_000,
+            scale: 1,
+            cluster: { cpu: { ...slowCpu, byteUs: 0 } },
+          },
+        ],
+      ],
+      [["from a thousand connections", { connections: 1_000 }], ["between distant members", { linkDelayMs: 100, patientWriters: 200 }]],
+    ),
+  )("%s only slows the cluster down", async ([, options]) => {
+    const result = await flood(options);
+    // Over thin or long links, the bystander's p99 misses its target, and the goodput is near its own.
+    expect(missesOf(result).filter((name) => name !== "goodputPercent" && name !== "bystanderP99Ms")).toEqual([]);
+    expect(result.goodputPercent).toBeGreaterThan(65);
+    expect(result.refused).toBeGreaterThan(0);
+  });
+
+  test.for(cases<[string, Partial<OverloadOptions>]>([["distant members", { linkDelayMs: 100 }]], [["slow disks", { syncMs: 100 }]]))("finds a cluster with %s at its full throughput", async ([, options]) => {
+    const capacity = async (admissionControl: boolean) =>
+      (
+        await flood({
+          ...options,
+          patientWriters: 100, times: 0.1,
+          floodSeconds: 1,
+          afterSeconds: 1,
+          cluster: { admissionControl },
+        })
+      ).capacity;
+    expect(await capacity(true)).toBeGreaterThan(0.85 * (await capacity(false)));
+  });
+
+  test.for([
+    ["a window without a bound", "bystanderFailed"],
+    ["a queue that starts calls at their last moment", "goodputPercent"],
+    ["a queue that refuses all who wait", "patientFailed"],
+  ] as const)("reveals %s", async ([bug, miss]) => {
+    expect(missesOf(await flood({}, bug))).toContain(miss);
+  });
+
+  test("reveals a refused write that takes effect", async () => {
+    const result = flood({ floodSeconds: 5, afterSeconds: 2 }, "a refused write that takes effect");
+    await expect(result).rejects.toThrow("was refused, but exists");
+  });
 });
 
-const flood = { floodSeconds: 10, afterSeconds: 3 };
-/** The bystander's p99 misses its target, and at a distance the goodput is near its own. */
-const outages = (misses: readonly string[]) =>
-  misses.filter((name) => name !== "bystanderP99Ms" && name !== "goodputPercent");
+describe("the rules against overload", () => {
+  const compare = (seed: number, bug?: OverloadBug): Promise<Comparison> => run({ seed, bug });
+  const seedCount = isLongRun ? 2_000 : 200;
+  /** Near a collapse, any change of timing moves some cases across the margins. docs/operate/overload.md names the lasting causes. */
+  const harmedPartMax = 0.05;
 
-test.for([
-  ["at all members", {}],
-  ["from a thousand connections", { connections: 1_000 }],
-  ["between distant members", { linkDelayMs: 100, patientWriters: 1_000 }],
-] as const)("a flood %s only slows the cluster down", async ([, options]) => {
-  const result = await simulateOverload({ ...flood, ...options });
-  expect(outages(missesOf(result))).toEqual([]);
-  expect(result.goodputPercent).toBeGreaterThan(65);
-  expect(result.refused).toBeGreaterThan(0);
-});
+  test(`are no worse than none in ${seedCount} drawn cases`, { timeout: seedCount * 10_000 }, async () => {
+    const reports: string[] = [];
+    for (let seed = 1; seed <= seedCount; seed++) {
+      const { harms, text } = await compare(seed);
+      const lines = [`npm run sim -- --overload --case ${seed}`, text, ...harms.map((harm) => harm.text)];
+      if (harms.length > 0) reports.push(lines.join("\n"));
+    }
+    console.info(reports.join("\n\n"));
+    expect(reports.length).toBeLessThanOrEqual(harmedPartMax * seedCount);
+  });
 
-test("a burst that takes longer than the member's timeout is served within its own deadline", async () => {
-  const result = await simulateOverload({ times: 6, floodSeconds: 2, afterSeconds: 12, deadlineMs: 90_000 });
-  expect([result.failed, result.bystanderFailed]).toEqual([0, 0]);
-});
-
-test.for([
-  ["all members", "all"],
-  ["the followers", "follower"],
-] as const)("a busy cluster fails no write when the disks of %s turn slow", async ([, at]) => {
-  const slowDisks = { at, syncMs: 200 };
-  const result = await simulateOverload({ times: 0.6, floodSeconds: 6, afterSeconds: 1, slowDisks });
-  expect(result.failed).toBe(0);
-});
-
-test.for([
-  ["slow disks", { syncMs: 100 }],
-  ["distant members", { linkDelayMs: 100 }],
-] as const)("a cluster with %s keeps its throughput", async ([, options]) => {
-  const capacity = async (admissionControl: boolean) =>
-    (
-      await simulateOverload({
-        ...options,
-        times: 0.1,
-        floodSeconds: 1,
-        afterSeconds: 1,
-        cluster: { admissionControl },
-      })
-    ).capacity;
-  expect(await capacity(true)).toBeGreaterThan(0.85 * (await capacity(false)));
-});
-
-test.for([
-  ["a window without a bound", WritesInFlight, "room", (): unknown => "any", "bystanderFailed"],
-  [
-    "a queue that starts calls at their last moment",
-    AdmissionQueue,
-    "refuses",
-    (): unknown => false,
-    "goodputPercent",
-  ],
-  ["a queue that refuses all who wait", AdmissionQueue, "refuses", (): unknown => true, "patientFailed"],
-] as const)("clients notice %s", async ([, owner, method, planted, miss]) => {
-  onTestFinished(replaceMethod(owner.prototype, method, () => planted));
-  expect(missesOf(await simulateOverload(flood))).toContain(miss);
-});
-
-test("clients notice a refused write that takes effect", async () => {
-  const plant = (usual: Methods[string]) =>
-    function (this: { capacity: { deps: { core: { raft: RaftNode } } } }, ...call: never[]) {
-      const isRefused = usual.apply(this, call);
-      if (isRefused) this.capacity.deps.core.raft.propose([(call[0]! as Proposal).data!.slice()]);
-      return isRefused;
-    };
-  onTestFinished(replaceMethod(AdmissionQueue.prototype, "refuses", plant));
-  await expect(simulateOverload({ floodSeconds: 5, afterSeconds: 2 })).rejects.toThrow(
-    "was refused, but exists",
-  );
+  // These seeds have no tolerance, because one such fault harms too few of all cases.
+  test.for([
+    ["a timeout that cuts every deadline", "failures", [503, 583]],
+    ["a slow disk that is taken for a queue", "failures", [47, 1_453]],
+    ["handshakes that starve, and delay every expiry", "late expiry", [62, 91]],
+  ] as const)("do harm with %s, and none without it", async ([bug, kind, seeds]) => {
+    const found: string[] = [];
+    for (const seed of seeds) {
+      const { harms, text } = await compare(seed);
+      expect(harms, text).toEqual([]);
+      found.push(...(await compare(seed, bug)).harms.map((harm) => harm.kind));
+    }
+    expect(found).toContain(kind);
+  });
 });

@@ -1,38 +1,14 @@
 /**
  * Patient writers measure the capacity of a cluster, and then an open loop offers a multiple of it. A bystander and lease holders go on
- * meanwhile. It is the flood of cluster-test/scenarios/overload in virtual time, with the real limits.
+ * meanwhile. It is the flood of cluster-test/scenarios/overload in virtual time.
  */
 
 import { Dice } from "../../support/dice.js";
 import { Violation } from "../checks/violation.js";
-import { requestTimeoutMs } from "../machine/process.js";
-import { outsidePromises } from "../scheduler.js";
-import { catchingAll } from "../supervised.js";
 import { connectAll, holdLease, type Write, Writer, type WriterOptions } from "./clients.js";
-import { Cluster } from "./cluster.js";
+import { Cluster, simulateScaled } from "./cluster.js";
 import { type OverloadOptions, usualFlood } from "./options.js";
-
-export interface OverloadResult {
-  /** Writes a second. */
-  readonly capacity: number;
-  /** Confirmed in time in the second half of the flood, of the capacity or of a lower offered rate. */
-  readonly goodputPercent: number;
-  readonly refused: number;
-  /** Writes of the flood that were not confirmed, for any reason. */
-  readonly failed: number;
-  readonly patientFailed: number;
-  readonly bystanderFailed: number;
-  readonly bystanderP99Ms: number;
-  readonly leasesLost: number;
-  readonly elections: number;
-  readonly degraded: number;
-  /** From the end of the flood to the start of the last light write that failed or was slow, also on the flood's connections. */
-  readonly outageMs: number;
-  /** Writes that took effect, although their callers had given up. */
-  readonly wasted: number;
-  /** What happened, and each second where work waits. */
-  readonly lines: readonly string[];
-}
+import type { OverloadResult } from "./targets.js";
 
 const secondUs = 1e6;
 const deadlineMs = 2_000;
@@ -43,33 +19,17 @@ const slowUs = 500_000;
 
 /** Rejects if a member fails, a refused write took effect, or a confirmed one did not. Only one simulation may run at a time. */
 export function simulateOverload(given: Partial<OverloadOptions> = {}): Promise<OverloadResult> {
-  return outsidePromises(() => new Flood({ ...usualFlood, ...given }).run());
-}
-
-/** The figures that miss their targets, which are those of the real flood. */
-export function missesOf(
-  result: OverloadResult,
-  { linkDelayMs, deadlineMs = requestTimeoutMs } = usualFlood,
-): readonly string[] {
-  const bounds = {
-    ...{ patientFailed: 0, bystanderFailed: 0, leasesLost: 0, elections: 0, degraded: 0 },
-    bystanderP99Ms: 250 + 4 * linkDelayMs,
-    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : deadlineMs),
-  };
-  const above = (Object.keys(bounds) as (keyof typeof bounds)[]).filter(
-    (name) => result[name] > bounds[name],
-  );
-  return result.goodputPercent < 80 ? ["goodputPercent", ...above] : above;
+  const options = { ...usualFlood, ...given };
+  return simulateScaled(options.scale, () => new Flood(options).run());
 }
 
 class Flood {
-  private readonly errors: unknown[] = [];
   private readonly cluster: Cluster;
   private readonly writers: Writer[] = [];
   private leasesLost = 0;
 
   constructor(private readonly options: OverloadOptions) {
-    this.cluster = new Cluster(options, (error) => this.errors.push(error));
+    this.cluster = new Cluster(options);
   }
 
   run(): OverloadResult {
@@ -99,8 +59,6 @@ class Flood {
       timeoutMs: options.deadlineMs,
     });
     flood.openLoop(options.times * capacity, floodUs, dice);
-    const { slowDisks } = options;
-    if (slowDisks !== undefined) scheduler.after(secondUs, undefined, () => cluster.slowDown(slowDisks));
     const light = { valueBytes: 5, timeoutMs: deadlineMs };
     const bystander = this.writer({
       ...light,
@@ -153,15 +111,11 @@ class Flood {
 
   /** Runs the simulation, and returns the time afterwards. */
   private pass(seconds: number): number {
-    const { errors, cluster } = this;
+    const { cluster } = this;
     const { scheduler } = cluster;
     for (let left = seconds; left > 0; left--) {
       const fromUs = scheduler.nowUs;
-      catchingAll(
-        (error) => errors.push(error),
-        () => scheduler.run(fromUs + secondUs, () => errors.length > 0),
-      );
-      if (errors.length > 0) throw errors[0];
+      cluster.runUntil(fromUs + secondUs);
       if (this.writers.length === 0) continue;
       const counts = (["confirmed", "refused", "late"] as const).map(
         (outcome) =>

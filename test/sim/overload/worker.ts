@@ -1,0 +1,19 @@
+/** A worker process. It runs the floods and the drawn cases that its parent sends. */
+
+import { serveJobs } from "../workers/job-worker.js";
+import type { OverloadOptions } from "./options.js";
+import { type OverloadBug, planted } from "./planted.js";
+import { compareCase } from "./simulate-case.js";
+import { simulateOverload } from "./simulate-overload.js";
+
+export type OverloadJob = { readonly bug?: OverloadBug | undefined } & (
+  | { readonly seed: number }
+  | { readonly flood: Partial<OverloadOptions> }
+);
+
+serveJobs<OverloadJob, object>((job) =>
+  ("flood" in job
+    ? planted(job.bug, () => simulateOverload(job.flood))
+    : compareCase(job.seed, job.bug)
+  ).catch((error: Error) => ({ error: error.stack })),
+);
