@@ -19,6 +19,7 @@
  * `npm run cluster-test -- overload [--loads put,txn+small,all] [--times 2,5] [--seconds <n>] [--programs quorate,etcd,release,<commit or path>]`
  * floods a cluster. Variants: `--hosts <n>`, `--cpu-percent <n>`, `--link-delay-ms <n>`, `--beside <program>`, `--server-flags=<flags>`,
  * `--logs <directory>`, `--plot <file>`, `--short`.
+ * `npm run cluster-test -- admission [rounds] [--seed <n>] [--programs release,etcd]` runs drawn loads with and without admission control.
  * With `--plant <bug>`, the members have a bug (planted/bugs.ts), which the scenario should find.
  * `npm run cluster-test -- planted-bugs [--bugs <name>,<name>]` shows that mix finds such bugs.
  * `npm run cluster-test -- list` lists the scenarios.

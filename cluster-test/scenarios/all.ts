@@ -6,6 +6,7 @@ import { findProgram } from "../../test/support/processes/server-binary.js";
 import { mountRefusal } from "../../test/support/processes/small-disks.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../test/support/tools/go-tools.js";
 import { EtcdctlLoad, GoClientLoad, OwnClientLoad } from "../workloads/steady-load.js";
+import { admission } from "./admission/scenario.js";
 import { runAlerts } from "./alerts/run.js";
 import { runBackups } from "./backups/backup.js";
 import { backupTimes } from "./backups/backup-times.js";
@@ -347,6 +348,7 @@ export const scenarios: readonly Scenario[] = [
   watchCrowd,
   clientCrowd,
   overload,
+  admission,
   greedy,
   container,
   upgrade,

@@ -45,6 +45,11 @@ const checks: readonly Check[] = [
     shows: "no client loses what it keeps without the mitigation, or with etcd",
   },
   {
+    name: "admission",
+    command: "npm run cluster-test -- admission",
+    shows: "admission control harms no client in a dozen of the simulator's cases",
+  },
+  {
     name: "packages",
     // It downloads systemd and Docker.
     command: "apt-get update -qq && npm run package-test",

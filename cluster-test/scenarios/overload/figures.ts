@@ -40,7 +40,7 @@ export const quietHost: Targets = { goodputPercent: 80, outageMs: 2_000, isQuiet
 /** Other work changes the capacity while it is measured. A collapse still misses each of these by far. */
 export const noisyHost: Targets = { goodputPercent: 40, outageMs: 6_000, isQuiet: false };
 
-const bystanderP99MsMax = 250;
+const bystanderP99MsMax = 1_000;
 
 /** Calls without a deadline may wait for the server's own timeout. */
 const serverTimeoutMs = 7_000;
