@@ -70,22 +70,33 @@ describe("a flood", () => {
           },
         ],
       ],
-      [["from a thousand connections", { connections: 1_000 }], ["between distant members", { linkDelayMs: 100, patientWriters: 200 }]],
+      [
+        ["from a thousand connections", { connections: 1_000 }],
+        ["between distant members", { linkDelayMs: 100, patientWriters: 200 }],
+      ],
     ),
   )("%s only slows the cluster down", async ([, options]) => {
     const result = await flood(options);
     // Over thin or long links, the bystander's p99 misses its target, and the goodput is near its own.
-    expect(missesOf(result).filter((name) => name !== "goodputPercent" && name !== "bystanderP99Ms")).toEqual([]);
+    expect(missesOf(result).filter((name) => name !== "goodputPercent" && name !== "bystanderP99Ms")).toEqual(
+      [],
+    );
     expect(result.goodputPercent).toBeGreaterThan(65);
     expect(result.refused).toBeGreaterThan(0);
   });
 
-  test.for(cases<[string, Partial<OverloadOptions>]>([["distant members", { linkDelayMs: 100 }]], [["slow disks", { syncMs: 100 }]]))("finds a cluster with %s at its full throughput", async ([, options]) => {
+  test.for(
+    cases<[string, Partial<OverloadOptions>]>(
+      [["distant members", { linkDelayMs: 100 }]],
+      [["slow disks", { syncMs: 100 }]],
+    ),
+  )("finds a cluster with %s at its full throughput", async ([, options]) => {
     const capacity = async (admissionControl: boolean) =>
       (
         await flood({
           ...options,
-          patientWriters: 100, times: 0.1,
+          patientWriters: 100,
+          times: 0.1,
           floodSeconds: 1,
           afterSeconds: 1,
           cluster: { admissionControl },
