@@ -15,7 +15,7 @@ let worker: JobWorker<OverloadJob, object>;
 
 beforeAll(async () => {
   bundle = await bundleWorker("overload/worker.ts");
-  worker = new JobWorker(bundle.path);
+  worker = new JobWorker(bundle.path, { isBrief: false });
 });
 
 afterAll(async () => {
