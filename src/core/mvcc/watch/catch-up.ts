@@ -12,7 +12,6 @@
  *
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
- * It also bounds the bytes for each stream (step-quota.ts). A stream above its quota gets no new slice, and holds up no other.
  *
  * A slice is read when its revisions, and the pairs before them that watches want, are in memory (slice-fetcher.ts). Until then the
  * other slice continues.
@@ -26,11 +25,10 @@ import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
-import { EncodedEvents, type EventBatch } from "./event-batch.js";
+import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
 import { SliceFetcher } from "./slice-fetcher.js";
-import { StepQuota } from "./step-quota.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -96,15 +94,14 @@ export class CatchUp {
   /** The work of one turn. "waiting": nothing is to be done until `wake`. */
   step(source: WatchSource, newRevisions: number): "waiting" | undefined {
     const { store } = source;
-    const quota = new StepQuota(newRevisions);
-    if (!this.sendPostponed(store, quota)) return undefined;
-    let next = this.positions(store, quota);
+    if (!this.sendPostponed(store)) return undefined;
+    let next = this.positions(store);
     let revisionsLeft = 2 * newRevisions;
     for (let rounds = 0; rounds < roundsPerStepMax; rounds++) {
-      const revisions = this.round(source, next, quota);
-      if (revisions === undefined) return this.postponed.size > 0 ? undefined : "waiting";
-      if (this.postponed.size > 0 && !this.host.maySend()) return undefined;
-      next = this.positions(store, quota);
+      const revisions = this.round(source, next);
+      if (revisions === undefined) return "waiting";
+      if (this.postponed.size > 0) return undefined;
+      next = this.positions(store);
       if (revisionsLeft <= 0) break;
       revisionsLeft -= revisions;
     }
@@ -114,24 +111,23 @@ export class CatchUp {
   }
 
   /** Serves one slice near the present and one of the sweep. Returns the revisions of the shorter; undefined if neither is in memory. */
-  private round(source: WatchSource, { near, far }: Positions, quota: StepQuota): number | undefined {
+  private round(source: WatchSource, { near, far }: Positions): number | undefined {
     const lengths: number[] = [];
     if (near !== undefined && this.nearFetcher.isFetched(source, near))
-      lengths.push(this.slice(source, near, quota) + 1 - near);
+      lengths.push(this.slice(source, near) + 1 - near);
     if (far !== undefined && this.farFetcher.isFetched(source, far)) {
-      this.sweep = this.slice(source, far, quota) + 1;
+      this.sweep = this.slice(source, far) + 1;
       lengths.push(this.sweep - far);
     }
     return lengths.length === 0 ? undefined : Math.min(...lengths);
   }
 
-  /** Returns false if the step has sent enough answers. */
-  private sendPostponed(store: MvccStore, quota: StepQuota): boolean {
+  /** Returns false if some are left for the next step. */
+  private sendPostponed(store: MvccStore): boolean {
     for (const [watch, delivery] of this.postponed) {
-      if (!quota.allows(watch.stream)) continue;
       if (!this.host.maySend()) return false;
       this.postponed.delete(watch);
-      if (store.watchableFrom(watch.next) === watch.next && this.send(watch, delivery, quota))
+      if (store.watchableFrom(watch.next) === watch.next && this.send(watch, delivery))
         this.advance(watch, delivery.to, store);
     }
     return true;
@@ -147,14 +143,13 @@ export class CatchUp {
   }
 
   /** First ends the watches that cannot continue: any slice may have brought one to a gap. */
-  private positions(store: MvccStore, quota: StepQuota): Positions {
+  private positions(store: MvccStore): Positions {
     this.endCompacted(store);
     const farMax = store.revision - limits.watchNearRevisions;
     let near: Revision | undefined;
     let ahead: Revision | undefined;
     let oldest: Revision | undefined;
-    for (const { next, stream } of this.watches) {
-      if (quota.exceeded.has(stream)) continue;
+    for (const { next } of this.watches) {
       if (next > farMax) {
         if (near === undefined || next < near) near = next;
         continue;
@@ -169,18 +164,16 @@ export class CatchUp {
    * Serves all watches that wait for a revision of the slice that begins at `from`. Returns the slice's last
    * revision.
    */
-  private slice(source: WatchSource, from: Revision, quota: StepQuota): Revision {
+  private slice(source: WatchSource, from: Revision): Revision {
     const { batches, to } = readSlice(source, this.index, from);
-    const exceeded = new Set(quota.exceeded);
     const isInSlice = (watch: Watch): boolean =>
-      watch.next >= from && watch.next <= to && !this.postponed.has(watch) && !exceeded.has(watch.stream);
+      watch.next >= from && watch.next <= to && !this.postponed.has(watch);
     for (const [{ watches }, batch] of batches) {
       const delivery = { batch, to };
       for (let at = watches.length - 1; at >= 0; at--) {
         const watch = watches[at]!;
         if (!isInSlice(watch) || watch.next > batch.lastRevision) continue;
-        const { stream } = watch;
-        if (stream.behind || (quota.allows(stream) && this.host.maySend())) this.send(watch, delivery, quota);
+        if (watch.stream.behind || this.host.maySend()) this.send(watch, delivery);
         else this.postponed.set(watch, delivery);
       }
     }
@@ -189,17 +182,13 @@ export class CatchUp {
   }
 
   /** Returns false if the watch was parked instead. */
-  private send(watch: Watch, { batch, to }: Delivery, quota: StepQuota): boolean {
+  private send(watch: Watch, { batch, to }: Delivery): boolean {
     if (watch.stream.behind) {
       this.host.park(watch);
       return false;
     }
     const events = batch.eventsFor(watch.next, watch.options & eventOptionsMask);
-    if (events === undefined) return true;
-    // A long answer pauses its stream anyway.
-    if (events instanceof EncodedEvents)
-      quota.count(watch.stream, events.bytes, Math.min(events.count, to + 1 - watch.next));
-    watch.stream.sendEvents(watch, events, to);
+    if (events !== undefined) watch.stream.sendEvents(watch, events, to);
     return true;
   }
 

@@ -5,7 +5,6 @@
 import "../../../support/vitest/own-modules.js";
 import fc from "fast-check";
 import { test, vi } from "vitest";
-import { stepQuotaLimits } from "../../../../src/core/mvcc/watch/step-quota.js";
 import { runs } from "../../../support/vitest/runs.js";
 import { watchesStayCorrect } from "./random-runs.js";
 
@@ -16,6 +15,5 @@ vi.mock("../../../../src/base/limits.js", async (original) => {
 });
 
 test("watches get every event once and in order if slices have three revisions and steps send two answers", () => {
-  Object.assign(stepQuotaLimits, { bytes: 30, copies: 1 });
   fc.assert(watchesStayCorrect, { numRuns: runs(600) });
 });

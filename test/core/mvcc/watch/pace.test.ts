@@ -1,11 +1,9 @@
 /** If this fails, a watch that once lags behind a busy store falls further behind for ever, or its catch-up delays the writes. */
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { partsBytes } from "../../../../src/base/bytes.js";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { roundsPerStepMax } from "../../../../src/core/mvcc/watch/catch-up.js";
-import { stepQuotaLimits } from "../../../../src/core/mvcc/watch/step-quota.js";
 import { put } from "../../../support/fakes/mvcc.js";
 import { changeLimits, restoreLimits } from "../../../support/vitest/changed-limits.js";
-import { type FakeClient, WatchBench } from "./fixture.js";
+import { WatchBench } from "./fixture.js";
 
 const sliceKeys = 4;
 
@@ -74,63 +72,4 @@ test("a watch gains on the writes although its client's window is full at each d
     bench.hub.catchUp();
   }
   expect(events()).toBe(300 + 100 * 2 * sliceKeys);
-});
-
-describe("a stream whose watches get the same events", () => {
-  const value = "v".repeat(1_000);
-  const stepBytes = 16_000;
-  const answerBytesMax = sliceKeys * (value.length + 50);
-
-  beforeEach(() => {
-    const { bytes } = stepQuotaLimits;
-    stepQuotaLimits.bytes = stepBytes;
-    return () => void Object.assign(stepQuotaLimits, { bytes });
-  });
-
-  function crowded(watches: number, lag: number) {
-    const bench = new WatchBench();
-    for (let done = 0; done < lag; done++) bench.store.put(put("a", value));
-    // The first step after these writes would count them as new.
-    lagging(bench, 1);
-    bench.settle();
-    const client = bench.client();
-    const startRevision = bench.store.revision + 1 - lag;
-    const ids = Array.from({ length: watches }, () => client.create("a", { startRevision }));
-    return { bench, client, counts: () => new Set(ids.map((id) => client.eventsOf(id).length)) };
-  }
-
-  function takeBytes(client: FakeClient): number {
-    return partsBytes(client.eventBytes.splice(0).flat());
-  }
-
-  test("gets a bounded part of them in each turn, and is never parked for that", () => {
-    const { bench, client, counts } = crowded(100, 12);
-    while (bench.hub.laggingCount > 0) {
-      bench.woken = false;
-      turn(bench, 0);
-      const bytes = takeBytes(client);
-      expect(bytes).toBeLessThan(stepBytes + answerBytesMax);
-      if (bench.hub.laggingCount === 0) break;
-      expect(bytes).toBeGreaterThanOrEqual(stepBytes);
-      expect([bench.woken, client.stream.parked.size]).toEqual([true, 0]);
-    }
-    expect(counts()).toEqual(new Set([12]));
-  });
-
-  test("does not hold up the watch of another stream", () => {
-    const { bench } = crowded(100, 40);
-    turn(bench, 0);
-    const { events } = lagging(bench, 40);
-    for (let turns = 0; turns < 40 / sliceKeys; turns++) turn(bench, 0);
-    expect(events()).toBe(40);
-  });
-
-  test("gains on a flood that needs many times its quota", () => {
-    const { bench, counts } = crowded(stepQuotaLimits.copies / 4, 40);
-    for (let turns = 0; turns < 6; turns++) {
-      for (let done = 0; done < 2 * sliceKeys; done++) bench.store.put(put("a", value));
-      turn(bench, 0);
-    }
-    expect([counts(), bench.hub.laggingCount]).toEqual([new Set([40 + 6 * 2 * sliceKeys]), 0]);
-  });
 });
