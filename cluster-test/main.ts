@@ -136,12 +136,12 @@ function chosen(name: string): readonly Scenario[] {
   return found;
 }
 
-/** Returns the exit code. The other scenarios run even if one fails. */
+/** Returns the exit code. The other scenarios run even if one fails. One that was asked for alone fails if it cannot run here. */
 async function runAll(
   list: readonly Scenario[],
   context: Omit<ScenarioContext, "from" | "log">,
 ): Promise<number> {
-  let failed = 0;
+  let [failed, skipped] = [0, 0];
   for (const { name, run } of list) {
     const startedMs = performance.now();
     const seconds = (): string => `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`;
@@ -151,13 +151,15 @@ async function runAll(
         from: values.from,
         log: (line) => console.log(`  ${name}: ${line}`),
       });
-      if (typeof report === "string") console.log(`skip ${name}: ${report}`);
-      else console.log(`ok   ${name} (${seconds()}) ${JSON.stringify(report)}`);
+      if (typeof report === "string") {
+        skipped++;
+        console.log(`skip ${name}: ${report}`);
+      } else console.log(`ok   ${name} (${seconds()}) ${JSON.stringify(report)}`);
     } catch (error) {
       failed++;
       console.log(`FAIL ${name} (${seconds()})`, error);
     }
   }
-  console.log(`${list.length - failed} of ${list.length} scenarios passed`);
-  return failed === 0 ? 0 : 1;
+  console.log(`${list.length - failed - skipped} of ${list.length} scenarios passed`);
+  return failed === 0 && skipped < list.length ? 0 : 1;
 }

@@ -294,7 +294,7 @@ test("an old member that joins a forced cluster keeps its data, which may have m
   expect(readdirSync(m2.dataDir).join()).toContain("member.kept-");
 });
 
-longTest("a repair by members that came back on old volumes keeps the newer writes", async () => {
+test("a repair by members that came back on old volumes keeps the newer writes", async () => {
   const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
   start(m1, m2, m3);
   await Promise.all(plan.members.map((member) => logs(member, "ready to serve")));

@@ -25,7 +25,7 @@ const checks: readonly Check[] = [
   })),
   {
     name: "long-tests",
-    command: "CI=true QUORATE_LONG_TESTS=1 npm run test:all",
+    command: "npm ci && CI=true QUORATE_LONG_TESTS=1 npm run test:all",
     shows: "both levels of tests pass with the repetitions that CI leaves out",
   },
   { name: "gate", command: "npm run bench -- --gate", shows: "no row is slower than in the last release" },
@@ -43,6 +43,11 @@ const checks: readonly Check[] = [
     name: "never-worse",
     command: "npm run cluster-test -- never-worse",
     shows: "no client loses what it keeps without the mitigation, or with etcd",
+  },
+  {
+    name: "overload",
+    command: "npm run cluster-test -- overload --programs quorate",
+    shows: "a flood costs no lease, no leader and no write of a bystander",
   },
   {
     name: "admission",

@@ -1,10 +1,12 @@
 /** A hundred thousand leases expire within one second: all must be revoked within seconds, while puts continue. */
+
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../../src/client/index.js";
 import { RawClient } from "../../../test/support/clients/raw-client.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { percentileOf } from "../../../test/support/statistics.js";
 
 export interface LeaseMassOptions {
   readonly members: 1 | 3;
@@ -155,11 +157,10 @@ async function allRevoked(metrics: string, leases: number, untilMs: number): Pro
 }
 
 function latencies(puts: readonly Put[]): Latencies {
-  const sorted = puts.map(({ tookMs }) => tookMs).sort((a, b) => a - b);
-  if (sorted.length === 0) throw new Error("no put was answered");
-  const at = (part: number): number =>
-    Math.round(10 * sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))]!) / 10;
-  return { count: sorted.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
+  const times = puts.map(({ tookMs }) => tookMs);
+  if (times.length === 0) throw new Error("no put was answered");
+  const at = (part: number): number => Math.round(10 * percentileOf(times, part)) / 10;
+  return { count: times.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) };
 }
 
 /** User and system time. Linux reports both in ticks of 10 ms. */

@@ -3,6 +3,7 @@
  * key. Then clients that do not read ("sleepers"): the member's memory must stay bounded, and other clients must
  * not be delayed.
  */
+
 import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
 import { connectGrpc, type GrpcChannel } from "../../../src/http2/client/client.js";
@@ -10,6 +11,7 @@ import { RawClient } from "../../../test/support/clients/watch-session.js";
 import { residentMib } from "../../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { percentileOf } from "../../../test/support/statistics.js";
 import { patienceMs, within } from "../../../test/support/within.js";
 
 export interface WatchCrowdOptions {
@@ -318,8 +320,6 @@ function dial(endpoint: string): Promise<GrpcChannel> {
 }
 
 function spread(values: readonly number[]): Spread {
-  const sorted = [...values].sort((a, b) => a - b);
-  const at = (part: number): number =>
-    Math.round(10 * sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))]!) / 10;
+  const at = (part: number): number => Math.round(10 * percentileOf(values, part)) / 10;
   return { p50: at(0.5), p99: at(0.99) };
 }

@@ -6,14 +6,15 @@ import { runFailpointLoop } from "../../../cluster-test/scenarios/storage/failpo
 import type { FailpointName } from "../../../src/base/etcd/failpoint.js";
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { longTest } from "../../support/vitest/long-test.js";
-import { cases } from "../../support/vitest/runs.js";
+import { cases, runs } from "../../support/vitest/runs.js";
 
 const log = (): void => {};
 
 describe("a cluster of real processes", () => {
-  longTest("a member with a damaged disk refuses to start or has lost nothing", async () => {
-    const report = await runDamages(requireOurBinary(), { rounds: 2, log });
-    expect(report.refused + report.recovered).toBe(2);
+  test("a member with a damaged disk refuses to start or has lost nothing", async () => {
+    const rounds = runs(4);
+    const report = await runDamages(requireOurBinary(), { rounds, log });
+    expect(report.refused + report.recovered).toBe(rounds);
   });
 
   longTest("a member with damaged files is rebuilt by the command that its log names", async () => {

@@ -87,21 +87,18 @@ test.for(cases<"this" | "that">(["that"], ["this"]))(
   },
 );
 
-longTest(
-  "an abandoned failover does not stop a restored primary, and a forced promotion revokes it",
-  async () => {
-    const { a, b, atA, atB, restore } = await sitesWithSnapshot();
-    await a.stop();
-    await b.client().standby.promote();
-    await b.stop();
-    const restored = await restore({ ...atA, standbyOf: [b.endpoint] });
-    await restored.client().kv.put("since", "");
-    const abandoned = await server(atB);
-    await expectSplitBrain(restored, abandoned);
-    await restored.client().standby.promote({ force: true });
-    await expect.poll(() => roleOf(abandoned.client())).toBe("handed over");
-  },
-);
+test("an abandoned failover does not stop a restored primary, and a forced promotion revokes it", async () => {
+  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+  await a.stop();
+  await b.client().standby.promote();
+  await b.stop();
+  const restored = await restore({ ...atA, standbyOf: [b.endpoint] });
+  await restored.client().kv.put("since", "");
+  const abandoned = await server(atB);
+  await expectSplitBrain(restored, abandoned);
+  await restored.client().standby.promote({ force: true });
+  await expect.poll(() => roleOf(abandoned.client())).toBe("handed over");
+});
 
 longTest(
   "a restored standby follows a primary that starts later, and leaves its revision alone",
