@@ -85,6 +85,8 @@ export class Loop implements LoopPort {
   private async serveRequests(): Promise<void> {
     const { requests, renewals, source } = this;
     this.leftMs = loopFigures.stepMs;
+    // The time that requests have had more than keep-alives. Alternating would not do: a list takes as long as thousands of idle streams.
+    let owedMs = 0;
     for (let endedMs = source.nowMs(); ; endedMs = source.nowMs()) {
       await source.nextTurn();
       if (requests.next() === undefined && renewals.next() === undefined) break;
@@ -93,8 +95,10 @@ export class Loop implements LoopPort {
       const untilMs =
         nowMs + Math.min(Math.max(loopFigures.stepMs, nowMs - endedMs), loopFigures.waitingMsMax);
       while (requests.size + renewals.size > 0 && source.nowMs() < untilMs) {
-        if (renewals.size > 0) await this.serveNext(renewals);
-        if (requests.size > 0) await this.serveNext(requests);
+        if (requests.size === 0 || renewals.size === 0) owedMs = 0;
+        const isRenewal = renewals.size > 0 && owedMs >= 0;
+        await this.serveNext(isRenewal ? renewals : requests);
+        owedMs += isRenewal ? -this.lastMs : this.lastMs;
       }
       this.leftMs = Math.min(untilMs - source.nowMs(), loopFigures.stepMs);
       if (requests.size + renewals.size > 0) this.backlogMs = source.nowMs();

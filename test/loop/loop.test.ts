@@ -115,6 +115,14 @@ test("keep-alives get half of the time beside the lists of any number of hosts",
   await Promise.all(lists);
 });
 
+test("thousands of streams with few keep-alives do not wait for one list each", async () => {
+  const { loop, order, ask } = timedLoop();
+  const lists = times(100, (at) => ask(connection(`host${at}`)));
+  await Promise.all(times(3_000, (at) => loop.nextRenewals(connection("a", at))));
+  expect(order.length).toBeLessThan(10);
+  await Promise.all(lists);
+});
+
 test("the loop is overloaded for a while after a turn has left work waiting", async () => {
   const { time, loop, ask } = timedLoop();
   await Promise.all(times(7, () => ask(connection("a"))));
