@@ -181,12 +181,16 @@ export class WaitingWrites {
   /** Lost writes must not hold up others until they time out. */
   private endLost(): void {
     const isLost = (proposal: Proposal): boolean => proposal.term > 0 && this.flight.isLost(proposal);
+    this.endAbandoned(isLost);
+    if (this.queue.size > 0) for (const proposal of this.table.filter(isLost)) this.flight.end(proposal);
+  }
+
+  private endAbandoned(isLost: (proposal: Proposal) => boolean): void {
     for (const proposal of this.abandoned.values()) {
       if (!isLost(proposal)) continue;
       this.abandoned.delete(proposal.id);
       this.flight.end(proposal);
     }
-    if (this.queue.size > 0) for (const proposal of this.table.filter(isLost)) this.flight.end(proposal);
   }
 
   private noteProposed({ ids, term }: ProposedRequests): void {
@@ -207,6 +211,7 @@ export class WaitingWrites {
    * can not be applied any more. So it is safe to propose it again, here or at another member.
    */
   private proposeAgain(term: Term, isStopping: boolean): void {
+    this.endAbandoned((proposal) => proposal.term < term);
     const later = this.table.filter((each) => each.term === 0 && each.admittedMs >= 0);
     if (later.length > 0)
       this.deps.driver.take({ type: "abandon", ids: later.map(({ id }) => id), reads: [] });

@@ -176,6 +176,22 @@ test("a write whose caller has timed out holds its room until it is applied", ()
   expect(outcomes).toEqual(["put"]);
 });
 
+test("a write whose caller has timed out gives up its room when it was lost with its leader", () => {
+  const follower = elected().followers[0]!;
+  const { requests, write, driver } = writerAt(follower);
+  requests.propose(RequestField.Put, put(2_000), { ...patientClient, untilMs: 50 });
+  // Its messages reach nobody.
+  follower.turn();
+  driver.passTick(100);
+  write();
+  const propose = vi.spyOn(follower.core.raft, "propose");
+  follower.turn();
+  expect(propose).not.toHaveBeenCalled();
+  driver.report({ termBegun: ++follower.core.raft.state.term });
+  follower.turn();
+  expect(propose).toHaveBeenCalledOnce();
+});
+
 test("a tick that a write causes at a resting follower does not run within the queue", () => {
   const { driver, write } = writerAt(elected().followers[0]!);
   driver.push = () => expect.unreachable("push can run a tick");
