@@ -9,7 +9,7 @@ import { cases } from "../support/vitest/runs.js";
 import { startQuorate } from "./one-quorate.js";
 import { comparable, comparableParts, etcdctl, reason } from "./real-etcdctl.js";
 
-const formats = cases(["simple", "json", "fields", "protobuf"], ["table"]);
+const formats = cases(["simple", "json"], ["fields", "protobuf", "table"]);
 
 /** Removes ids, which differ between the servers, and the questions, which etcdctl prints to standard output. */
 function withoutIds(outcome: Outcome, format: string) {

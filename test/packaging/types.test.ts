@@ -45,7 +45,6 @@ test.each(
   cases<[Compiler, file: string, module: string, resolution: string]>(
     [
       ["TypeScript 5", "program.ts", "commonjs", "node10"],
-      ["TypeScript 7", "program.ts", "esnext", "bundler"],
       ["TypeScript 7", "program.ts", "nodenext", "nodenext"],
       ["TypeScript 7", "program.mts", "nodenext", "nodenext"],
     ],
@@ -54,6 +53,7 @@ test.each(
       ["TypeScript 5", "program.ts", "esnext", "bundler"],
       ["TypeScript 5", "program.ts", "node16", "node16"],
       ["TypeScript 5", "program.mts", "node16", "node16"],
+      ["TypeScript 7", "program.ts", "esnext", "bundler"],
       ["TypeScript 7", "program.ts", "commonjs", "bundler"],
     ],
   ),

@@ -2,6 +2,7 @@
  * The tests of both levels; quick.config.ts and rest.config.ts select one. The files take turns in a few processes and share the loaded
  * sources, which saves a second of CPU time for each file. test/support/vitest/each-file.ts keeps them independent.
  */
+import { readFileSync } from "node:fs";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import all from "../../vitest.config.js";
@@ -10,15 +11,21 @@ import all from "../../vitest.config.js";
 const processes = 3;
 
 /**
- * The tests in these folders build packages, simulate, or run whole scenarios. They start first, because the other cores would wait for
+ * The tests in these folders build packages, simulate, or run whole scenarios. They start early, because the other cores would wait for
  * one that came last.
  */
 const longest = /\/test\/(?:packaging|sim|cluster-test)\//;
 
-class LongestFirst extends BaseSequencer {
+/** A file with modules of its own drops the shared ones. So all such files run before those are loaded. */
+function rankOf(path: string): number {
+  if (readFileSync(path, "utf8").includes("/own-modules.js")) return 0;
+  return longest.test(path) ? 1 : 2;
+}
+
+class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (longest.test(moduleId) ? 0 : 1);
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+    const ranks = new Map(files.map((file) => [file, rankOf(file.moduleId)]));
+    return (await super.sort(files)).sort((a, b) => ranks.get(a)! - ranks.get(b)!);
   }
 }
 
@@ -28,6 +35,6 @@ export default defineConfig({
     ...all.test,
     poolOptions: { forks: { isolate: false, minForks: processes, maxForks: processes } },
     unstubEnvs: true,
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: FileOrder },
   },
 });

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { PlantedBug } from "../support/planted/planted-bugs.js";
+import { longTest } from "../support/vitest/long-test.js";
 import { runSeeds } from "./workers/run-seeds.js";
 
 const page = readFileSync(new URL("../../docs/internals/simulation.md", import.meta.url), "utf8");
@@ -12,17 +13,21 @@ test("the page has an example that passes, and one with a planted bug", () => {
 });
 
 for (const [command, seed, bug] of examples) {
-  test(`${command.replace(/ +#/, "")} ${bug === undefined ? "passes" : "fails"}`, async () => {
-    const { runs, failures } = await runSeeds({
-      from: Number(seed),
-      to: Number(seed),
-      overrides: { bug: bug as PlantedBug | undefined },
-      limitMs: Number.POSITIVE_INFINITY,
-      stopAtFailure: true,
-    });
-    expect(runs).toBe(1);
-    expect(failures.map(({ failure }) => failure?.text)).toEqual(
-      bug === undefined ? [] : [expect.any(String)],
-    );
-  });
+  // sim.test.ts runs other seeds that pass.
+  (bug === undefined ? longTest : test)(
+    `${command.replace(/ +#/, "")} ${bug === undefined ? "passes" : "fails"}`,
+    async () => {
+      const { runs, failures } = await runSeeds({
+        from: Number(seed),
+        to: Number(seed),
+        overrides: { bug: bug as PlantedBug | undefined },
+        limitMs: Number.POSITIVE_INFINITY,
+        stopAtFailure: true,
+      });
+      expect(runs).toBe(1);
+      expect(failures.map(({ failure }) => failure?.text)).toEqual(
+        bug === undefined ? [] : [expect.any(String)],
+      );
+    },
+  );
 }

@@ -267,19 +267,15 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };
 
-/** By the file that has the check. */
+/** Those that are cheap to find, with the file that has the check. */
 const searched = searchedBugs(plantedBugs, [
   "skip-fsync", // raft-checks.ts
   "acknowledge-append-early",
-  "forget-vote", // log-book.ts
   "promoted-too-early", // configuration-checks.ts
-  "proposed-again-too-early", // history.ts
   "read-ignores-announced", // state-checks.ts
   "cancelled-write-proposed", // client-checks.ts
   "previous-pair-of-wrong-revision", // watch-checks.ts
   "permission-not-checked-when-applied", // user-checks.ts
-  "gate-open-at-start", // anonymous-watch.ts
-  "lease-ended-by-old-leader", // lease-checks.ts
   "silent-drop-not-relayed", // availability-checks.ts
   "waiting-keep-alive-holds-nothing", // slow-catch-up.ts
   "list-ignores-announced", // firewall.ts

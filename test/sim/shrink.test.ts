@@ -1,5 +1,6 @@
 /** Shrinking of failing runs. If these fail, the trace of a failure has clients that have nothing to do with the bug. */
 import { expect, test } from "vitest";
+import { longTest } from "../support/vitest/long-test.js";
 import { optionsOf } from "./options.js";
 import { shrink } from "./shrink.js";
 import { simulate } from "./simulation.js";
@@ -20,7 +21,7 @@ test("for a bug in the Raft log, all clients and faults are removed", async () =
   });
 });
 
-test("for a bug in leases, only the necessary clients with leases remain", async () => {
+longTest("for a bug in leases, only the necessary clients with leases remain", async () => {
   // Some faults bring a client with a lease of their own.
   const faults = new Set(["kill"] as const);
   const failed = await simulate(

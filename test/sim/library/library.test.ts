@@ -3,6 +3,7 @@
  * another one has too, or on a write that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
  */
 import { expect, test, vi } from "vitest";
+import { cases } from "../../support/vitest/runs.js";
 import { workerOfFile } from "../workers/worker-of-file.js";
 import { describeLibraryOptions, libraryOptionsOf } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
@@ -13,13 +14,19 @@ const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");
 /** Short, because they run on each change. */
 const durationMs = 10_000;
 
-test.each([
-  [1, "copies"],
-  [2, "copies"],
-  [3, "locks"],
-  [4, "locks"],
-  [5, "writes"],
-] as const)("seed %i keeps the promises about %s", async (seed, subject) => {
+test.each(
+  cases<readonly [number, "copies" | "locks" | "writes"]>(
+    [
+      [2, "copies"],
+      [4, "locks"],
+      [5, "writes"],
+    ],
+    [
+      [1, "copies"],
+      [3, "locks"],
+    ],
+  ),
+)("seed %i keeps the promises about %s", async (seed, subject) => {
   const overrides = { durationMs, subject };
   const { violation, answered } = await run({ seed, overrides, twice: false });
   expect(violation, describeLibraryOptions(libraryOptionsOf(seed, overrides))).toBeUndefined();

@@ -33,12 +33,10 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
   "exact-clocks": { subject: "locks", faults: ["outage", "drift"], foundBy: "lease" },
 };
 
-/** By the file that has the check. */
+/** Those that are cheap to find, with the file that has the check. */
 const searched = searchedBugs(plantedLibraryBugs, [
   "loop-too-slow", // copy-program.ts
   "foreign-key-deleted", // lock-judge.ts
-  "endless-clean-up", // meter.ts
-  "denied-write", // set-programs.ts
 ]);
 
 const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");

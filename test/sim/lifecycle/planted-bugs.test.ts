@@ -37,13 +37,11 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "kept-learner": { auto: true, setup: "plain", faults: ["wipeOne"], foundBy: "full size" },
 };
 
-/** By the file that has the check. */
+/** Those that are cheap to find, with the file that has the check. */
 const searched = searchedBugs(Object.keys(expected) as PlantedLifecycleBug[], [
   "second-cluster", // accidents.ts
   "prunes-any", // host.ts
   "restores-any", // operator.ts
-  "standby-follows-any", // standby.ts
-  "ignored-backups", // auto/checks.ts
   "ignored-twin", // auto/interventions.ts
 ]);
 

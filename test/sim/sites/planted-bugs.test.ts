@@ -44,15 +44,12 @@ const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "silent-risk": { promises: ["at risk"], faults: ["silence"] },
 };
 
-/** By the file that has the check. */
+/** Those that are cheap to find, with the file that has the check. */
 const searched = searchedBugs(plantedSiteBugs, [
   "no-gap", // client-memory.ts
   "no-file", // ending.ts
-  "empty-early", // operator.ts
   "snapshot-without-gap", // restores.ts
-  "wait-ignores-gaps", // observer.ts
   "winner-stays-low", // chronicle.ts
-  "endless-wait", // fence-checks.ts
 ]);
 
 const run = workerOfFile<SitesJob, SitesOutcome>("sites/worker.ts");

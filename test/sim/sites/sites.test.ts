@@ -3,7 +3,7 @@
  * which a site is lost, or get wrong data without a word. `npm run sim -- --sites` repeats a single seed, or runs many more.
  */
 import { expect, test } from "vitest";
-import { runs } from "../../support/vitest/runs.js";
+import { cases, runs } from "../../support/vitest/runs.js";
 import { workerOfFile } from "../workers/worker-of-file.js";
 import { describeSitesOptions, disasters, type SitesOverrides, sitesOptionsOf } from "./options.js";
 import type { SitesJob, SitesOutcome } from "./worker.js";
@@ -20,7 +20,7 @@ async function passing(seed: number, overrides: SitesOverrides): Promise<SitesOu
   return outcome;
 }
 
-test.each([1, 2, 3, 4])("seed %i keeps the promises of a second site", async (seed) => {
+test.each(cases([1, 2], [3, 4]))("seed %i keeps the promises of a second site", async (seed) => {
   // Short, because they run on each change.
   const { answered } = await passing(seed, { durationMs: 10_000 });
   expect(answered).toBeGreaterThan(20);
