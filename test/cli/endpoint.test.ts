@@ -8,7 +8,7 @@ test("endpoint health does not count the log-in as the member's time", async () 
   const now = performance.now.bind(performance);
   const server = await startFakeServer({
     authenticate() {
-      // The log-in takes a minute.
+      // The login takes a minute.
       const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + 60_000);
       onTestFinished(() => clock.mockRestore());
       return newMessage(AuthenticateResponse, { token: "t" });

@@ -12,8 +12,8 @@
 import type { StoreError } from "../../base/etcd/errors.js";
 import { clientHas } from "../../base/etcd/known-clients.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { noConnection, refused } from "../../net/api/routing/clients.js";
+import { noConnection, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import { refused } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
 import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";

@@ -5,13 +5,19 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { GrpcService, type ServedMethod } from "../../http2/grpc/grpc-service.js";
 import { respondError, respondText, targetOf } from "../../http2/http/respond.js";
-import { type BidiMethod, type CallContext, type RpcMethod, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import {
+  type BidiMethod,
+  type CallContext,
+  noConnection,
+  type RpcMethod,
+  RpcStatus,
+  StatusCode,
+} from "../../http2/rpc.js";
 import type { HttpHandler } from "../../http2/server/server-contract.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
 import { withAccessControl } from "../../net/api/http/access-control.js";
 import { waitingMetrics } from "../../net/api/http/metrics.js";
 import { refuse } from "../../net/api/json/json-call.js";
-import { noConnection } from "../../net/api/routing/clients.js";
 import { waitingMethods } from "../../net/peer/waiting.js";
 import { connectionOptions } from "../compose-services.js";
 import { errorMapper } from "../error-mapper.js";

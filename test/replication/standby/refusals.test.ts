@@ -2,8 +2,13 @@
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
-import { noConnection } from "../../../src/net/api/routing/clients.js";
+import {
+  type CallContext,
+  noConnection,
+  RefusedStatus,
+  RpcStatus,
+  StatusCode,
+} from "../../../src/http2/rpc.js";
 import type { RoutedCall } from "../../../src/net/api/routing/policy.js";
 import { Refusals } from "../../../src/replication/standby/refusals.js";
 import { patientCall } from "../../support/fakes/callers.js";

@@ -8,7 +8,7 @@ import type { LeaseId, RequestId } from "../../../src/base/brand.js";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import { encodeLeaseGrant } from "../../../src/core/apply/lease-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
-import { noConnection } from "../../../src/net/api/routing/clients.js";
+import { noConnection } from "../../../src/http2/rpc.js";
 import { Dice } from "../../support/dice.js";
 import { type AvailabilityChecks, answerBoundUs } from "../checks/availability-checks.js";
 import { ttlSecondsMax } from "../checks/lease-checks.js";

@@ -10,8 +10,6 @@ type Call = {
   readonly call: ClientCall;
 };
 
-export { noConnection };
-
 export function isKeepAlive({ method }: Call): boolean {
   return method.path === "/etcdserverpb.Lease/LeaseKeepAlive";
 }

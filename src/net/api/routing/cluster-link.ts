@@ -7,7 +7,7 @@ import type { Logger } from "../../../base/logger.js";
 import { pause } from "../../../base/timers.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { GrpcChannel } from "../../../http2/client/client.js";
-import { noConnection } from "./clients.js";
+import { noConnection } from "../../../http2/rpc.js";
 
 const caller = "api/cluster-link";
 

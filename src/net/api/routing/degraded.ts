@@ -3,8 +3,9 @@
 import { isStoreError, StoreError, storeError } from "../../../base/etcd/errors.js";
 import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { Clock } from "../../../core/ports/clock.js";
+import { noConnection } from "../../../http2/rpc.js";
 import type { Gate, Health } from "../../../member/contract.js";
-import { isKeepAlive, isLogin, noConnection, resumeWatches, withdrawn } from "./clients.js";
+import { isKeepAlive, isLogin, resumeWatches, withdrawn } from "./clients.js";
 import { type Decision, decideDegraded, type Situation } from "./degraded-decision.js";
 import type { Forwarder } from "./forwarder.js";
 import type { FailedForward, RoutedCall, RoutingPolicy } from "./policy.js";

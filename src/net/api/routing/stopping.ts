@@ -1,7 +1,8 @@
 /** The routing policy of a member that stops or was removed. It forwards nothing, because it might be gone before the answer comes. */
 import { clientHas } from "../../../base/etcd/known-clients.js";
+import { noConnection } from "../../../http2/rpc.js";
 import type { Health } from "../../../member/contract.js";
-import { followsRedirects, noConnection, withdrawn } from "./clients.js";
+import { followsRedirects, withdrawn } from "./clients.js";
 import type { RoutedCall, Routes, RoutingPolicy } from "./policy.js";
 
 export class StoppingPolicy implements RoutingPolicy {

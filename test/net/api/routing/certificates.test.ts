@@ -14,7 +14,7 @@ import {
 import { type ServerFlags, startServer, type TestServer } from "../../../../src/embedded/testing.js";
 import { RangeRequest } from "../../../../src/gen/etcdserver.js";
 import type { CallMetadata } from "../../../../src/http2/client/client.js";
-import { noConnection } from "../../../../src/net/api/routing/clients.js";
+import { noConnection } from "../../../../src/http2/rpc.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import { introductionMetadata } from "../../../../src/net/peer/metadata.js";
 import { embedMember, type RunningServer } from "../../../../src/server/embed.js";
