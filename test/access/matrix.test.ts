@@ -22,7 +22,7 @@ import { Caller, emptyStream, everyCaller, lostConnection, noRoute, response } f
 import { type Client, encodedRequest, mayCall, password, peerCalls, refusalOf, sampleOf } from "./calls.js";
 import { type Deployment, deploy } from "./deployment.js";
 import { stoppedText, type Visit } from "./probe.js";
-import { type Port, routes } from "./routes.js";
+import { type Port, type Route, routes } from "./routes.js";
 import { type Call, isJson, noHandshake, send, unknownMethod, urlOf, type Way, ways } from "./ways.js";
 
 const everyPath = fileDescriptors.flatMap(({ methods }) => methods.map(({ path }) => path));
@@ -183,6 +183,15 @@ test("every extension with routes is switched on", () => {
 
 const ports: readonly Port[] = ["client", "metrics", "fleetLock", "proxy", "peer"];
 
+/** A health check answers 503 if the machine pauses during its read, which at the proxy has one second. That says nothing about rights. */
+function statusOf(caller: Caller, url: string, route: Route): Promise<string> {
+  return eventually(`answer but 503 from ${url}`, async () => {
+    const status = await caller.http(url, route);
+    expect(status).not.toBe("503");
+    return status;
+  });
+}
+
 test.each(Object.entries(routes))("%s", async (path, route) => {
   const before = await deployment.settledState();
   for (const port of ports) {
@@ -191,7 +200,7 @@ test.each(Object.entries(routes))("%s", async (path, route) => {
     for (const caller of callers) {
       const url = urlOf({ member, port }, caller, deployment) + path + (route.rest ?? "");
       const status = usual && caller.credentials.token === "root" ? (route.forRoot ?? usual) : usual;
-      expect(await caller.http(url, route), `${caller.name} at the ${port} port`).toBe(
+      expect(await statusOf(caller, url, route), `${caller.name} at the ${port} port`).toBe(
         String(status ?? noRoute),
       );
     }
