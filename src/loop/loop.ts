@@ -15,8 +15,8 @@ export class Loop implements LoopPort {
   readonly reads = new SlowReads();
   private readonly steps = new FairQueue<() => void>();
   private readonly requests = new FairQueue<() => void>();
-  /** Keep-alives have a queue of their own, so that no number of lists costs a lease. */
-  private readonly renewals = new FairQueue<() => void>();
+  /** Open streams have a queue of their own, so that no number of lists costs a lease, or holds back the answers that they have made. */
+  private readonly streams = new FairQueue<() => void>();
   private backlogMs = Number.NEGATIVE_INFINITY;
   /** The time that requests may still take in this turn. Undefined while none has come since a turn with time to spare. */
   private leftMs: number | undefined;
@@ -60,9 +60,9 @@ export class Loop implements LoopPort {
     });
   }
 
-  nextRenewals(origin: Origin | undefined): Promise<void> {
+  nextShare(origin: Origin | undefined): Promise<void> {
     if (this.leftMs === undefined) void this.serveRequests();
-    return new Promise((resume) => this.renewals.push(origin, resume, this.lastMs));
+    return new Promise((resume) => this.streams.push(origin, resume, this.lastMs));
   }
 
   get isOverloaded(): boolean {
@@ -83,25 +83,25 @@ export class Loop implements LoopPort {
   }
 
   private async serveRequests(): Promise<void> {
-    const { requests, renewals, source } = this;
+    const { requests, streams, source } = this;
     this.leftMs = loopFigures.stepMs;
-    // The time that requests have had more than keep-alives. Alternating would not do: a list takes as long as thousands of idle streams.
+    // The time that requests have had more than streams. Alternating would not do: a list takes as long as thousands of idle streams.
     let owedMs = 0;
     for (let endedMs = source.nowMs(); ; endedMs = source.nowMs()) {
       await source.nextTurn();
-      if (requests.next() === undefined && renewals.next() === undefined) break;
+      if (requests.next() === undefined && streams.next() === undefined) break;
       const nowMs = source.nowMs();
       // Work that waits gets as much time as all other work had, so long turns do not starve it.
       const untilMs =
         nowMs + Math.min(Math.max(loopFigures.stepMs, nowMs - endedMs), loopFigures.waitingMsMax);
-      while (requests.size + renewals.size > 0 && source.nowMs() < untilMs) {
-        if (requests.size === 0 || renewals.size === 0) owedMs = 0;
-        const isRenewal = renewals.size > 0 && owedMs >= 0;
-        await this.serveNext(isRenewal ? renewals : requests);
-        owedMs += isRenewal ? -this.lastMs : this.lastMs;
+      while (requests.size + streams.size > 0 && source.nowMs() < untilMs) {
+        if (requests.size === 0 || streams.size === 0) owedMs = 0;
+        const isStream = streams.size > 0 && owedMs >= 0;
+        await this.serveNext(isStream ? streams : requests);
+        owedMs += isStream ? -this.lastMs : this.lastMs;
       }
       this.leftMs = Math.min(untilMs - source.nowMs(), loopFigures.stepMs);
-      if (requests.size + renewals.size > 0) this.backlogMs = source.nowMs();
+      if (requests.size + streams.size > 0) this.backlogMs = source.nowMs();
     }
     this.leftMs = undefined;
   }

@@ -27,8 +27,8 @@ export interface LoopPort {
   readonly readings: LoopReadings;
   /** Long work awaits this between its steps. In each turn one step runs, however many clients have such work. */
   nextStep(origin: Origin | undefined): Promise<void>;
-  /** A stream awaits this after many keep-alives. Such streams share the time of a turn with lists. */
-  nextRenewals(origin: Origin | undefined): Promise<void>;
+  /** A stream awaits this after many keep-alives, and a connection after sending much. They share the time of a turn with lists. */
+  nextShare(origin: Origin | undefined): Promise<void>;
   /** True while clients ask for more than the turns have time for. */
   readonly isOverloaded: boolean;
   readonly handshakes: {

@@ -193,7 +193,7 @@ export interface Leases {
   renew(lease: LeaseId, caller: Caller): Later<KeptSeconds | "gone">;
   /** Errors as of `renew`, after the request timeout. */
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
-  /** As `LoopPort.nextRenewals`. */
+  /** As `LoopPort.nextShare`. */
   nextRenewals(caller: Caller): Promise<void>;
   /** Latin1, sorted. A linearizable read, with its errors. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;

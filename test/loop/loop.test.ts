@@ -108,7 +108,7 @@ test("keep-alives get half of the time beside the lists of any number of hosts",
   const { time, loop, order, ask } = timedLoop();
   const lists = times(100, (at) => ask(connection(`host${at}`)));
   for (let step = 0; step < 20; step++) {
-    await loop.nextRenewals(connection("a"));
+    await loop.nextShare(connection("a"));
     time.nowMs += 2;
   }
   expect(order.length).toBeLessThan(30);
@@ -118,7 +118,7 @@ test("keep-alives get half of the time beside the lists of any number of hosts",
 test("thousands of streams with few keep-alives do not wait for one list each", async () => {
   const { loop, order, ask } = timedLoop();
   const lists = times(100, (at) => ask(connection(`host${at}`)));
-  await Promise.all(times(3_000, (at) => loop.nextRenewals(connection("a", at))));
+  await Promise.all(times(3_000, (at) => loop.nextShare(connection("a", at))));
   expect(order.length).toBeLessThan(10);
   await Promise.all(lists);
 });

@@ -4,6 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { assert } from "../../base/assert.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { MemoryAccount } from "../../memory/budget.js";
 import type { BufferPool } from "../../memory/port.js";
 import { lingerThenDestroy } from "../fair-timer.js";
@@ -23,6 +24,7 @@ import type { Setting } from "../frames/settings.js";
 import { flushAtEndOfTurn } from "../frames/turn-flush.js";
 import { http2Limits } from "../limits.js";
 import { accountOf } from "../server/open-connections.js";
+import { formatRemoteAddress } from "../server/remote-address.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { FloodGuard } from "./flood-guard.js";
 import { Inbound } from "./inbound.js";
@@ -52,6 +54,8 @@ export class Connection implements ReceivingEnd {
   /** Any stream up to this id may have been reset too. A peer that lags answers thousands that have timed out here. */
   private forgottenResetId = 0;
   private phase: Phase = "open";
+  /** Whether the last write to a client has left more than another one takes. */
+  private backlog: "none" | "left" | "awaits its share" = "none";
   private readonly windowPing = new WindowPing();
   private readonly openedMs = performance.now();
 
@@ -295,6 +299,23 @@ export class Connection implements ReceivingEnd {
   }
 
   flush(): void {
+    if (this.backlog === "none") this.send();
+    else if (this.backlog === "left") void this.sendInShare();
+  }
+
+  /** Clients with a backlog share the time of a turn. TLS needs several ms for each MiB, so every write would wait for all of them. */
+  private async sendInShare(): Promise<void> {
+    this.backlog = "awaits its share";
+    await processLoop.nextShare({
+      way: "grpc",
+      peer: formatRemoteAddress(this.socket),
+      account: this.account,
+    });
+    this.backlog = "left";
+    this.send();
+  }
+
+  private send(): void {
     const { output } = this;
     output.flushRequested = false;
     if (this.closed) return;
@@ -307,6 +328,8 @@ export class Connection implements ReceivingEnd {
     if (this.windowPing.isDueAfter(output.queuedBytes))
       this.writePing(windowPingHigh, windowPingLow, Flag.Ack);
     output.flush();
+    const isLeft = this.sender.waitingBytes > http2Limits.outputFlushBytes && this.reads.isTimeLimited;
+    this.backlog = isLeft ? "left" : "none";
     if (more && !output.congested) {
       output.flushRequested = true;
       setImmediate(flushConnection, this);
@@ -363,7 +386,7 @@ export class Connection implements ReceivingEnd {
   }
 
   private endSocket(): void {
-    this.flush();
+    this.send();
     if (this.closed) return;
     this.socket.end();
     this.destroy("drained");

@@ -74,7 +74,7 @@ export class LeaseRouter implements Leases {
   }
 
   nextRenewals({ call }: Caller): Promise<void> {
-    return this.deps.loop.nextRenewals(call);
+    return this.deps.loop.nextShare(call);
   }
 
   times(id: LeaseId, caller: Caller): Promise<LeaseTimes | "gone"> {

@@ -1,0 +1,31 @@
+/** If these fail, a few clients with thousands of watches make long turns, and each write waits for several of them. */
+import { expect, onTestFinished, test, vi } from "vitest";
+import { http2Limits } from "../../src/http2/limits.js";
+import { processLoop } from "../../src/loop/process-loop.js";
+import { noDeadline, openChannel } from "../support/clients/open-channel.js";
+import { startServer, unary } from "../support/network/grpc-server.js";
+
+/** Resolves with the number of shares that the server has asked for, to send one answer. */
+async function sharesFor(endpoint: "client" | "peer", answerBytes: number): Promise<number> {
+  const nextShare = vi.spyOn(processLoop, "nextShare");
+  onTestFinished(() => nextShare.mockRestore());
+  const answer = Buffer.alloc(answerBytes, "some bytes");
+  const server = await startServer({ endpoint, methods: [unary("Answer", () => answer)] });
+  onTestFinished(server.close);
+  const channel = await openChannel(`127.0.0.1:${server.port}`);
+  onTestFinished(() => channel.close());
+  expect(answer.equals(await channel.unary("/test.Test/Answer", new Uint8Array(), noDeadline))).toBe(true);
+  return nextShare.mock.calls.length;
+}
+
+test("the backlog of a client is sent in shares of the turns", async () => {
+  expect(await sharesFor("client", http2Limits.burstBytesMax)).toBeGreaterThan(0);
+});
+
+test("an ordinary answer waits for no share", async () => {
+  expect(await sharesFor("client", http2Limits.outputFlushBytes / 2)).toBe(0);
+});
+
+test("the backlog of another member waits for no share", async () => {
+  expect(await sharesFor("peer", http2Limits.burstBytesMax)).toBe(0);
+});
