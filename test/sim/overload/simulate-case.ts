@@ -57,6 +57,7 @@ export function simulateCase(loadCase: LoadCase, hasRules: boolean): Promise<See
 }
 
 class SimulatedCase implements CaseCluster {
+  readonly serverTimeoutMs = requestTimeoutMs;
   private readonly cpu = { ...usualCpu };
   private readonly cluster: Cluster;
   /** The leader is first. */

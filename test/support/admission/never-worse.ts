@@ -32,7 +32,7 @@ export function harmsOf({ clients }: LoadCase, withRules: Seen, without: Seen): 
   for (const [client, calls] of withRules.calls.entries()) {
     if (!isServed && !isModest(client, [withRules, without])) continue;
     const control = without.calls[client]!;
-    const { deadlineMs = Infinity } = clients[client]!;
+    const { deadlineMs = without.serverTimeoutMs } = clients[client]!;
     const atRisk = control.filter((call) => !call.isConfirmed || toleratedMs(waitMs(call)) > deadlineMs);
     const failedPart = atRisk.length / control.length + margins.failedPart;
     check("failures", `client ${client}`, failedOf(calls), failedPart * calls.length + margins.failedCalls);

@@ -3,6 +3,8 @@ import { Dice } from "../dice.js";
 import { type ClientPlan, type Conditions, type LoadCase, loadMs } from "./load-case.js";
 
 export interface CaseCluster {
+  /** It stands in for a missing deadline. */
+  readonly serverTimeoutMs: number;
   /** The calls of this client that the cluster can serve in a second, under the usual conditions. */
   capacityOf(client: number): number;
   nowMs(): number;
@@ -37,10 +39,11 @@ export interface Seen {
   /** The calls of each client. */
   readonly calls: readonly (readonly SeenCall[])[];
   readonly capacities: readonly number[];
+  readonly serverTimeoutMs: number;
   readonly leasesLost: number;
   /** The longest wait for the answer to a keep-alive. */
   readonly keepAliveMs: number;
-  /** The time from the answer to the dead holder's last keep-alive to the end of its lease. */
+  /** The time from the dead holder's last keep-alive to the end of its lease. */
   readonly deadLeaseMs: number;
 }
 
@@ -58,6 +61,7 @@ export async function runCase(loadCase: LoadCase, cluster: CaseCluster): Promise
   return {
     calls,
     capacities,
+    serverTimeoutMs: cluster.serverTimeoutMs,
     leasesLost: kept.filter((isKept) => !isKept).length,
     keepAliveMs: run.keepAliveMs,
     deadLeaseMs,
@@ -115,7 +119,6 @@ async function hold(run: Run, lease: number, untilMs: number): Promise<boolean> 
 
 async function abandon(run: Run): Promise<number> {
   await hold(run, deadLease, deathMs);
-  const diedMs = run.elapsedMs();
   await run.cluster.expiry(deadLease);
-  return run.elapsedMs() - diedMs;
+  return run.elapsedMs() - deathMs;
 }
