@@ -5,10 +5,13 @@ export const DerTag = {
   Integer: 0x02,
   BitString: 0x03,
   OctetString: 0x04,
+  Null: 0x05,
   ObjectId: 0x06,
+  Utf8String: 0x0c,
   PrintableString: 0x13,
   UtcTime: 0x17,
   GeneralizedTime: 0x18,
+  BmpString: 0x1e,
   Sequence: 0x30,
   Set: 0x31,
 } as const;
@@ -121,6 +124,15 @@ export class DerReader {
 export function encodeDer(tag: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   return Buffer.concat([Buffer.of(tag, ...lengthBytes(content.length)), content]);
+}
+
+export function sequence(...parts: readonly Buffer[]): Buffer {
+  return encodeDer(DerTag.Sequence, ...parts);
+}
+
+/** `hex` is the content of the identifier. */
+export function objectId(hex: string): Buffer {
+  return encodeDer(DerTag.ObjectId, Buffer.from(hex, "hex"));
 }
 
 /** A length of 128 or more is preceded by the number of its bytes. */

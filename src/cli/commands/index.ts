@@ -82,6 +82,13 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   ],
   "Cluster maintenance commands": [
     {
+      name: "setup",
+      isLater: true,
+      summary: "Writes the certificates and settings of a production cluster and its applications",
+      programs: ["quorate"],
+      load: async () => (await import("./cluster/setup.js")).setupCommand,
+    },
+    {
       name: "top",
       isLater: true,
       summary: "Shows the cluster's load and problems, live",

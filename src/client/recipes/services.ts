@@ -41,7 +41,7 @@ interface FormatSelector extends KeySelector {
   readonly format: ServiceFormat;
 }
 
-const defaultFormats: readonly ServiceFormatName[] = ["grpc", "dns"];
+export const defaultFormats: readonly ServiceFormatName[] = ["grpc", "dns"];
 
 /** After a list that took longer than so many ms, `watch` rests for a multiple of that time. The program keeps most of its CPU time. */
 const cheapListMsMax = 2;

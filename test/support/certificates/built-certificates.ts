@@ -1,10 +1,8 @@
 /** Builds certificates field by field, also malformed ones. It starts no process, so hundreds of them take milliseconds. */
 import { generateKeyPairSync, type KeyPairKeyObjectResult, sign, X509Certificate } from "node:crypto";
-import { encodeDer as der, DerTag as Tag } from "../../../src/base/certificates/der.js";
+import { encodeDer as der, objectId, sequence, DerTag as Tag } from "../../../src/base/certificates/der.js";
 
 const hex = (text: string): Buffer => Buffer.from(text, "hex");
-const sequence = (...parts: readonly Buffer[]): Buffer => der(Tag.Sequence, ...parts);
-const objectId = (id: string): Buffer => der(Tag.ObjectId, hex(id));
 const yes = der(Tag.Boolean, hex("ff"));
 
 export function extension(id: string, value: Buffer | string, isCritical = false): Buffer {

@@ -1,0 +1,189 @@
+/** `setup`: writes the files of a production cluster, and keeps them current. `src/cli/setup/layout.ts` describes them. */
+import { listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
+import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
+import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import { grantRights, keysOf } from "../../setup/app-rights.js";
+import { asRoot } from "../../setup/as-root.js";
+import { cas, renewCa } from "../../setup/certificates.js";
+import { addHost, replaceHost } from "../../setup/change-hosts.js";
+import { inDirectory, readPlan, save } from "../../setup/directory.js";
+import type { Draft } from "../../setup/draft.js";
+import { addApp, addFolders, addSecrets } from "../../setup/layout.js";
+import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
+import {
+  checkName,
+  checkPlan,
+  hostText,
+  type Plan,
+  parseHost,
+  parseService,
+  planFile,
+  planText,
+} from "../../setup/plan.js";
+import { bucketSettings, omittedVariables } from "../../setup/settings.js";
+
+const clusterCommand: Subcommand = {
+  use: "cluster [options] <[name=]address[:port]>...",
+  summary: "Writes the CAs, the secrets, a folder for each host, and the admin's environment",
+  description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction and the dashboard, and prints
+what to copy where. It contacts no host. A second run adds only what is missing.
+
+An address is an IP address or a DNS name. The members are called m1, m2 and so on, unless you name them. Clients use the port,
+by default 2379. The next two ports are for peers and for metrics.`,
+  examples: `  quorate setup cluster 10.0.0.1 10.0.0.2 10.0.0.3 --bucket s3://backups/quorate
+  quorate setup cluster a=db1.example.com b=db2.example.com c=db3.example.com
+  quorate setup cluster --compose`,
+  flags: [
+    textFlag(
+      "bucket",
+      "s3://bucket/prefix for encrypted backups; the members get the AWS_* variables of this command",
+    ),
+    switchFlag(
+      "compose",
+      "write a Compose project; the arguments are then the names of the members (default: m1 m2 m3)",
+    ),
+  ],
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const { host } = context;
+      const plan = wantedPlan(context);
+      const isNew = draft.list(".").length === 0;
+      if (isNew) addSecrets(draft, plan.bucket === undefined ? undefined : bucketSettings(host.environment));
+      else checkSame(draft, plan);
+      addFolders(draft, plan, "none");
+      const changed = await save(draft, context);
+      const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");
+      host.out(
+        `${written === "" ? "Nothing has changed" : `Wrote ${written}`}.\n${clusterSteps(draft, plan)}`,
+      );
+      for (const warning of warningsOf(context, draft, plan)) host.error(`Warning: ${warning}\n`);
+    }),
+};
+
+function wantedPlan({ flags, positional }: CommandContext): Plan {
+  const isCompose = flags.bool("compose");
+  const hosts = isCompose
+    ? (positional.length === 0 ? ["m1", "m2", "m3"] : positional).map(parseService)
+    : positional.map((text, at) => parseHost(text, `m${at + 1}`));
+  const plan = { hosts, bucket: flags.changed("bucket") ? flags.string("bucket") : undefined, isCompose };
+  checkPlan(plan);
+  return plan;
+}
+
+function checkSame(draft: Draft, wanted: Plan): void {
+  if (!draft.has(planFile))
+    throw new CliFailure(
+      ExitCode.Error,
+      `${draft.directory} is not empty, and has no ${planFile}; choose another --dir`,
+    );
+  const plan = readPlan(draft);
+  if (planText(plan) === planText(wanted)) return;
+  const hosts = plan.isCompose
+    ? ["--compose", ...plan.hosts.map(({ name }) => name)]
+    : plan.hosts.map(hostText);
+  throw new CliFailure(
+    ExitCode.Error,
+    `${draft.directory} has a cluster with other arguments: ${hosts.join(" ")}${plan.bucket ? ` --bucket ${plan.bucket}` : ""}. ` +
+      'Change its hosts with "quorate setup add-host" or "replace-host", or choose another --dir for a new cluster',
+  );
+}
+
+function* warningsOf({ host }: CommandContext, draft: Draft, { hosts, bucket }: Plan): Iterable<string> {
+  if (hosts.length < 3) yield "with fewer than three members, the cluster stops when one fails";
+  if (bucket === undefined) yield "without --bucket, the cluster saves no backups";
+  if (bucket === undefined || !draft.has("bucket.env")) return;
+  const { name, bytes } = draft.read("bucket.env");
+  const { AWS_SECRET_ACCESS_KEY = "" } = host.environment;
+  if (!bytes.includes(AWS_SECRET_ACCESS_KEY))
+    yield `${name} keeps its credentials; to change them, edit it, and repeat this command`;
+  const omitted = omittedVariables(host.environment).filter((variable) => !bytes.includes(`${variable}=`));
+  if (omitted.length > 0)
+    yield `the members do not get ${omitted.join(", ")}; if they need that, edit ${name}, and repeat this command`;
+}
+
+const appCommand: Subcommand = {
+  use: "app [options] <name>",
+  summary: "Creates the role, the user and the certificate of an application",
+  description: `Creates a role and a user that may read and write the keys with a prefix, writes the user's certificate to apps/<name>, and
+prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records.
+
+It calls the cluster of the directory as root, and waits up to a minute for it, or as long as --command-timeout says.`,
+  examples: `  quorate setup app shop
+  quorate setup app patroni --prefix /service/`,
+  flags: [listFlag("prefix", 'prefixes of its keys (default: the name and "/")')],
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const { flags, host, positional } = context;
+      const name = onlyArgument(positional, "setup app needs the name of one application");
+      checkName("application", name);
+      if (name === "root") throw badArguments("an application cannot be called root, who may do everything");
+      const prefixes = flags.changed("prefix") ? flags.strings("prefix") : [`${name}/`];
+      if (prefixes.length === 0 || prefixes.includes(""))
+        throw badArguments("an empty --prefix would permit all keys");
+      if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
+      const plan = readPlan(draft);
+      const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
+      addApp(draft, plan, name, "none");
+      const isGranted = await asRoot(context, { draft, plan }, (client) => grantRights(client.auth, app));
+      const isWritten = (await save(draft, context)).length > 0;
+      host.out(
+        `${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${appSteps(draft, plan, name, prefixes)}`,
+      );
+    }),
+};
+
+const renewCommand: Subcommand = {
+  use: "renew [options]",
+  summary: "Renews the certificates of members, root and applications",
+  description: `Issues the certificates of the members, of root and of all applications for another year, and prints what to copy where.
+A CA with less than two years left gets another ten. All keys stay, so old and new certificates work together.
+
+It needs no cluster, so it also works after the certificates have expired.`,
+  flags: [switchFlag("force", "also renew certificates that are less than a day old")],
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      if (context.positional.length > 0)
+        throw badArguments("setup renew takes no arguments; name the directory with --dir");
+      const plan = readPlan(draft);
+      for (const ca of cas) renewCa(draft, ca);
+      addFolders(draft, plan, context.flags.bool("force") ? "all" : "old");
+      context.host.out(renewalSteps(draft, plan, await save(draft, context)));
+    }),
+};
+
+const addHostCommand: Subcommand = {
+  use: "add-host <[name=]address[:port]>",
+  summary: "Adds a host to the cluster, and writes its folder",
+  description: `Adds a learner to the running cluster, writes the folder of its host, and prints the next steps. The learner gets its vote
+when it has caught up. Add one host at a time.`,
+  run: (context) =>
+    inDirectory(context, (draft) =>
+      addHost(context, draft, onlyArgument(context.positional, "setup add-host needs one address")),
+    ),
+};
+
+const replaceHostCommand: Subcommand = {
+  use: "replace-host <old name or address> <[name=]address[:port]>",
+  summary: "Replaces a host with one at another address, and writes its folder",
+  description: `Adds a learner to the running cluster, writes the folder of its host, and prints the next steps. When the learner has caught up,
+it gets the vote of the old member, which may be down.`,
+  run: (context) =>
+    inDirectory(context, (draft) => {
+      const [old, added, ...rest] = context.positional;
+      if (old === undefined || added === undefined || rest.length > 0)
+        throw badArguments("setup replace-host needs the old host and the address of the new one");
+      return replaceHost(context, draft, old, added);
+    }),
+};
+
+export const setupCommand: CommandSpec = {
+  use: "setup <subcommand>",
+  sharedFlags: [
+    textFlag(
+      "dir",
+      "directory with the cluster's files (default: ./cluster, or the current one if it is such a directory)",
+    ),
+  ],
+  children: subcommands(clusterCommand, appCommand, renewCommand, addHostCommand, replaceHostCommand),
+};

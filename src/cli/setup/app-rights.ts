@@ -1,0 +1,77 @@
+/** The role and the user of an application. Both have its name. */
+import { bytesAsText } from "../../base/text/printed-text.js";
+import { type KeyRange, toKeyRange } from "../../client/bytes.js";
+import { AuthError, type AuthProblem } from "../../client/errors.js";
+import type { Auth } from "../../client/index.js";
+import { isDnsName } from "../../client/recipes/service-address.js";
+import { type KeySelector, serviceFormats } from "../../client/recipes/service-formats.js";
+import { defaultFormats } from "../../client/recipes/services.js";
+import { Permission_Type } from "../../gen/auth.js";
+import { CliFailure, ExitCode } from "../failure.js";
+
+/** The service whose gRPC entries have this prefix: "shop" for "shop/". Undefined if DNS could not have that name. */
+export function serviceOf(prefix: string): string | undefined {
+  const name = prefix.slice(0, -1);
+  return prefix.endsWith("/") && isDnsName(name) ? name : undefined;
+}
+
+/** A service is registered in several formats at once, so the prefix of one brings the keys of the others. */
+export function keysOf(prefixes: readonly string[]): readonly KeySelector[] {
+  return [...new Set(prefixes)].flatMap((key) => {
+    const service = serviceOf(key);
+    if (service === undefined) return { key, prefix: true };
+    return serviceFormats(defaultFormats, {}).flatMap((format) => format.selectors(service));
+  });
+}
+
+export interface App {
+  readonly name: string;
+  readonly keys: readonly KeySelector[];
+  /** False if its certificate is about to be issued. */
+  readonly isKnown: boolean;
+}
+
+/**
+ * Adds what is missing. It refuses a name that seems to be another application's, whose keys the two would then share. Returns true if it
+ * has changed something. Errors: CliFailure, QuorateClientError.
+ */
+export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Promise<boolean> {
+  const role = await unless("role-not-found", auth.roleGet(name));
+  const user = await unless("user-not-found", auth.userGet(name));
+  const granted = role?.perm ?? [];
+  const wanted = keys.map((selector) => toKeyRange(selector.key, selector));
+  const missing = wanted.filter(
+    (range) => !granted.some((one) => isSame(one, range) && one.permType === Permission_Type.READWRITE),
+  );
+  const otherKeys = granted.filter((one) => !wanted.some((range) => isSame(one, range)));
+  const otherRoles = user?.roles.filter((one) => one !== name) ?? [];
+  const refusal = (text: string) => new CliFailure(ExitCode.Error, text);
+  if (otherKeys.length > 0 && (missing.length > 0 || !isKnown)) {
+    const shown = otherKeys.map(({ key }) => JSON.stringify(bytesAsText(key))).join(", ");
+    throw refusal(
+      `the role ${name} has permissions for other keys: ${shown}. Choose another name, list all its prefixes with --prefix, ` +
+        `or change the role with "quorate role grant-permission" and "revoke-permission"`,
+    );
+  }
+  if (otherRoles.length > 0 && !isKnown)
+    throw refusal(
+      `the user ${name} has other roles: ${otherRoles.join(", ")}. Choose another name, or revoke them`,
+    );
+  const hasRole = user?.roles.includes(name) === true;
+  if (role === undefined) await unless("role-exists", auth.roleAdd(name));
+  for (const range of missing) await auth.roleGrantPermission(name, "readwrite", range.key, range);
+  if (user === undefined) await unless("user-exists", auth.userAdd(name, { noPassword: true }));
+  if (!hasRole) await auth.userGrantRole(name, name);
+  return missing.length > 0 || !hasRole;
+}
+
+function isSame(one: KeyRange, other: KeyRange): boolean {
+  return Buffer.compare(one.key, other.key) === 0 && Buffer.compare(one.rangeEnd, other.rangeEnd) === 0;
+}
+
+function unless<Answer>(problem: AuthProblem, call: Promise<Answer>): Promise<Answer | undefined> {
+  return call.catch((error: unknown) => {
+    if (error instanceof AuthError && error.problem === problem) return undefined;
+    throw error;
+  });
+}

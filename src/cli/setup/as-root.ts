@@ -1,0 +1,51 @@
+/** Calls the cluster of a directory. It ignores ETCDCTL_… variables, which may be those of another cluster or of an application. */
+import { pause } from "../../base/timers.js";
+import { connect, type QuorateClient, TlsError } from "../../client/index.js";
+import type { CommandContext } from "../command.js";
+import { CliFailure, ExitCode, failureText, isTemporary } from "../failure.js";
+import { expiryMs } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { rootPair } from "./layout.js";
+import { endpointsOf, type Plan } from "./plan.js";
+
+/** The command before may just have started the members. */
+const patienceMs = 60_000;
+const askAgainMs = 500;
+
+/** Repeats `work` while the cluster does not answer, so that must check what is done already. Errors: CliFailure, and those of `work`. */
+export async function asRoot<Result>(
+  { flags, host }: CommandContext,
+  { draft, plan }: { readonly draft: Draft; readonly plan: Plan },
+  work: (client: QuorateClient) => Promise<Result>,
+): Promise<Result> {
+  for (const path of [rootPair, "ca"])
+    if (expiryMs(draft, path) < Date.now())
+      throw new CliFailure(
+        ExitCode.Error,
+        `${draft.pathOf(path)}.crt has expired; run "quorate setup renew"`,
+      );
+  const [caPem, certPem, keyPem] = ["ca.crt", `${rootPair}.crt`, `${rootPair}.key`].map(
+    (path) => draft.read(path).bytes,
+  );
+  const callMs = flags.durationMs("command-timeout");
+  const endMs = performance.now() + (flags.changed("command-timeout") ? callMs : patienceMs);
+  const client = connect({
+    endpoints: flags.changed("endpoints") ? flags.strings("endpoints") : endpointsOf(plan),
+    tls: { caPem, certPem, keyPem },
+    timeouts: { callMs },
+  });
+  try {
+    for (let isFirst = true; ; isFirst = false) {
+      try {
+        return await work(client);
+      } catch (error) {
+        const isFinal = !isTemporary(error) || (error instanceof TlsError && error.isFinal);
+        if (isFinal || performance.now() >= endMs) throw error;
+        if (isFirst) host.error(`Waiting for the cluster: ${failureText(error)}\n`);
+      }
+      await pause(askAgainMs);
+    }
+  } finally {
+    await client.close();
+  }
+}

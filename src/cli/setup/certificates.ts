@@ -1,0 +1,152 @@
+/** The two CAs of a cluster and the certificates that they issue. A key is made once, and each renewal keeps it. */
+import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
+import { readCertificates, readKeyPair, readPrivateKey } from "../../base/certificates/pem.js";
+import {
+  type Name,
+  type Purpose,
+  type Signer,
+  writeCertificate,
+} from "../../base/certificates/write-certificate.js";
+import { commonNameOf } from "../../http2/tls/certificate-name.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import type { Draft } from "./draft.js";
+
+const dayMs = 24 * 3_600_000;
+const leafMs = 365 * dayMs;
+const caMs = 10 * leafMs;
+/** A yearly renewal then hands out the new certificate of the CA a year before the old one expires. */
+const caRenewalMs = 2 * leafMs;
+/** A certificate is valid at once on a host whose clock is behind. */
+const backdatedMs = 3_600_000;
+
+/** The names of their files. Whoever has a certificate of the second counts as a member. */
+export const cas = ["ca", "peer-ca"] as const;
+type Ca = (typeof cas)[number];
+
+export interface Leaf {
+  /** Without ".crt" or ".key". */
+  readonly path: string;
+  readonly ca: Ca;
+  readonly commonName: string;
+  readonly purposes: readonly Purpose[];
+  readonly hosts: readonly string[];
+}
+
+/** Which existing certificates are issued again. "old" leaves those of the last day, so that a second run changes nothing. */
+export type Renewal = "none" | "old" | "all";
+
+/** `clusterTag` makes the name unique: a browser that knows two clusters tells their CAs apart by it. */
+export function addCa(draft: Draft, ca: Ca, clusterTag: string): void {
+  const privateKey = addKey(draft, `${ca}.key`);
+  signCa(draft, ca, { name: named(`quorate ${ca} ${clusterTag}`), privateKey, hash: "sha256" });
+}
+
+/** The name and the key stay, so old and new certificates verify with either certificate of the CA, until that expires. */
+export function renewCa(draft: Draft, ca: Ca): void {
+  const signer = signerOf(draft, ca);
+  if (expiryMs(draft, ca) < Date.now() + caRenewalMs) signCa(draft, ca, signer);
+}
+
+function signCa(draft: Draft, ca: Ca, signer: Signer): void {
+  const certificate = writeCertificate(
+    {
+      subject: signer.name,
+      publicKey: createPublicKey(signer.privateKey),
+      ...validity(caMs),
+      isCa: true,
+      usages: ["keyCertSign", "cRLSign"],
+      purposes: [],
+      hosts: [],
+    },
+    signer,
+  );
+  draft.set(`${ca}.crt`, certificate.toString());
+}
+
+/** Issues the certificate if it is missing, or if `renewal` says so. */
+export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
+  const { path, ca, commonName, purposes, hosts } = leaf;
+  if (draft.has(`${path}.crt`) && !isDue(draft, path, renewal)) return;
+  const certificate = writeCertificate(
+    {
+      subject: named(commonName),
+      publicKey: publicKeyOf(draft, path),
+      ...validity(leafMs),
+      isCa: false,
+      usages: ["digitalSignature"],
+      purposes,
+      hosts,
+    },
+    signerOf(draft, ca),
+  );
+  draft.set(`${path}.crt`, certificate.toString());
+}
+
+function isDue(draft: Draft, path: string, renewal: Renewal): boolean {
+  if (renewal !== "old") return renewal === "all";
+  const ageMs = Date.now() + leafMs - expiryMs(draft, path);
+  // One that was issued while the clock was ahead is not valid yet.
+  return ageMs >= dayMs || ageMs < -backdatedMs;
+}
+
+/** The operator may have moved the private key to its user. */
+function publicKeyOf(draft: Draft, path: string): KeyObject {
+  if (draft.has(`${path}.key`)) return createPublicKey(privateKeyOf(draft, path));
+  if (draft.has(`${path}.crt`)) return certificateOf(draft, path).publicKey;
+  return createPublicKey(addKey(draft, `${path}.key`));
+}
+
+function addKey(draft: Draft, file: string): KeyObject {
+  const { privateKey } = generateKeyPairSync("ec", {
+    namedCurve: "P-256",
+    publicKeyEncoding: { type: "spki", format: "pem" },
+    privateKeyEncoding: { type: "pkcs8", format: "pem" },
+  });
+  draft.add(file, privateKey);
+  return readPrivateKey(draft.read(file));
+}
+
+function signerOf(draft: Draft, ca: Ca): Signer {
+  const files = [draft.read(`${ca}.crt`), draft.read(`${ca}.key`)] as const;
+  const { chain, key } = orFailure(() => readKeyPair(...files));
+  const name = commonNameOf(chain[0]!) ?? "";
+  if (!name.startsWith(`quorate ${ca} `))
+    throw new CliFailure(
+      ExitCode.Error,
+      `${files[0].name} is not the CA that "quorate setup cluster" has made`,
+    );
+  return { name: named(name), privateKey: key, hash: "sha256" };
+}
+
+/** Errors: CliFailure. */
+export function certificateOf(draft: Draft, path: string): X509Certificate {
+  const file = draft.read(`${path}.crt`);
+  return orFailure(() => readCertificates(file)[0]!);
+}
+
+/** Errors: CliFailure. */
+export function privateKeyOf(draft: Draft, path: string): KeyObject {
+  const file = draft.read(`${path}.key`);
+  return orFailure(() => readPrivateKey(file));
+}
+
+/** Errors: CliFailure. */
+export function expiryMs(draft: Draft, path: string): number {
+  return Date.parse(certificateOf(draft, path).validTo);
+}
+
+function orFailure<Value>(read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    throw new CliFailure(ExitCode.Error, (error as Error).message);
+  }
+}
+
+function named(value: string): Name {
+  return { attribute: "commonName", value };
+}
+
+function validity(lifeMs: number) {
+  return { notBefore: new Date(Date.now() - backdatedMs), notAfter: new Date(Date.now() + lifeMs) };
+}

@@ -1,0 +1,47 @@
+/** Finds the directory of a cluster, and reports the errors of its files. */
+import { existsSync } from "node:fs";
+import { fileErrorText } from "../../base/file-error.js";
+import type { CommandContext } from "../command.js";
+import { badArguments, CliFailure, ExitCode } from "../failure.js";
+import { Draft } from "./draft.js";
+import { type Plan, parsePlan, planFile } from "./plan.js";
+
+/** Turns errors of the file system into CliFailure. */
+export async function inDirectory(
+  { flags }: CommandContext,
+  work: (draft: Draft) => Promise<void>,
+): Promise<void> {
+  if (flags.changed("dir") && flags.string("dir") === "") throw badArguments("--dir is empty");
+  try {
+    await work(new Draft(flags.string("dir") || (existsSync(planFile) ? "." : "cluster")));
+  } catch (error) {
+    const { syscall, path = "" } = error as NodeJS.ErrnoException;
+    if (syscall === undefined) throw error;
+    throw new CliFailure(ExitCode.Error, `${`${syscall} ${path}`.trim()}: ${fileErrorText(error)}`);
+  }
+}
+
+/** Errors: CliFailure. */
+export function readPlan(draft: Draft): Plan {
+  if (!draft.has(planFile)) {
+    throw new CliFailure(
+      ExitCode.Error,
+      `${draft.pathOf(planFile)} does not exist. Name the directory that "quorate setup cluster" has written, with --dir. ` +
+        "If the cluster was set up in another way, use the CA that has issued its certificates",
+    );
+  }
+  const { name, bytes } = draft.read(planFile);
+  try {
+    return parsePlan(bytes.toString());
+  } catch (error) {
+    throw new CliFailure(ExitCode.Error, `${name} is damaged: ${(error as Error).message}`);
+  }
+}
+
+/** Writes the changes, and returns their paths. Ctrl-C does not interrupt that. */
+export async function save(draft: Draft, { host }: CommandContext): Promise<readonly string[]> {
+  const { changed } = draft;
+  host.untilInterrupted();
+  await draft.commit();
+  return changed;
+}

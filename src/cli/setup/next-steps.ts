@@ -1,0 +1,135 @@
+/** What the commands of `quorate setup` print: what to copy where, what to keep safe, and how to connect. */
+import { basename } from "node:path";
+import { shell } from "../../base/text/printed-text.js";
+import { serviceOf } from "./app-rights.js";
+import { expiryMs } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { rootPair } from "./layout.js";
+import { bracketed, endpointsOf, folderOf, type Host, type Plan, urlOf } from "./plan.js";
+
+/** A heading and its indented lines; nothing without lines. */
+function section(heading: string, lines: readonly string[]): string {
+  return lines.length === 0 ? "" : `\n${heading}\n${lines.map((line) => `  ${line}\n`).join("")}`;
+}
+
+function installCommand(draft: Draft, host: Host): string {
+  const folder = folderOf(host);
+  // scp would take a path with an early colon for that of another host.
+  const from = draft.pathOf(folder).replace(/^(?=-|[^/]*:)/, "./");
+  return shell`scp -r ${from} ${`root@${bracketed(host.address)}:`} && ssh root@${host.address} sh ${basename(folder)}/install`;
+}
+
+function dayOf(draft: Draft, path: string): string {
+  return new Date(expiryMs(draft, path)).toISOString().slice(0, 10);
+}
+
+function setupCommand(draft: Draft, plan: Plan, words: string): string {
+  if (plan.isCompose) return `docker compose run --rm setup ${words}`;
+  return `quorate setup ${words}${draft.directory === "cluster" ? "" : shell` --dir=${draft.directory}`}`;
+}
+
+export function clusterSteps(draft: Draft, plan: Plan): string {
+  const start = plan.isCompose
+    ? section("Start the members:", [
+        shell`cd ${draft.directory} && docker compose up -d --wait`,
+        "docker compose run --rm quorate why",
+      ])
+    : section(
+        "Install the package on each host. Then copy its folder there, and start its member:",
+        plan.hosts.map((host) => installCommand(draft, host)),
+      ) + section("Check the cluster:", [shell`source ${draft.pathOf("admin.env")} && quorate why`]);
+  const dashboard = plan.isCompose ? "on a port that you publish" : `at ${endpointsOf(plan)[0]}/dashboard/`;
+  return (
+    start +
+    section("Give an application access:", [setupCommand(draft, plan, "app NAME")]) +
+    section(`The dashboard is ${dashboard}. Your browser needs:`, [
+      `${draft.pathOf("ca.crt")}, as a CA`,
+      `${draft.pathOf(rootPair)}.p12, as your certificate; its password is in root.p12-password`,
+    ]) +
+    section(`The certificates expire on ${dayOf(draft, rootPair)}. Before that, run:`, [
+      setupCommand(draft, plan, "renew"),
+    ]) +
+    section("Keep a copy of the directory in a safe place, and give nobody else these files:", [
+      "ca.key, peer-ca.key, root-password, admin/: each gives access to all data",
+      ...(plan.bucket === undefined ? [] : ["backup-key.txt: without it, nobody can read the backups"]),
+    ])
+  );
+}
+
+export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: readonly string[]): string {
+  const folder = draft.pathOf(`apps/${name}`);
+  const key = `${prefixes[0]}greeting`;
+  const rights = prefixes.map((prefix) => {
+    const service = serviceOf(prefix);
+    return (
+      JSON.stringify(prefix) +
+      (service === undefined ? "" : `, and the service ${service} with its DNS records`)
+    );
+  });
+  const write = shell`. ${folder.replace(/^-/, "./-")}/client.env && quorate put -- ${key} hello`.replace(
+    / -- (?!'?-)/,
+    " ",
+  );
+  return (
+    section(`The user ${name} may read and write the keys, locks and elections that begin with:`, rights) +
+    section(`Give the application the folder ${folder}. It connects without a password, by gRPC or JSON:`, [
+      `endpoints    ${endpointsOf(plan).join()}`,
+      "CA           ca.crt",
+      `certificate  client.crt, which expires on ${dayOf(draft, `apps/${name}/client`)}`,
+      "key          client.key",
+    ]) +
+    section("Try it:", [
+      plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${write}` : `(${write})`,
+    ])
+  );
+}
+
+/** `changed`: the files that the renewal has written. */
+export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[]): string {
+  // The folders have copies of the CAs' certificates.
+  const issued = changed.filter((path) => path.endsWith(".crt") && !/\/(?:peer-)?ca\.crt$/.test(path));
+  const dates = issued.map((path) => `${dayOf(draft, path.replace(/\.crt$/, ""))}  ${draft.pathOf(path)}`);
+  // These steps do not depend on the changes, because the run before may have been interrupted.
+  const apps = draft.list("apps").map((name) => draft.pathOf(`apps/${name}`));
+  return (
+    (section("The keys are the same, and the new certificates expire on:", dates).trimStart() ||
+      "The certificates are less than a day old, so they stay. --force renews them anyway.\n") +
+    (plan.isCompose
+      ? "\nThe members reload their certificates without a restart.\n"
+      : section(
+          "Copy the folders to their hosts. The members reload their certificates without a restart:",
+          plan.hosts.map((host) => installCommand(draft, host)),
+        )) +
+    section("Give each application client.crt and ca.crt from its folder, and let it reload them:", apps) +
+    section("For the dashboard, import into your browser again:", [
+      ...(issued.includes("ca.crt") ? [draft.pathOf("ca.crt")] : []),
+      `${draft.pathOf(rootPair)}.p12`,
+    ])
+  );
+}
+
+/** For a host that the cluster now expects. */
+export function newHostSteps(draft: Draft, plan: Plan, added: Host): string {
+  const others = plan.hosts.filter(({ name }) => name !== added.name);
+  const restart = (host: Host): string => shell` && ssh root@${host.address} systemctl restart quorate`;
+  return (
+    `The cluster expects ${added.name} at ${urlOf(added, "peer")}.\n` +
+    section("Install the package on that host. Then copy its folder there, and start its member:", [
+      installCommand(draft, added),
+    ]) +
+    section(`Repeat this until the last column of ${added.name} is "false", so that it votes:`, [
+      shell`source ${draft.pathOf("admin.env")} && quorate member list`,
+    ]) +
+    section(
+      "Then give the other members the new list of members, one at a time:",
+      others.map((host) => installCommand(draft, host) + restart(host)),
+    ) +
+    section("Give applications the new endpoints:", [endpointsOf(plan).join()])
+  );
+}
+
+export function sizeSteps({ hosts }: Plan): string {
+  if (hosts.length % 2 === 1)
+    return section("Finally, record the new size:", [`quorate member scale ${hosts.length}`]);
+  return `\n${hosts.length} members tolerate no more failures than ${hosts.length - 1}, so add another host.\n`;
+}

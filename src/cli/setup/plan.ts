@@ -1,0 +1,135 @@
+/**
+ * What `quorate setup` knows of a cluster. Names and addresses end up in shell scripts, YAML and paths, so all of them are checked here,
+ * also those that are read back from the directory.
+ */
+import { isIP, isIPv6 } from "node:net";
+import { isDnsName } from "../../client/recipes/service-address.js";
+import { parseServerUrl } from "../../server/flags/urls.js";
+import { parseS3Url } from "../../storage/backups/s3/s3-url.js";
+import { badArguments } from "../failure.js";
+
+export interface Host {
+  /** Of its member. */
+  readonly name: string;
+  /** An IP address or a DNS name, in its one spelling. */
+  readonly address: string;
+  /** For clients. The next two are for peers and for metrics. */
+  readonly port: number;
+}
+
+export interface Plan {
+  readonly hosts: readonly Host[];
+  /** The URL of the backups. */
+  readonly bucket: string | undefined;
+  /** True if the members are services of a Compose project. */
+  readonly isCompose: boolean;
+}
+
+export const planFile = "setup.json";
+export const usualPort = 2379;
+export const portOffsets = { client: 0, peer: 1, metrics: 2 } as const;
+const portCount = Object.keys(portOffsets).length;
+
+export function urlOf({ address, port }: Host, kind: keyof typeof portOffsets): string {
+  return `${kind === "metrics" ? "http" : "https"}://${bracketed(address)}:${port + portOffsets[kind]}`;
+}
+
+export function bracketed(address: string): string {
+  return isIPv6(address) ? `[${address}]` : address;
+}
+
+export function endpointsOf({ hosts }: Plan): readonly string[] {
+  return hosts.map((host) => urlOf(host, "client"));
+}
+
+/** By its address, so that one variable of a loop names both the folder and the host. */
+export function folderOf({ address, port }: Host): string {
+  return `hosts/${address}${port === usualPort ? "" : `_${port}`}`;
+}
+
+/** As `parseHost` reads it. */
+export function hostText({ name, address, port }: Host): string {
+  return `${name}=${port === usualPort ? address : `${bracketed(address)}:${port}`}`;
+}
+
+/** The length leaves room for a prefix in a common name, which has at most 64 characters. Errors: CliFailure. */
+export function checkName(kind: string, name: string): void {
+  if (/^[a-z\d][\w.-]{0,47}$/i.test(name)) return;
+  throw badArguments(
+    `invalid ${kind} name ${JSON.stringify(name)}: use up to 48 letters, digits, ".", "_" and "-", and begin with a letter or a digit`,
+  );
+}
+
+/** Reads `[NAME=]ADDRESS[:PORT]`. Errors: CliFailure. */
+export function parseHost(text: string, defaultName: string): Host {
+  const at = text.indexOf("=");
+  const [name, location] = [at < 0 ? defaultName : text.slice(0, at), text.slice(at + 1)];
+  checkName("member", name);
+  const invalid = (reason: string) => badArguments(`invalid address ${JSON.stringify(location)}: ${reason}`);
+  const [, inBrackets, plain, digits] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(location) ?? [];
+  const given = isIPv6(location) ? location : (inBrackets ?? plain ?? "");
+  const isName = inBrackets === undefined && isDnsName(given) && /(?:^|\.)[a-z][^.]*$/i.test(given);
+  if ((isIP(given) === 0 && !isName) || given.includes("%"))
+    throw invalid("expected an IP address or a DNS name, such as 10.0.0.1, fd00::1 or db1.example.com");
+  if (given.includes("_")) throw invalid('Java and Python refuse a certificate for a name with "_"');
+  const port = digits === undefined ? usualPort : Number(digits);
+  if (port < 1 || port + portCount > 2 ** 16) throw invalid("the port must be from 1 to 65533");
+  const { host: address } = parseServerUrl(`https://${bracketed(given)}:${port}`);
+  if (address === "0.0.0.0" || address === "::")
+    throw invalid("name the address at which clients and the other members reach the host");
+  return { name, address, port };
+}
+
+/** Reads the name of a member of a Compose project, which is also its service and its DNS name. Errors: CliFailure. */
+export function parseService(name: string): Host {
+  const isTaken = ["quorate", "setup", "localhost"].includes(name);
+  if (isTaken || !/^[a-z][a-z\d-]*$/.test(name) || !isDnsName(name)) {
+    const rule = isTaken ? "it is reserved" : 'use lower-case letters, digits and "-", and no address';
+    throw badArguments(`invalid name ${JSON.stringify(name)} for a member in Compose: ${rule}`);
+  }
+  return parseHost(name, name);
+}
+
+/** True if two members there would need the same port. */
+export function collide(one: Host, other: Host): boolean {
+  return one.address === other.address && Math.abs(one.port - other.port) < portCount;
+}
+
+/** Errors: CliFailure. */
+export function checkPlan({ hosts, bucket }: Plan): void {
+  if (hosts.length === 0)
+    throw badArguments("name the hosts, such as 10.0.0.1 10.0.0.2 10.0.0.3, or use --compose");
+  for (const [at, host] of hosts.entries()) {
+    const earlier = hosts.slice(0, at);
+    if (earlier.some(({ name }) => name === host.name))
+      throw badArguments(`two members have the name ${host.name}`);
+    if (earlier.some((other) => collide(host, other)))
+      throw badArguments(
+        `two members have the address ${host.address}; each needs ${portCount} ports of its own`,
+      );
+  }
+  if (bucket === undefined) return;
+  try {
+    parseS3Url(bucket);
+  } catch (error) {
+    throw badArguments((error as Error).message);
+  }
+  if (!/^[\w:/.=+-]*$/.test(bucket))
+    throw badArguments('invalid bucket URL: use only letters, digits and ".", "_", "-", "+", "=" and "/"');
+}
+
+export function planText({ hosts, bucket, isCompose }: Plan): string {
+  return `${JSON.stringify({ hosts: hosts.map(hostText), bucket, compose: isCompose }, undefined, 2)}\n`;
+}
+
+/** Throws for anything that `planText` does not write. */
+export function parsePlan(text: string): Plan {
+  const { hosts, bucket, compose } = JSON.parse(text) as {
+    hosts: string[];
+    bucket?: string;
+    compose: boolean;
+  };
+  const plan = { hosts: hosts.map((host) => parseHost(host, "")), bucket, isCompose: compose };
+  checkPlan(plan);
+  return plan;
+}

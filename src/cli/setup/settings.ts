@@ -1,0 +1,112 @@
+/** The files with variables: those of a member, of a client, and of the bucket. */
+import { isIP } from "node:net";
+import { resolve } from "node:path";
+import { shell } from "../../base/text/printed-text.js";
+import { badArguments } from "../failure.js";
+import type { CliHost } from "../host.js";
+import type { Draft } from "./draft.js";
+import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
+
+/** Where a member finds the files of its folder. */
+export const installedFolder = "/etc/quorate";
+
+export function addMemberSettings(draft: Draft, path: string, host: Host, plan: Plan): void {
+  // A member can listen only on an address.
+  const isName = isIP(host.address) === 0 && host.address !== "localhost";
+  const listening = isName ? { ...host, address: "0.0.0.0" } : host;
+  const members = `ETCD_INITIAL_CLUSTER=${plan.hosts.map((one) => `${one.name}=${urlOf(one, "peer")}`).join()}`;
+  const backups = `ETCD_BACKUP_DIR=${plan.bucket}
+ETCD_BACKUP_RECIPIENTS_FILE=${installedFolder}/backup-recipients.txt
+`;
+  draft.add(
+    path,
+    `# Each variable stands for a flag of "quorate server". ${plan.isCompose ? "members.env" : "/etc/default/quorate"} overrides them.
+ETCD_NAME=${host.name}
+${members}
+ETCD_INITIAL_CLUSTER_STATE=auto
+ETCD_LISTEN_CLIENT_URLS=${urlOf(listening, "client")}
+ETCD_ADVERTISE_CLIENT_URLS=${urlOf(host, "client")}
+ETCD_LISTEN_PEER_URLS=${urlOf(listening, "peer")}
+ETCD_INITIAL_ADVERTISE_PEER_URLS=${urlOf(host, "peer")}
+ETCD_LISTEN_METRICS_URLS=${urlOf(listening, "metrics")}
+ETCD_CERT_FILE=${installedFolder}/server.crt
+ETCD_KEY_FILE=${installedFolder}/server.key
+ETCD_TRUSTED_CA_FILE=${installedFolder}/ca.crt
+ETCD_CLIENT_CERT_AUTH=true
+ETCD_PEER_CERT_FILE=${installedFolder}/peer.crt
+ETCD_PEER_KEY_FILE=${installedFolder}/peer.key
+ETCD_PEER_TRUSTED_CA_FILE=${installedFolder}/peer-ca.crt
+ETCD_PEER_CLIENT_CERT_AUTH=true
+ETCD_ROOT_PASSWORD_FILE=${installedFolder}/root-password
+ETCD_AUTO_COMPACTION_RETENTION=1h
+ETCD_ENABLE_DASHBOARD=true
+${plan.bucket === undefined ? "" : backups}`,
+  );
+  keepCurrent(draft, path, members);
+}
+
+/** Writes a file for a shell to source. `pair` is the path of certificate and key from there, without the ending. */
+export function addClientSettings(
+  draft: Draft,
+  path: string,
+  plan: Plan,
+  { pair, hasBucket }: { readonly pair: string; readonly hasBucket: boolean },
+): void {
+  const endpoints = `export ETCDCTL_ENDPOINTS='${endpointsOf(plan).join()}'`;
+  draft.add(
+    path,
+    `# Source this file. With bash, it also works in a copy of its folder.
+quorate_file=${shell`${resolve(draft.pathOf(path))}`}
+quorate_file=$(readlink -f "\${BASH_SOURCE:-$quorate_file}")
+${endpoints}
+export ETCDCTL_CACERT="\${quorate_file%/*}/ca.crt"
+export ETCDCTL_CERT="\${quorate_file%/*}/${pair}.crt"
+export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
+${hasBucket ? `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n` : ""}`,
+  );
+  keepCurrent(draft, path, endpoints);
+}
+
+/** Replaces the line that sets the same variable, which lists the members. What the operator has changed in other lines stays. */
+function keepCurrent(draft: Draft, path: string, assignment: string): void {
+  const start = assignment.slice(0, assignment.indexOf("=") + 1);
+  const lines = draft.read(path).bytes.toString("latin1").split("\n");
+  draft.set(
+    path,
+    Buffer.from(lines.map((line) => (line.startsWith(start) ? assignment : line)).join("\n"), "latin1"),
+  );
+}
+
+/** The others name files or agents of this host. */
+const bucketVariable =
+  /^AWS_(?:ENDPOINT_URL(?:_S3)?|(?:DEFAULT_)?REGION|ACCESS_KEY_ID|SECRET_ACCESS_KEY|S3_FORCE_PATH_STYLE|EC2_METADATA_DISABLED)$/;
+
+/** The lines of bucket.env. A shell, systemd and Compose all read single quotes alike. Errors: CliFailure, which quotes no value. */
+export function bucketSettings(environment: CliHost["environment"]): string {
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_EC2_METADATA_DISABLED } =
+    environment;
+  if (AWS_SESSION_TOKEN)
+    throw badArguments(
+      "AWS_SESSION_TOKEN is set: members need credentials for the bucket that do not expire",
+    );
+  if (!(AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY) && AWS_EC2_METADATA_DISABLED !== "false") {
+    throw badArguments(
+      "--bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or AWS_EC2_METADATA_DISABLED=false for an instance role",
+    );
+  }
+  const names = Object.keys(environment).filter((name) => bucketVariable.test(name) && environment[name]);
+  const unusable = names.find((name) => /['\\\p{Cc}]/u.test(environment[name]!));
+  if (unusable !== undefined)
+    throw badArguments(`${unusable} contains a quote, a backslash or a control character`);
+  return names
+    .sort()
+    .map((name) => `${name}='${environment[name]}'\n`)
+    .join("");
+}
+
+/** The names of the variables for buckets that are set, but that `bucketSettings` leaves out. */
+export function omittedVariables(environment: CliHost["environment"]): readonly string[] {
+  return Object.keys(environment).filter(
+    (name) => /^AWS_|^HTTPS_PROXY$/i.test(name) && !bucketVariable.test(name) && environment[name],
+  );
+}

@@ -1,0 +1,165 @@
+/** Real members run on the files of `quorate setup`. If this fails, its cluster does not form, or an application cannot use it. */
+import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { connect } from "../../../src/client/index.js";
+import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import { run } from "../../support/fakes/fake-host.js";
+import { freePortRow } from "../../support/network/ports.js";
+import { patienceMs } from "../../support/patience.js";
+import {
+  type ClientFiles,
+  readVariables,
+  SetupCluster,
+  untilReady,
+} from "../../support/processes/setup-cluster.js";
+import { longTest } from "../../support/vitest/long-test.js";
+import { contentsOf, daysAgo } from "./files.js";
+
+function clientOf({ ca, cert, key }: ClientFiles, endpoints: readonly string[]) {
+  const tls = { caPem: readFileSync(ca), certPem: readFileSync(cert), keyPem: readFileSync(key) };
+  const client = connect({ endpoints, tls, timeouts: { callMs: patienceMs, dialMs: patienceMs } });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+async function asRoot(
+  { root }: SetupCluster,
+  hosts: readonly string[],
+  ...args: readonly string[]
+): Promise<string> {
+  const flags = [
+    `--cacert=${root.ca}`,
+    `--cert=${root.cert}`,
+    `--key=${root.key}`,
+    `--endpoints=${hosts.join()}`,
+  ];
+  const { out, error } = await run([...args, ...flags], { program: "quorate" });
+  return out + error;
+}
+
+/** The names of the voters, and "learner" for each other member. */
+async function voters(of: SetupCluster, host: string): Promise<readonly string[]> {
+  const { members } = await clientOf(of.root, [host]).cluster.memberList();
+  return members.map(({ name, isLearner }) => (isLearner ? "learner" : name)).sort();
+}
+
+const newHost = async (): Promise<string> => `127.0.0.1:${await freePortRow(3)}`;
+
+let cluster: SetupCluster;
+beforeAll(async () => {
+  cluster = await SetupCluster.start({ addresses: ["127.0.0.1", "127.0.0.2", "localhost"] });
+});
+afterAll(() => cluster.stop());
+
+test("locks, elections and services work with the rights of an application, and no other keys do", async () => {
+  const [shop] = [await cluster.addApp("shop"), await cluster.addApp("shop2")];
+  const client = clientOf(shop, cluster.endpoints);
+  await using session = await openSession(client, { ttlSeconds: 600 });
+  await (await new Mutex(session, "shop/lock").lock()).unlock();
+  const election = new Election(client, "shop/leader");
+  await election.campaign(session, "me");
+  const services = new Services(client);
+  await using _entry = await services.register("shop", "10.0.0.7:8080", { ttlSeconds: 600 });
+  expect(await services.resolve("shop")).toMatchObject([{ address: "10.0.0.7:8080" }]);
+  for await (const instances of services.watch("shop")) if (instances.length === 1) break;
+
+  for (const key of ["shop", "shop2/", "/skydns/local/skydns/shop2", "/skydns/", ""])
+    await expect(client.kv.get(key, { prefix: true }), key).rejects.toThrow("permission denied");
+  await expect(services.register("shop2", "10.0.0.7:8080")).rejects.toThrow("permission denied");
+});
+
+test("an application with the name of a member gives that member's certificate no rights", async () => {
+  await cluster.addApp("m1");
+  const folder = cluster.folderOf(cluster.hosts[0]!);
+  const member = { ca: cluster.root.ca, cert: `${folder}/server.crt`, key: `${folder}/server.key` };
+  await expect(clientOf(member, cluster.endpoints).kv.get("m1/a")).rejects.toThrow("permission denied");
+});
+
+test("a second run for an application changes nothing, and one with another prefix must list the first too", async () => {
+  const { auth } = clientOf(cluster.root, cluster.endpoints);
+  const state = async () => [(await auth.status()).authRevision, contentsOf(cluster.directory)];
+  const files = await cluster.addApp("db", "/service/");
+  const before = await state();
+  expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("Nothing has changed");
+  await expect(cluster.addApp("db", "/other/")).rejects.toThrow('permissions for other keys: "/service/"');
+  expect(await state()).toEqual(before);
+  await cluster.addApp("db", "/service/", "/other/");
+  await clientOf(files, cluster.endpoints).kv.put("/other/a", "1");
+});
+
+test("no certificate is issued for an existing user with other roles, and an interrupted run is completed", async () => {
+  const { auth } = clientOf(cluster.root, cluster.endpoints);
+  await auth.userAdd("alice", { noPassword: true });
+  await auth.userGrantRole("alice", "root");
+  await expect(cluster.addApp("alice")).rejects.toThrow("the user alice has other roles: root");
+  expect(Object.keys(contentsOf(cluster.directory)).join()).not.toContain("alice");
+
+  await auth.roleAdd("half");
+  await auth.roleGrantPermission("half", "readwrite", "half/", { prefix: true });
+  await clientOf(await cluster.addApp("half"), cluster.endpoints).kv.put("half/a", "1");
+});
+
+test("a host that is down is replaced, a second run changes nothing, and a change that the cluster refuses writes nothing", async () => {
+  const [first, old] = cluster.hosts as [string, string];
+  const added = await newHost();
+  await cluster.members.get(old)!.kill();
+  const replace = () => cluster.setup("replace-host", old, added);
+  // On a slow host, the leader may call the cluster unhealthy for longer than the command waits.
+  await expect.poll(replace).toContain(`hosts/${added.replace(":", "_")} root@127.0.0.1:`);
+  const before = contentsOf(cluster.directory);
+  expect(await replace()).toContain("The cluster expects m4");
+  await expect(cluster.setup("replace-host", "m3", await newHost())).rejects.toThrow(
+    /learner|quorum|unhealthy/,
+  );
+  expect(contentsOf(cluster.directory)).toEqual(before);
+
+  cluster.startMember(added);
+  await expect.poll(() => voters(cluster, first)).toEqual(["m1", "m3", "m4"]);
+  expect(readVariables(`${cluster.folderOf(first)}/settings.env`).ETCD_INITIAL_CLUSTER).toMatch(
+    /^m1=[^,]*,m4=[^,]*,m3=[^,]*$/,
+  );
+  for (const file of ["admin.env", "apps/shop/client.env"])
+    expect(readFileSync(`${cluster.directory}/${file}`, "utf8")).toContain(
+      `https://${first},https://${added},`,
+    );
+  expect(Object.keys(before).filter((path) => path.includes("127.0.0.2"))[0]).toMatch(/^replaced\//);
+});
+
+test("members whose certificates and CAs have expired serve after a renewal without a restart, and a host can be added", async () => {
+  await using expired = await daysAgo(3_700, () =>
+    SetupCluster.write({ addresses: ["127.0.0.1", "127.0.0.1"] }),
+  );
+  const members = expired.hosts.map((host) => expired.startMember(host));
+  for (const member of members) await member.stderr.waitFor("a refusal", (line) => /has expired/.test(line));
+  await expect(expired.addApp("app")).rejects.toThrow('has expired; run "quorate setup renew"');
+  await expired.setup("renew");
+  await clientOf(await expired.addApp("app"), expired.endpoints).kv.put("app/a", "1");
+
+  const added = await newHost();
+  await expect.poll(() => expired.setup("add-host", added)).toContain("quorate member scale 3");
+  expired.startMember(added);
+  await expect.poll(() => voters(expired, added)).toEqual(["m1", "m2", "m3"]);
+});
+
+longTest(
+  "the printed steps grow a cluster over IPv6 from one host to five, and leave nothing for `why`",
+  async () => {
+    await using grown = await SetupCluster.start({ addresses: ["[::1]"] });
+    const hosts = [...grown.hosts];
+    while (hosts.length < 5) {
+      const added = `[::1]:${await freePortRow(3)}`;
+      await expect.poll(() => grown.setup("add-host", added)).toContain("The cluster expects");
+      grown.startMember(added);
+      await expect.poll(() => voters(grown, added)).toEqual([...hosts, added].map((_, at) => `m${at + 1}`));
+      for (const host of hosts) {
+        await grown.members.get(host)!.stop(patienceMs);
+        await untilReady(grown.startMember(host));
+      }
+      hosts.push(added);
+    }
+    await expect
+      .poll(() => asRoot(grown, hosts, "member", "scale", "5"))
+      .toContain("The cluster's size is 5");
+    await expect.poll(() => asRoot(grown, hosts, "why")).not.toMatch(/^!/m);
+  },
+);

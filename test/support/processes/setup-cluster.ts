@@ -1,0 +1,136 @@
+/** A cluster from the files of `quorate setup`, on free loopback ports. Each member runs with the settings and files of its folder. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { run } from "../fakes/fake-host.js";
+import { freePortRow } from "../network/ports.js";
+import { patienceMs } from "../patience.js";
+import { makeTempDir, type TempDir } from "../temp-dir.js";
+import { TestProcess } from "./child-process.js";
+import { requireOurBinary } from "./server-binary.js";
+
+/** The paths of the files with which a client connects. */
+export interface ClientFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface SetupOptions {
+  /** Of the members. Default: three times 127.0.0.1. An IPv6 address has brackets. */
+  readonly addresses?: readonly string[];
+  /** Added to the environment of each member. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** The variables in a file that systemd would read. */
+export function readVariables(file: string): Record<string, string> {
+  const lines = readFileSync(file, "utf8").matchAll(/^(\w+)='?(.*?)'?$/gm);
+  return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
+}
+
+/** Starts the member of a folder, which stands for /etc/quorate. */
+export function startFromFolder(folder: string, dataDir: string, env: SetupOptions["env"] = {}): TestProcess {
+  const settings = Object.entries(readVariables(join(folder, "settings.env"))).map(([name, value]) => [
+    name,
+    value.replace("/etc/quorate", folder),
+  ]);
+  return new TestProcess(requireOurBinary().path, [], {
+    env: { ...Object.fromEntries(settings), ETCD_DATA_DIR: dataDir, ...env },
+  });
+}
+
+export function untilReady(member: TestProcess): Promise<string> {
+  return member.stderr.waitFor("a ready member", (line) => line.includes("ready to serve client requests"));
+}
+
+export class SetupCluster implements AsyncDisposable {
+  /** The running members, by "address:port". */
+  readonly members = new Map<string, TestProcess>();
+  /** What `setup` writes to. */
+  readonly directory: string;
+
+  private constructor(
+    private readonly temp: TempDir,
+    /** The first members, as "address:port". */
+    readonly hosts: readonly string[],
+    private readonly env: SetupOptions["env"],
+  ) {
+    this.directory = join(temp.path, "cluster");
+  }
+
+  /** Runs `quorate setup cluster`, and starts no member. */
+  static async write({
+    addresses = ["127.0.0.1", "127.0.0.1", "127.0.0.1"],
+    env,
+  }: SetupOptions = {}): Promise<SetupCluster> {
+    const port = await freePortRow(3 * addresses.length);
+    const hosts = addresses.map((address, at) => `${address}:${port + 3 * at}`);
+    const cluster = new SetupCluster(await makeTempDir("setup"), hosts, env);
+    await cluster.setup("cluster", ...hosts);
+    return cluster;
+  }
+
+  /** Resolves when all members serve clients, with authentication on. */
+  static async start(options: SetupOptions = {}): Promise<SetupCluster> {
+    const cluster = await SetupCluster.write(options);
+    try {
+      await Promise.all(cluster.hosts.map((host) => untilReady(cluster.startMember(host))));
+      return cluster;
+    } catch (error) {
+      await cluster.stop();
+      throw error;
+    }
+  }
+
+  get endpoints(): readonly string[] {
+    return this.hosts.map((host) => `https://${host}`);
+  }
+
+  /** For a browser, there are also admin/root.p12 and admin/root.p12-password in `directory`. */
+  get root(): ClientFiles {
+    return this.files("admin", "root");
+  }
+
+  /** Runs `quorate setup …` for this cluster, and returns its output. Rejects if it fails. */
+  async setup(...args: readonly string[]): Promise<string> {
+    const flags = [`--dir=${this.directory}`, `--command-timeout=${patienceMs}ms`];
+    const { exitCode, out, error } = await run(["setup", ...args, ...flags], { program: "quorate" });
+    if (exitCode !== 0) throw new Error(`setup ${args.join(" ")}: ${error}`);
+    return String(out);
+  }
+
+  /** Runs `quorate setup app`. The default prefix is the name and "/". */
+  async addApp(name: string, ...prefixes: readonly string[]): Promise<ClientFiles> {
+    await this.setup("app", name, ...prefixes.map((prefix) => `--prefix=${prefix}`));
+    return this.files(`apps/${name}`, "client");
+  }
+
+  folderOf(host: string): string {
+    return join(this.directory, "hosts", host.replace(/^\[?(.*?)\]?:(\d+)$/, "$1_$2"));
+  }
+
+  /** Also restarts a member that has ended, on its data. */
+  startMember(host: string): TestProcess {
+    const member = startFromFolder(
+      this.folderOf(host),
+      join(this.temp.path, `data-${host.split(":").at(-1)}`),
+      this.env,
+    );
+    this.members.set(host, member);
+    return member;
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([...this.members.values()].map((member) => member.kill()));
+    await this.temp.remove();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  private files(folder: string, pair: string): ClientFiles {
+    const path = (name: string): string => join(this.directory, folder, name);
+    return { ca: path("ca.crt"), cert: path(`${pair}.crt`), key: path(`${pair}.key`) };
+  }
+}
