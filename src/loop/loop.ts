@@ -62,7 +62,8 @@ export class Loop implements LoopPort {
 
   nextShare(origin: Origin | undefined): Promise<void> {
     if (this.leftMs === undefined) void this.serveRequests();
-    return new Promise((resume) => this.streams.push(origin, resume, this.lastMs));
+    // Its cost is charged afterwards. That of another stream is no estimate: a send takes as long as thousands of keep-alives.
+    return new Promise((resume) => this.streams.push(origin, resume, 0));
   }
 
   get isOverloaded(): boolean {

@@ -123,6 +123,21 @@ test("thousands of streams with few keep-alives do not wait for one list each", 
   await Promise.all(lists);
 });
 
+test("many holders behind one address do not wait for a long send each", async () => {
+  const { time, loop } = timedLoop();
+  let sends = 0;
+  const senders = times(2, async (at) => {
+    for (; sends < 100; sends++) {
+      await loop.nextShare(connection("watcher", at));
+      time.nowMs += loopFigures.stepMs;
+    }
+  });
+  await nextTurn();
+  await Promise.all(times(300, (at) => loop.nextShare(connection("proxy", at))));
+  expect(sends).toBeLessThan(10);
+  await Promise.all(senders);
+});
+
 test("the loop is overloaded for a while after a turn has left work waiting", async () => {
   const { time, loop, ask } = timedLoop();
   await Promise.all(times(7, () => ask(connection("a"))));

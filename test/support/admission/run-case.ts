@@ -118,7 +118,7 @@ async function hold(run: Run, lease: number, untilMs: number): Promise<boolean> 
 }
 
 async function abandon(run: Run): Promise<number> {
-  await hold(run, deadLease, deathMs);
-  await run.cluster.expiry(deadLease);
-  return run.elapsedMs() - deathMs;
+  const expired = run.cluster.sleep(deathMs).then(() => run.cluster.expiry(deadLease));
+  const [expiredMs] = await Promise.all([expired.then(run.elapsedMs), hold(run, deadLease, deathMs)]);
+  return expiredMs - deathMs;
 }
