@@ -38,9 +38,12 @@ export interface CallContext {
   readonly peer: string;
   /** True for the first gRPC call of a connection. Some proxies open one for each call. */
   readonly opensConnection?: boolean;
-  /** Common name of the client's verified certificate, "" if it has none; undefined without a certificate. */
+  /**
+   * Common name of the client's verified certificate. Undefined without a certificate, and if a browser shows it for a foreign page. A
+   * certificate without a name gives "" by gRPC, and undefined by JSON, as in etcd.
+   */
   readonly certificateCommonName: string | undefined;
-  /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded, or made as JSON. */
+  /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded. */
   readonly certificate?: X509Certificate | undefined;
   /** Milliseconds that were left when the call arrived; undefined if the client set no deadline. */
   readonly timeoutMs: number | undefined;

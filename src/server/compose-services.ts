@@ -15,12 +15,12 @@ import { processLoop } from "../loop/process-loop.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
 import type { Memory } from "../memory/memory.js";
-import { Identification, identityOf } from "../net/api/auth/identification.js";
+import { Identification, identityOf, isKnownToken } from "../net/api/auth/identification.js";
 import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import { gated } from "../net/api/http/gated.js";
 import { createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
-import { createGateway, refuseCertificateNames, rpcPaths } from "../net/api/json/gateway.js";
+import { createGateway, rpcPaths } from "../net/api/json/gateway.js";
 import { LeaderLoss } from "../net/api/leader-loss.js";
 import { apiMethods } from "../net/api/methods.js";
 import { reflectionMethods } from "../net/api/reflection.js";
@@ -77,18 +77,15 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   const handler = createHttpHandler(member, registry, {
     log: logger,
     gateway: config.http.gateway
-      ? refuseCertificateNames(
-          createGateway(jsonPaths, service, {
-            pool: member.memory.pool,
-            requestTimeoutMs: config.member.requestTimeoutMs,
-          }),
-          () => config.clientTls.clientCertAuth && member.access.auth.enabled,
-        )
+      ? createGateway(jsonPaths, service, {
+          pool: member.memory.pool,
+          requestTimeoutMs: config.member.requestTimeoutMs,
+        })
       : undefined,
     corsOrigins,
-    ownOrigins: allHooks.some(({ hasPages }) => hasPages)
-      ? () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls)
-      : undefined,
+    hasPages: allHooks.some(({ hasPages }) => hasPages),
+    memberOrigins: () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls),
+    isValidToken: (token) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
     hostWhitelist,
     endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
     refreshMetrics,

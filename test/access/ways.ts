@@ -26,10 +26,6 @@ export const noHandshake = new RegExp(`^${lostConnection}$`);
 const noMember = /^etcdserver: a member cannot forward/;
 
 const itself: Way["takesFor"] = ({ client }) => client;
-const overJson: Way["takesFor"] = ({ client, certificate }) =>
-  certificate === undefined
-    ? client
-    : /^CommonName of client sending a request against gateway|^HTTP status 400$/;
 /** The members see the proxy's certificate. */
 const overProxy: Way["takesFor"] = ({ client, token }) => (token === undefined ? "nameless" : client);
 
@@ -43,14 +39,14 @@ const standby = { member: "standby", port: "client", forwards: ["preferPrimary",
 
 export const ways: Readonly<Record<string, Way>> = {
   gRPC: { ...healthy, protocol: "gRPC", takesFor: itself },
-  JSON: { ...healthy, protocol: "JSON", takesFor: overJson },
-  "JSON at /v3beta/": { ...healthy, protocol: "old JSON", takesFor: overJson },
-  WebSocket: { ...healthy, protocol: "WebSocket", takesFor: overJson },
+  JSON: { ...healthy, protocol: "JSON", takesFor: itself },
+  "JSON at /v3beta/": { ...healthy, protocol: "old JSON", takesFor: itself },
+  WebSocket: { ...healthy, protocol: "WebSocket", takesFor: itself },
   proxy: { ...healthy, port: "proxy", protocol: "gRPC", takesFor: overProxy },
   "forwarded by a member": { ...degraded, protocol: "gRPC", takesFor: itself },
-  "JSON forwarded by a member": { ...degraded, protocol: "JSON", takesFor: overJson },
+  "JSON forwarded by a member": { ...degraded, protocol: "JSON", takesFor: itself },
   "forwarded by a standby": { ...standby, protocol: "gRPC", takesFor: itself },
-  "JSON forwarded by a standby": { ...standby, protocol: "JSON", takesFor: overJson },
+  "JSON forwarded by a standby": { ...standby, protocol: "JSON", takesFor: itself },
   "/forwarded/ at the client port": {
     ...healthy,
     protocol: "forwarded gRPC",

@@ -1,7 +1,8 @@
 /** Calls of the JSON API, as the user who has logged in (session.ts). */
 
 import { fetchFromMember } from "./other-members.js";
-import { session, setSession } from "./session.js";
+import { session, sessionToken, setSession } from "./session.js";
+import { loadSettings } from "./settings.js";
 
 export class GatewayError extends Error {
   constructor(
@@ -18,6 +19,7 @@ export const Code = { NotFound: 5, PermissionDenied: 7, Unavailable: 14 } as con
 
 /** The password that got the token; undefined after a reload. */
 let password: string | undefined;
+let userOfCertificate: string | undefined;
 
 /** Logs in for all later calls. Errors: GatewayError. */
 export async function logIn(user: string, given: string): Promise<void> {
@@ -32,17 +34,33 @@ export function logOut(): void {
   setSession({ kind: "loggedOut", user: "", hasEnded: false });
 }
 
+/** The user that the browser's certificate stands for; undefined if there is none. */
+export function certificateUser(): string | undefined {
+  return userOfCertificate;
+}
+
+export function logInByCertificate(user: string): void {
+  password = undefined;
+  setSession({ kind: "loggedIn", user, token: undefined });
+}
+
 /** Finds out if the cluster asks for a user. It needs no leader, unlike the call that etcd has for this. */
 export async function findSession(): Promise<void> {
-  try {
-    await requestOnce("cluster/member/list", { linearizable: false }, { isAnonymous: true });
-    setSession({ kind: "open" });
-  } catch (error) {
-    if (asksForUser(error)) {
-      if (["unknown", "open"].includes(session().kind))
-        setSession({ kind: "loggedOut", user: "", hasEnded: false });
-      // The pages say what is wrong, and continue when it is over.
-    } else if (session().kind === "unknown") setSession({ kind: "open" });
+  const [error, { named }] = await Promise.all([
+    requestOnce("cluster/member/list", { linearizable: false }, { isAnonymous: true }).then(
+      () => undefined,
+      (refusal: unknown) => refusal,
+    ),
+    loadSettings(),
+  ]);
+  // Without --client-cert-auth, the name in a certificate means nothing.
+  userOfCertificate = named?.isUser && !asksForUser(error) ? named.name : undefined;
+  if (named === undefined && !asksForUser(error)) {
+    // After an error, the pages say what is wrong, and continue when it is over.
+    if (error === undefined || session().kind === "unknown") setSession({ kind: "open" });
+  } else if (["unknown", "open"].includes(session().kind)) {
+    if (userOfCertificate === undefined) logOut();
+    else logInByCertificate(userOfCertificate);
   }
 }
 
@@ -131,15 +149,14 @@ async function requestOnce(
   body: object,
   { endpoint = "", signal, isAnonymous = false }: CallOptions & { readonly isAnonymous?: boolean },
 ): Promise<Response> {
-  const user = session();
+  const token = isAnonymous ? undefined : sessionToken();
   let response: Response;
   try {
     const url = `${endpoint}/v3/${path}`;
     const init: RequestInit = {
       method: "POST",
       body: JSON.stringify(body),
-      headers: user.kind === "loggedIn" && !isAnonymous ? { Authorization: user.token } : {},
-      credentials: "omit",
+      headers: token === undefined ? {} : { Authorization: token },
     };
     response = await (endpoint === ""
       ? fetch(url, { ...init, signal: signal ?? null })

@@ -14,7 +14,7 @@ import type {
 } from "../../../src/client/live/live-source.js";
 import { fromBase64, toBase64 } from "./bytes.js";
 import { call, GatewayError } from "./gateway.js";
-import { session } from "./session.js";
+import { sessionToken } from "./session.js";
 
 const callMs = 5_000;
 
@@ -71,9 +71,9 @@ class SocketWatch implements SourceWatch {
   private wake: () => void = () => {};
 
   constructor(range: KeyRange, startRevision: bigint) {
-    const user = session();
+    const token = sessionToken();
     // A page cannot set the headers of a WebSocket.
-    const protocols = user.kind === "loggedIn" ? ["Bearer", user.token] : [];
+    const protocols = token === undefined ? [] : ["Bearer", token];
     this.socket = new WebSocket(`${location.origin.replace("http", "ws")}/v3/watch`, protocols);
     this.socket.addEventListener("open", () => {
       const key = toBase64(range.key);

@@ -4,6 +4,7 @@
  * all, and the page keeps its state.
  */
 import type { Answer, Order } from "./other-members-worker.js";
+import { credentialsFor } from "./settings.js";
 
 interface Waiting {
   readonly resolve: (response: Response) => void;
@@ -77,5 +78,5 @@ export function meetMembers(urls: readonly string[]): void {
 /** As `fetch`, for a URL of any member. Pass the signal as `signal`, not in `init`. It resolves when the whole answer is there. */
 export function fetchFromMember(url: string, init: RequestInit, signal?: AbortSignal): Promise<Response> {
   messenger ??= new Messenger();
-  return messenger.fetch(url, init, signal);
+  return messenger.fetch(url, { ...init, credentials: credentialsFor(url) }, signal);
 }

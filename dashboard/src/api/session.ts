@@ -18,7 +18,8 @@ export type Session =
   | { readonly kind: "open" }
   /** `hasEnded`: somebody was logged in until now. */
   | { readonly kind: "loggedOut"; readonly user: string; readonly hasEnded: boolean }
-  | { readonly kind: "loggedIn"; readonly user: string; readonly token: string };
+  /** Without a token, the browser's certificate names the user. */
+  | { readonly kind: "loggedIn"; readonly user: string; readonly token: string | undefined };
 
 const storageKey = "quorate session";
 
@@ -27,6 +28,10 @@ const listeners = new Set<(session: Session) => void>();
 
 export function session(): Session {
   return current;
+}
+
+export function sessionToken(): string | undefined {
+  return current.kind === "loggedIn" ? current.token : undefined;
 }
 
 /** Calls `listener` after each change. Returns a function that ends this. */
@@ -38,7 +43,7 @@ export function onSession(listener: (session: Session) => void): () => void {
 export function setSession(next: Session): void {
   if (JSON.stringify(next) === JSON.stringify(current)) return;
   current = next;
-  if (next.kind === "loggedIn") sessionStorage.setItem(storageKey, JSON.stringify(next));
+  if (sessionToken() !== undefined) sessionStorage.setItem(storageKey, JSON.stringify(next));
   else sessionStorage.removeItem(storageKey);
   for (const listener of listeners) listener(next);
 }

@@ -22,7 +22,7 @@ async function askRelease(endpoint: string): Promise<string | undefined> {
   try {
     const answer = await (endpoint === ""
       ? fetch("/version", { signal })
-      : fetchFromMember(`${endpoint}/version`, { credentials: "omit" }, signal));
+      : fetchFromMember(`${endpoint}/version`, {}, signal));
     const versions = (await answer.json()) as {
       readonly etcdserver: string;
       readonly quorate?: string;

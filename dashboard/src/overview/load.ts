@@ -17,7 +17,7 @@ export async function loadHistory(members: readonly MemberView[], signal: AbortS
         const afterMs = before.at(-1)?.atMs ?? 0;
         try {
           const url = `${urls[0]}/dashboard/load?after=${afterMs}`;
-          const answer = await fetchFromMember(url, { credentials: "omit" }, signal);
+          const answer = await fetchFromMember(url, {}, signal);
           if (!answer.ok) return;
           const news = ((await answer.json()) as readonly Sample[]).filter(({ atMs }) => atMs > afterMs);
           const newestMs = news.at(-1)?.atMs ?? afterMs;

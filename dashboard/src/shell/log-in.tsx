@@ -1,7 +1,7 @@
 /** The login, where the cluster has users. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { findSession, logIn, logOut } from "../api/gateway.js";
+import { certificateUser, findSession, logIn, logInByCertificate, logOut } from "../api/gateway.js";
 import { onSession, type Session, session } from "../api/session.js";
 import { Card, Page } from "../parts/page.js";
 import { Notice } from "../parts/states.js";
@@ -20,9 +20,11 @@ export function useSession(): Session {
 export function LoggedIn() {
   const shown = useSession();
   if (shown.kind !== "loggedIn") return null;
+  // A page cannot make the browser forget a certificate.
+  const text = shown.token === undefined ? `Switch from ${shown.user}` : `Log out ${shown.user}`;
   return (
-    <button type="button" title={`Log out ${shown.user}`} onClick={logOut}>
-      Log out {shown.user}
+    <button type="button" title={text} onClick={logOut}>
+      {text}
     </button>
   );
 }
@@ -40,6 +42,7 @@ export function RequireLogIn({ children }: { readonly children: ComponentChildre
 function LogInForm({ user, hasEnded }: Extract<Session, { readonly kind: "loggedOut" }>) {
   const [isRunning, setRunning] = useState(false);
   const [problem, setProblem] = useState<string>();
+  const certified = certificateUser();
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
@@ -81,6 +84,11 @@ function LogInForm({ user, hasEnded }: Extract<Session, { readonly kind: "logged
             <button type="submit" class="primary" disabled={isRunning}>
               Log in
             </button>
+            {certified !== undefined && (
+              <button type="button" onClick={() => logInByCertificate(certified)}>
+                Use the certificate of {certified}
+              </button>
+            )}
           </form>
         </Card>
       </div>

@@ -4,7 +4,8 @@
  */
 import { gzipSync } from "node:zlib";
 import { onlyGet, respond } from "../../http2/http/respond.js";
-import type { HttpResponse } from "../../http2/server/server-contract.js";
+import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
+import { connectionIdentity } from "../../http2/tls/connection-identity.js";
 import type { Member } from "../../member/contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 
@@ -49,15 +50,26 @@ export function dashboardEndpoints(
     respond(response, 301, types.html!, "");
   });
   for (const [path, content] of [
-    ["/dashboard/settings", () => JSON.stringify({ readOnly })],
-    ["/dashboard/load", (query: URLSearchParams) => load(Number(query.get("after")) || 0)],
+    [
+      "/dashboard/settings",
+      (request: HttpRequest) => JSON.stringify({ readOnly, ...loginOf(request, member) }),
+    ],
+    ["/dashboard/load", (_: HttpRequest, query: URLSearchParams) => load(Number(query.get("after")) || 0)],
   ] as const)
     endpoints.set(path, async (request, response, query) => {
       if (!onlyGet(request, response, "HEAD")) return;
       protect(response, member);
-      respond(response, 200, "application/json", content(query));
+      respond(response, 200, "application/json", content(request, query));
     });
   return endpoints;
+}
+
+/** A page cannot see which certificate its browser has shown. */
+function loginOf({ socket, certificateName: name }: HttpRequest, { access: { auth } }: Member) {
+  return {
+    hasCertificate: connectionIdentity(socket).certificate !== undefined,
+    named: auth.enabled && name !== undefined ? { name, isUser: auth.user(name) !== undefined } : undefined,
+  };
 }
 
 /** The page may talk to the members of this cluster and to nobody else, and no other page may show it in a frame. */

@@ -1,5 +1,6 @@
 /** The checked configuration of `etcd grpc-proxy`. */
 
+import type { X509Certificate } from "node:crypto";
 import { loadPem, readCertificates } from "../../base/certificates/pem.js";
 import { FlagValues } from "../../base/go/flags.js";
 import { limits } from "../../base/limits.js";
@@ -93,15 +94,20 @@ function buildCluster(flags: FlagValues) {
   };
 }
 
-/** With users, a member would take every client of the proxy for the user in its certificate. The text is etcd's. */
 function checkCertificate(certFile: string): void {
   if (certFile === "") return;
-  let name: string | undefined;
+  let certificate: X509Certificate;
   try {
-    name = commonNameOf(readCertificates(loadPem(certFile))[0]!);
+    certificate = readCertificates(loadPem(certFile))[0]!;
   } catch (error) {
     throw new ConfigError(`cannot use --cert: ${(error as Error).message}`);
   }
+  checkNameless(certificate, certFile);
+}
+
+/** With users, a member would take every client of the proxy for the user in its certificate. The text is etcd's. */
+export function checkNameless(certificate: X509Certificate, certFile: string): void {
+  const name = commonNameOf(certificate);
   if (name) throw new ConfigError(`cert has non empty Common Name (${name}): ${certFile}`);
 }
 

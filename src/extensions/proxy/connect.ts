@@ -12,7 +12,7 @@ import {
   usesTls,
 } from "../../server/flags/urls.js";
 import { dialTls } from "../../server/tls/tls.js";
-import type { ClusterConfig } from "./config.js";
+import { type ClusterConfig, checkNameless } from "./config.js";
 import { proxyLimits } from "./limits.js";
 
 export interface MemberConnector {
@@ -28,6 +28,8 @@ export function memberConnector(config: ClusterConfig, log: Logger): MemberConne
     config.tls,
     { minVersion: "TLSv1.2", maxVersion: undefined, ciphers: [], selfSignedValidityYears: 0 },
     log,
+    // Also for a renewed one.
+    (certificate) => checkNameless(certificate, config.tls.certFile),
   );
   const urlOf = (endpoint: string): ServerUrl =>
     parseEndpointUrl(endpoint, config.usesTls ? "https" : "http");

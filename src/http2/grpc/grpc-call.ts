@@ -99,7 +99,10 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   get certificateCommonName(): string | undefined {
     const { certificate, commonName } = this.session.identity;
-    return certificate && (commonName ?? "");
+    // Only a browser names an origin. It shows its certificate for any page, and none of ours uses gRPC.
+    return certificate === undefined || this.metadata("origin") !== undefined
+      ? undefined
+      : (commonName ?? "");
   }
 
   get account(): MemoryAccount {

@@ -60,3 +60,8 @@ export function targetOf(request: HttpRequest): {
   if (at < 0) return { path: target, query: new URLSearchParams() };
   return { path: target.slice(0, at), query: new URLSearchParams(target.slice(at + 1)) };
 }
+
+/** Returns the token in a WebSocket's list of protocols, "Bearer, <token>". */
+export function protocolToken(headers: HttpRequest["headers"]): string | undefined {
+  return /Bearer, *(.*)/.exec(headers["sec-websocket-protocol"] ?? "")?.[1];
+}

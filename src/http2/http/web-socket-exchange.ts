@@ -11,6 +11,7 @@ import { lingerThenDestroy } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { accountOf } from "../server/open-connections.js";
 import type { HttpExchange, HttpRequest, HttpResponse } from "../server/server-contract.js";
+import { protocolToken } from "./respond.js";
 
 const normalClosure = 1000;
 const lineFeed = 0x0a;
@@ -59,8 +60,7 @@ export function acceptWebSocket(
 /** A page cannot set the headers of a WebSocket. So its token comes in the list of protocols, "Bearer, <token>", or a cookie. */
 function authorizationOf(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const [, cookie] = /(?:^|;) *token=([^;]*)/.exec(headers.cookie ?? "") ?? [];
-  const [, protocol] = /Bearer, *(.*)/.exec(headers["sec-websocket-protocol"] ?? "") ?? [];
-  const token = cookie ?? protocol;
+  const token = cookie ?? protocolToken(headers);
   return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 

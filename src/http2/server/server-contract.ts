@@ -16,6 +16,8 @@ export interface HttpRequest extends Readable {
   url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly socket: { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
+  /** The common name in the client's certificate. A handler sets it once it knows that no foreign page has sent the request. */
+  certificateName?: string;
   /**
    * Present if the client asks for a WebSocket. Accepts it, and returns what to serve instead of this request; undefined if the handshake
    * was malformed and is answered. A longer message than `messageBytesMax` closes the WebSocket with code 1009.

@@ -37,6 +37,5 @@ export function forwardingOf(
     target: new Forwarder(options, { clock, log: logger, connect, introduction: () => ({}) }),
     isOn: forwards,
     hasCertificate: tls?.().certPem !== undefined,
-    checksClients,
   };
 }

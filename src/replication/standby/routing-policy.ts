@@ -33,8 +33,6 @@ export interface Forwarding {
   readonly isOn: boolean;
   /** True if this member shows the primary a certificate, which may be all that a client needs there. */
   readonly hasCertificate: boolean;
-  /** --client-cert-auth */
-  readonly checksClients: boolean;
 }
 
 const notForwardedText =
@@ -215,9 +213,9 @@ export class StandbyPolicy implements RoutingPolicy {
 
   /** With users, the primary checks each caller itself (server/compose-routing.ts). Without, the certificate is the only check. */
   private wouldGainRights(call: CallContext): boolean {
-    const { hasCertificate = false, checksClients = false } = this.forwarding ?? {};
-    if (!hasCertificate || this.site!.member.access.auth.enabled) return false;
-    return call.way === "json" ? !checksClients : call.certificateCommonName === undefined;
+    if (!this.forwarding?.hasCertificate || this.site!.member.access.auth.enabled) return false;
+    // A call that another member has forwarded has only the name.
+    return (call.certificate ?? call.certificateCommonName) === undefined;
   }
 
   /** The client also connects again: its name for the server may lead to the other site by now. */

@@ -59,7 +59,8 @@ export async function openWaitingPorts(
     endpoint: "client",
     service: new RefusingService([], refusal, logger),
   } as const;
-  const http = withAccessControl(common.http, { ...config.http, ownOrigins: undefined }, logger);
+  const withoutCluster = { hasPages: false, memberOrigins: () => [], isValidToken: () => false };
+  const http = withAccessControl(common.http, { ...config.http, ...withoutCluster }, logger);
   for (const urls of [config.listenClientUrls, config.listenClientHttpUrls])
     await listeners.open(urls, config.clientTls, { ...client, http });
   await listeners.open(config.listenMetricsUrls, config.clientTls, client);

@@ -136,10 +136,13 @@ function watchedContext(
   pair: readonly string[],
   { trustedCaFile, verifies }: { readonly trustedCaFile: string; readonly verifies: boolean },
   common: SecureContextOptions,
+  checkOwn?: (certificate: X509Certificate) => void,
 ): WatchedFiles<TlsContext> {
   const paths = trustedCaFile === "" ? pair : [...pair, trustedCaFile];
   return new WatchedFiles(paths, (files) => {
-    const own = pair.length === 0 ? {} : pairOptions(readKeyPair(files[0]!, files[1]!));
+    const keyPair = pair.length === 0 ? undefined : readKeyPair(files[0]!, files[1]!);
+    if (keyPair !== undefined) checkOwn?.(keyPair.chain[0]!);
+    const own = keyPair === undefined ? {} : pairOptions(keyPair);
     const trust = trustedCaFile === "" ? undefined : trustIn(files.at(-1)!);
     const trusted = verifies ? (trust?.authorities ?? trustedCas()) : undefined;
     const options = { ...common, ...own, ...(trusted && { ca: trusted.map(String) }) };
@@ -199,12 +202,17 @@ export interface DialTls {
 /**
  * Returns a function that gives the TLS options for a connection to the member at `host`. It reads the files again when
  * they have changed. If that fails, for example during a renewal, those read before stay in use. Errors: ConfigError if
- * a file cannot be used now.
+ * a file cannot be used now. `checkOwn` throws for an own certificate that must not be used.
  */
-export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): DialTls {
+export function dialTls(
+  tls: TlsConfig,
+  policy: TlsPolicy,
+  log: Logger,
+  checkOwn?: (certificate: X509Certificate) => void,
+): DialTls {
   const { trustedCaFile, autoTls } = tls;
   const pair = clientPair(tls);
-  const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy));
+  const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy), checkOwn);
   if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.load());
   const warn = oncePerText((text) => log.warn("server/tls", text));
   const latest = () => files.latest(warnOfOldFiles(log, pair));

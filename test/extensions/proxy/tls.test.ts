@@ -1,5 +1,5 @@
 /** A proxy between clients and a member, with TLS on both sides and a member that restarts. */
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type KeyPair, type KeyPairFiles, makeAuthority } from "../../support/certificates/certificates.js";
@@ -92,4 +92,18 @@ test("a certificate with a common name is refused, because all clients would get
   const args = ["grpc-proxy", "start", `--cert=${alice.cert}`, `--key=${alice.key}`];
   const { code, stderr } = await runToEnd(binary.path, args);
   expect([code, stderr]).toEqual([1, `Error: cert has non empty Common Name (alice): ${alice.cert}`]);
+});
+
+test("a renewal that has a common name is not used, so no client gets the rights of that user", async () => {
+  const { client: own } = plan.tls!;
+  const direct = [`--endpoints=${member.endpoint}`, ...clientFlags.slice(1)];
+  for (const words of ["user add root:pw", "user add alice:pw", "user grant-role alice root", "auth enable"])
+    await ask(direct, words.split(" "));
+  copyFileSync(alice.cert, own.cert);
+  copyFileSync(alice.key, own.key);
+  await member.stop();
+  member = startMember(binary, plan, { members: [plan], extraArgs: [] });
+  await member.healthy();
+  expect(await ask(direct, ["put", "a", "3"])).toBe("OK\n");
+  await expect(ask(clientFlags, ["get", "a", "--command-timeout=60s"])).rejects.toThrow("permission denied");
 });

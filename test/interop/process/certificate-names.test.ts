@@ -39,7 +39,7 @@ async function addUsers(client: Etcd3): Promise<void> {
 // Known bug (access): JSON callers acted under the name in the gateway's certificate (CVE-2018-16886).
 describeBinaries([
   {
-    title: "the name in a client's certificate is its user, except for JSON callers",
+    title: "the name in a client's certificate is its user, and never that of the gateway",
     run: async (binary) => {
       const cluster = await ProcessCluster.start(binary, { count: 1, tls: "mutual" });
       const alice = connect(cluster);
@@ -52,9 +52,13 @@ describeBinaries([
         await expect(alice.get("other/a")).rejects.toThrow("permission denied");
         await root.put("other/a").value("1");
         const url = cluster.members[0]!.url("/v3/kv/range");
-        const answer = await openPost(url, JSON.stringify({ key: "dGVhbS9h" }), { tls: cluster.tls });
-        expect(answer.statusCode).toBe(400);
-        expect(await text(answer)).toContain("CommonName of client sending a request against gateway");
+        const read = async (key: string) => {
+          const answer = await openPost(url, JSON.stringify({ key: btoa(key) }), { tls: cluster.tls });
+          await text(answer);
+          return answer.statusCode;
+        };
+        // etcd refuses JSON callers with a name.
+        expect([await read("team/a"), await read("other/a")]).toEqual(binary.ours ? [200, 403] : [400, 400]);
       } finally {
         alice.close();
         root.close();

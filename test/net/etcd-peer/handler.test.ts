@@ -306,6 +306,11 @@ describe("questions", () => {
     expect(await ask("POST", "/members/promote/x")).toMatch(/^404 /);
   });
 
+  test("a form of a website is refused, because its browser may have a certificate that this port trusts", async () => {
+    const headers = { origin: "https://evil.example" };
+    expect(await ask("POST", "/members/promote/7", { headers })).toBe("400 the peer port serves no website");
+  });
+
   test("there is nothing else", async () => {
     expect(await ask("GET", "/")).toBe("404 404 page not found");
     expect(await ask("GET", "/raft")).toBe("405 Method Not Allowed");

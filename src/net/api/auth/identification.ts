@@ -37,7 +37,6 @@ export class Identification {
       if (isFromLater(identity, auth)) throw storeError("AuthOldRevision");
       return identity;
     }
-    // Calls as JSON have no certificate name (json-call.ts).
     const name = this.options.byCertificate ? call.certificateCommonName : undefined;
     return name === undefined ? anonymous : { kind: "user", name, authRevision: auth.revision };
   }
@@ -86,7 +85,11 @@ export function identityOf(token: string, tokens: Pick<Tokens, "identify">): Ide
 /** True if the call has a valid token. That counts as a use of it. */
 export function useToken(call: CallContext, tokens: Pick<Tokens, "identify">): boolean {
   const token = tokenOf(call);
-  return token !== undefined && tokens.identify(withoutScheme(token)) !== undefined;
+  return token !== undefined && isKnownToken(token, tokens);
+}
+
+export function isKnownToken(token: string, tokens: Pick<Tokens, "identify">): boolean {
+  return tokens.identify(withoutScheme(token)) !== undefined;
 }
 
 function withoutScheme(token: string): string {

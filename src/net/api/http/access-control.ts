@@ -1,32 +1,49 @@
 /**
- * Access checks for HTTP requests: host names against DNS rebinding (CVE-2018-5702), and CORS for browsers. CORS keeps a foreign
- * site from reading answers, but not from sending a put. So a member with a dashboard refuses such requests.
+ * Access checks for HTTP requests: host names against DNS rebinding (CVE-2018-5702), and the origin of a page in a browser.
+ *
+ * CORS keeps a foreign site from reading answers, but not from sending a put. And a browser shows its client certificate for every page
+ * that calls. So the default `--cors=*` admits no site where a browser is expected or has rights: at a member with a dashboard, and on a
+ * connection with a certificate.
+ *
+ *   The request comes from                  It is       The certificate's name
+ *   a program, or a page of a member        served      counts
+ *   a site that --cors names                served      does not count
+ *   another site                            refused
  */
 
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../../../base/logger.js";
 import { shell } from "../../../base/text/printed-text.js";
-import { respondError } from "../../../http2/http/respond.js";
+import { protocolToken, respondError, targetOf } from "../../../http2/http/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
+import { isValidForHost } from "../../../http2/tls/certificate-name.js";
+import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
 
 export interface AccessOptions {
   /** "*" allows every origin. */
   readonly corsOrigins: readonly string[];
   /** "*" or an empty list allows every name. Checked only without TLS, because a certificate names the host anyway. */
   readonly hostWhitelist: readonly string[];
-  /**
-   * Returns the origins of the members' own pages. Only these and the named `corsOrigins` may call then; "*", the default, names
-   * none. Undefined without a dashboard.
-   */
-  readonly ownOrigins: (() => readonly string[]) | undefined;
+  /** True if this member serves a dashboard. */
+  readonly hasPages: boolean;
+  /** The client URLs of all members. The dashboard of each calls the others. */
+  readonly memberOrigins: () => readonly string[];
+  /** True if authentication is on, and this is the token of a user. */
+  readonly isValidToken: (token: string) => boolean;
 }
 
-/** Returns a handler that passes allowed requests to `next`. */
+/** Returns a handler that passes allowed requests to `next`, with their `certificateName`. */
 export function withAccessControl(next: HttpHandler, options: AccessOptions, log: Logger): HttpHandler {
+  const { hasPages } = options;
   const origins = new Set(options.corsOrigins.flatMap(spellingsOf));
   const namedOrigins = [...origins].filter((origin) => origin !== "*");
   const hosts = new Set(options.hostWhitelist);
   const anyHost = hosts.size === 0 || hosts.has("*");
+  // Some WebSocket libraries make up an origin. A token is nothing that a browser adds by itself.
+  const hasOwnLogin = ({ headers }: HttpRequest): boolean => {
+    const token = headers.authorization ?? protocolToken(headers);
+    return !hasPages && origins.has("*") && token !== undefined && options.isValidToken(token);
+  };
   return (request, response) => {
     const host = hostNameOf(request);
     if (!anyHost && !isEncrypted(request) && !hosts.has(host)) {
@@ -35,22 +52,35 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
       return;
     }
     const { origin } = request.headers;
-    const own = options.ownOrigins?.();
-    const allowed = own === undefined ? origins : new Set([...own.flatMap(spellingsOf), ...namedOrigins]);
-    if ((own !== undefined || asksForWebSocket(request)) && isForeign(request, allowed)) {
+    const { certificate, commonName } = connectionIdentity(request.socket);
+    const hasCertificate = certificate !== undefined;
+    const isGuarded = hasPages || hasCertificate;
+    const members = isGuarded && origin !== undefined ? options.memberOrigins().flatMap(spellingsOf) : [];
+    const allowed = isGuarded ? new Set([...members, ...namedOrigins]) : origins;
+    const isRefused =
+      origin === undefined
+        ? hasCertificate && isLoadedByOtherSite(request)
+        : (isGuarded || asksForWebSocket(request)) && isForeign(request, origin, allowed);
+    if (isRefused && !hasOwnLogin(request)) {
       log.warn("api/http", "refused a request that another website has sent", { origin });
-      const reason = own === undefined ? "" : "this member serves a dashboard, so ";
-      respondError(response, 403, `${reason}other websites need --cors`);
+      respondError(response, 403, `${refusalReason(hasPages, hasCertificate)}other websites need --cors`);
       return;
     }
-    setCorsHeaders(response, allowed, origin);
+    setCorsHeaders(response, allowed, origin, hasCertificate);
     if (request.method === "OPTIONS") {
       response.statusCode = 200;
       response.end();
       return;
     }
+    if (commonName && !isRefused && (origin === undefined || isOwnPage(request, origin, members)))
+      request.certificateName = commonName;
     next(request, response);
   };
+}
+
+function refusalReason(hasPages: boolean, hasCertificate: boolean): string {
+  if (hasPages) return "this member serves a dashboard, so ";
+  return hasCertificate ? "a browser sends its client certificate for every page, so " : "";
 }
 
 /** A browser leaves the default port out of its origin. */
@@ -62,12 +92,15 @@ function setCorsHeaders(
   response: HttpResponse,
   allowed: ReadonlySet<string>,
   origin: string | undefined,
+  hasCertificate: boolean,
 ): void {
   const shown = allowed.has("*") ? "*" : origin;
   if (shown === undefined || !allowed.has(shown)) return;
   response.setHeader("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
   response.setHeader("Access-Control-Allow-Origin", shown);
   response.setHeader("Access-Control-Allow-Headers", "accept, content-type, authorization");
+  // To a browser, a certificate is a credential like a cookie.
+  if (hasCertificate) response.setHeader("Access-Control-Allow-Credentials", "true");
 }
 
 /** CORS does not keep a foreign site from reading answers through a WebSocket. */
@@ -75,10 +108,26 @@ function asksForWebSocket({ headers }: HttpRequest): boolean {
   return headers["sec-websocket-key"] !== undefined;
 }
 
-function isForeign(request: HttpRequest, allowed: ReadonlySet<string>): boolean {
-  const { origin } = request.headers;
-  if (origin === undefined || allowed.has("*") || allowed.has(origin)) return false;
-  return !isSameOrigin(request, origin);
+function isForeign(request: HttpRequest, origin: string, allowed: ReadonlySet<string>): boolean {
+  return !allowed.has("*") && !allowed.has(origin) && !isSameOrigin(request, origin);
+}
+
+/**
+ * For a request without an origin, such as that for an image or a frame. "same-site" includes other ports of this host. A link is
+ * harmless, because its page cannot read the answer, unless it starts a profile.
+ */
+function isLoadedByOtherSite(request: HttpRequest): boolean {
+  const { "sec-fetch-site": site, "sec-fetch-dest": destination } = request.headers;
+  if (site === undefined || site === "none" || site === "same-origin") return false;
+  const isLink = request.method === "GET" && destination === "document" && !asksForWebSocket(request);
+  return !isLink || /^\/debug\/|%/.test(targetOf(request).path);
+}
+
+/** Anybody on the network can forge a page without TLS. With DNS rebinding, a foreign page has a host that the server's certificate lacks. */
+function isOwnPage(request: HttpRequest, origin: string, members: readonly string[]): boolean {
+  if (members.includes(origin)) return origin.startsWith("https:");
+  const own = isSameOrigin(request, origin) ? (request.socket as TLSSocket).getX509Certificate() : undefined;
+  return own !== undefined && isValidForHost(own, hostNameOf(request), "etcd");
 }
 
 function isSameOrigin(request: HttpRequest, origin: string): boolean {

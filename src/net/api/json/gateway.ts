@@ -15,14 +15,13 @@ import type { MethodPath } from "../../../gen/descriptors.js";
 import { decodeFailure } from "../../../http2/grpc/grpc-call.js";
 import { checkMessageSize } from "../../../http2/grpc/grpc-framing.js";
 import type { GrpcService, ServedMethod } from "../../../http2/grpc/grpc-service.js";
-import { respondError, targetOf } from "../../../http2/http/respond.js";
+import { targetOf } from "../../../http2/http/respond.js";
 import { type RequestTaker, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { accountOf } from "../../../http2/server/open-connections.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
-import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
 import { processLoop } from "../../../loop/process-loop.js";
-import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
+import { MemoryUse, Tally } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
 import type { BufferPool } from "../../../memory/port.js";
 import type { CallRow } from "../call-row.js";
@@ -67,7 +66,7 @@ export function createGateway(
     } else {
       const served = service.find(rpcPath);
       if (served === undefined) refuse(response, service.unknownMethod(rpcPath));
-      else void serve(served, service.options, { request, response }, accountOf(asked.socket), options);
+      else void serve(served, service.options, { request, response }, asked, options);
     }
   };
 }
@@ -76,11 +75,12 @@ async function serve(
   { method, meter }: ServedMethod,
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
-  account: MemoryAccount,
+  { socket, certificateName }: HttpRequest,
   { pool, requestTimeoutMs }: GatewayOptions,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
+  const account = accountOf(socket);
   const call = new JsonCall<unknown>(request, response, {
     textOf: (answer, frame) => {
       const encoded = answer instanceof LongMessage ? answer : method.encode(answer);
@@ -93,6 +93,7 @@ async function serve(
     meter,
     account,
     requestTimeoutMs,
+    certificateName,
   });
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);
@@ -184,20 +185,4 @@ function decoded(method: RpcMethod, bytes: Uint8Array): unknown {
   } catch (error) {
     throw decodeFailure(error, "grpc: error unmarshalling request");
   }
-}
-
-/**
- * In a call by gRPC, the common name of a client's certificate is its user. A JSON call never has that name (JsonCall).
- * As in etcd, such a client gets an error that explains this. Otherwise it would be served as a caller without a name.
- */
-const refusal =
-  "CommonName of client sending a request against gateway will be ignored and not used as expected";
-
-/** Refuses clients whose certificate has a common name, while `namesCount` is true: where such names are users. */
-export function refuseCertificateNames(next: HttpHandler, namesCount: () => boolean): HttpHandler {
-  return (request, response) => {
-    const { commonName } = connectionIdentity(request.socket);
-    if (commonName !== undefined && namesCount()) respondError(response, 400, refusal);
-    else next(request, response);
-  };
 }

@@ -18,6 +18,7 @@ import {
 import { cancelledStatus, ServedCall } from "../../../http2/served-call.js";
 import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
+import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
 import type { MemoryAccount } from "../../../memory/budget.js";
 import type { Frame } from "./answer-text.js";
 import { type LongText, TextSender } from "./text-sender.js";
@@ -57,11 +58,11 @@ export interface JsonCallOptions<Response> {
   readonly account: MemoryAccount;
   /** As `Settings.requestTimeoutMs`. */
   readonly requestTimeoutMs: number;
+  /** As `HttpRequest.certificateName`. */
+  readonly certificateName: string | undefined;
 }
 
 export class JsonCall<Response> extends ServedCall implements CallContext, ResponseSink<Response> {
-  /** Undefined as in etcd: there, the certificate of such a call belongs to the gateway and not to the client. */
-  readonly certificateCommonName = undefined;
   readonly way = "json";
   /** The client closed its side right after its request, as netcat does. It still wants its write. */
   isHalfClosed = false;
@@ -107,6 +108,14 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
 
   get account(): MemoryAccount {
     return this.options.account;
+  }
+
+  get certificate(): CallContext["certificate"] {
+    return connectionIdentity(this.request.socket).certificate;
+  }
+
+  get certificateCommonName(): string | undefined {
+    return this.options.certificateName;
   }
 
   get peer(): string {

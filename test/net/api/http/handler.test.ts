@@ -33,7 +33,9 @@ let server: Server;
 const options: HttpOptions = {
   log: silentLogger,
   corsOrigins: ["*"],
-  ownOrigins: undefined,
+  hasPages: false,
+  memberOrigins: () => [],
+  isValidToken: () => false,
   hostWhitelist: ["*"],
   endpoints: new Map(),
   refreshMetrics: () => {},

@@ -20,6 +20,7 @@ import { introductionMetadata } from "../../../../src/net/peer/metadata.js";
 import { embedMember, type RunningServer } from "../../../../src/server/embed.js";
 import { nodeClock } from "../../../../src/server/process/node-clock.js";
 import { makeAuthority } from "../../../support/certificates/certificates.js";
+import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
 import { freePorts } from "../../../support/network/ports.js";
 import { takeOverHealth } from "./degrade.js";
@@ -141,6 +142,23 @@ test("a client without a certificate does not get the rights of the standby's", 
         .catch((error: Error) => error.message),
     )
     .toContain("user name is empty");
+});
+
+test("nor does a JSON client at a plaintext URL of a standby that checks certificates", async () => {
+  const primary = await start(checking);
+  const [plain, secured] = (await freePorts(2)).map(
+    (port, at) => `${at ? "https" : "http"}://127.0.0.1:${port}`,
+  );
+  const urls = { listenClientUrls: `${plain},${secured}`, advertiseClientUrls: plain };
+  await follows(await start({ ...checking, ...urls, ...standbyOf(primary) }), {});
+  const refused = await postJson(`${plain}/v3/kv/put`, { key: "YQ==" });
+  expect(JSON.stringify(refused.body)).toContain("the call is not forwarded");
+  const tls = {
+    ca: String(authority.ca),
+    cert: readFileSync(alice.cert, "utf8"),
+    key: readFileSync(alice.key, "utf8"),
+  };
+  expect((await postJson(`${secured}/v3/kv/put`, { key: "YQ==" }, { pem: tls })).status).toBe(200);
 });
 
 const peerTlsOf = ({ cert, key }: typeof root): ServerFlags => ({
