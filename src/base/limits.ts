@@ -67,6 +67,8 @@ export const limits = {
   waitPlacesMax: 1_048_576,
   /** Logged-in users with a simple token. Above this, the session that was unused for longest ends. They take 20 MB. */
   sessionsMax: 100_000,
+  /** Tokens and user names in one answer to another member: about 10,000 sessions, which take some milliseconds to encode. */
+  sharedSessionsBytesMax: 320 * kib,
   /** Signed tokens whose signature was checked. Another one costs 0.1 ms. They take 5 MB. */
   tokensCheckedMax: 10_000,
   /** Passwords that wait to be hashed. One takes 0.1 s, so later callers would give up. */

@@ -165,7 +165,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ election, warnings, hashes, checks, backups, identity, selfManaged, gate, reachability, links },
-    answers: peerAnswers(own, { ...context, ...asked, leaseTiming }),
+    answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access }),
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));

@@ -121,7 +121,7 @@ export interface Access {
   readonly keys: KeyAccess;
   readonly usage: UsageLimits;
   readonly standby: ReplicationState;
-  readonly sessions: Pick<SessionTable, "use">;
+  readonly sessions: Omit<SessionTable, "tick" | "endOf" | "endAll">;
   /** Index of the last applied entry. */
   readonly applied: Index;
 }

@@ -7,12 +7,14 @@ import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterIdentity } from "./cluster/cluster-identity.js";
 import type { PartContext } from "./context.js";
+import type { Access } from "./contract.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LeaseTiming } from "./leases/lease-timing.js";
 import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { Settings } from "./settings.js";
+import { sessionsToShare } from "./shared-sessions.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { StoreSwitch } from "./switch-store.js";
 
@@ -31,6 +33,7 @@ export function peerAnswers(
     space,
     identity,
     selfManaged,
+    access,
     clock,
   }: PartContext<"core" | "clock"> & {
     readonly cluster: ClusterControl;
@@ -44,6 +47,7 @@ export function peerAnswers(
     readonly space: QuorumSpace;
     readonly identity: ClusterIdentity;
     readonly selfManaged: SelfManagedPart;
+    readonly access: Access;
   },
 ): PeerAnswers {
   return {
@@ -73,6 +77,7 @@ export function peerAnswers(
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void space.hear(report),
     clock: () => clock.nowMs(),
+    sessions: (which) => sessionsToShare(which, access),
     ...selfManaged.answers,
     confirmJoin: () => false,
   };

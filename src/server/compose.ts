@@ -13,6 +13,7 @@ import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
 import { stretched } from "../member/settings.js";
+import { SharedSessions } from "../member/shared-sessions.js";
 import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
@@ -156,7 +157,7 @@ async function openAll(
 
   const tokens = instances.reduce(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
-    tokensOf(member),
+    tokensOf(member, new SharedSessions(config.member, member)),
   );
   const { router, redirectCalls } = opened.add(
     openRouting(config, member, { ...common, ...dialers, tokens }),

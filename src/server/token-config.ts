@@ -5,6 +5,7 @@ import { parseDurationMs } from "../base/go/values.js";
 import type { Logger } from "../base/logger.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { Member } from "../member/contract.js";
+import type { SharedSessions } from "../member/shared-sessions.js";
 import { type JwtMethod, type JwtOptions, JwtTokens, jwtMethods } from "../net/api/auth/jwt.js";
 import { noTokens, simpleTokens, type Tokens } from "../net/api/auth/tokens.js";
 import { ConfigError } from "./flags/config-error.js";
@@ -16,9 +17,10 @@ const defaultTtl = "5m";
 export function readTokenConfig(
   text: string,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): (member: Member) => Tokens {
+): (member: Member, shared: Pick<SharedSessions, "lookUp">) => Tokens {
   const [kind, ...pairs] = text.split(",");
-  if (kind === "simple") return simpleTokens;
+  if (kind === "simple")
+    return (member, shared) => ({ ...simpleTokens(member), lookUp: (token) => shared.lookUp(token) });
   if (kind === "") return () => noTokens;
   if (kind !== "jwt") throw new ConfigError(`--auth-token: unknown token type ${JSON.stringify(kind)}`);
   const tokens = new JwtTokens(jwtOptions(parsePairs(pairs), logger), { clock });

@@ -260,6 +260,7 @@ export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects" 
   "/quorate.peer.v1.Peers/DelayExpiry": "member",
   "/quorate.peer.v1.Peers/SizeFile": "member",
   "/quorate.peer.v1.Peers/JoinFlags": "member",
+  "/quorate.peer.v1.Peers/Sessions": "member",
   "/quorate.peer.v1.Peers/CallerKey": "whoever connects",
 };
 

@@ -1,6 +1,6 @@
 /**
  * The users that have logged in and were given a simple token. The log begins and ends sessions, so each member knows the same
- * tokens. The time since the last use is counted by each member alone.
+ * tokens. The time since the last use is counted by each member alone, and not while a stream holds the token (member/shared-sessions.ts).
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
@@ -20,7 +20,11 @@ interface Session {
 export class SessionTable implements Sessions {
   /** In the order of their last use. */
   private readonly sessions = new Map<string, Session>();
+  /** The number of open streams by token. A token may become known after its stream has opened. */
+  private readonly holds = new Map<string, number>();
   private nowMs: number;
+  /** Set when all sessions end. Whoever asks the other members for theirs clears it. */
+  wasEmptied = true;
 
   constructor(
     /** `nowMs`: the time at the start, on the clock that `tick` follows. */
@@ -42,6 +46,7 @@ export class SessionTable implements Sessions {
 
   endAll(): void {
     this.sessions.clear();
+    this.wasEmptied = true;
   }
 
   /** Returns the user of a token, and renews it; undefined for an unknown one. */
@@ -56,13 +61,40 @@ export class SessionTable implements Sessions {
     return session.user;
   }
 
+  /** Keeps a token from expiring until the result is called, once. */
+  hold(token: string): () => void {
+    const { holds } = this;
+    holds.set(token, (holds.get(token) ?? 0) + 1);
+    return () => {
+      const left = holds.get(token)! - 1;
+      if (left === 0) holds.delete(token);
+      else holds.set(token, left);
+    };
+  }
+
+  isHeld(token: string): boolean {
+    return this.holds.has(token);
+  }
+
+  /** Those that are held come first, and then the others, from the last use backwards. */
+  *list(which: "held" | "all"): Generator<readonly [token: string, user: string]> {
+    for (const token of this.holds.keys()) {
+      const session = this.sessions.get(token);
+      if (session !== undefined) yield [token, session.user];
+    }
+    if (which === "held") return;
+    for (const token of [...this.sessions.keys()].reverse())
+      if (!this.isHeld(token)) yield [token, this.sessions.get(token)!.user];
+  }
+
   /** To be called at every heartbeat: ends the sessions that were not used for the time to live. */
   tick(nowMs: number): void {
     assert(nowMs >= this.nowMs, "sessions are in the order of their last use, so time never goes back");
     this.nowMs = nowMs;
     for (const [token, { usedMs }] of this.sessions) {
       if (nowMs - usedMs < this.options.ttlMs) return;
-      this.sessions.delete(token);
+      if (this.isHeld(token)) this.use(token);
+      else this.sessions.delete(token);
     }
   }
 }

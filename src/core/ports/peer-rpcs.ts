@@ -43,6 +43,15 @@ export interface PeerRpcs {
   readonly sizeFile: Rpc<undefined, number>;
   /** Would the member ask to join if it lost its data, and with which --initial-cluster-token? */
   readonly joinFlags: Rpc<undefined, { readonly isAuto: boolean; readonly token: string }>;
+  /** The member's simple tokens: those that its open streams hold, or all. */
+  readonly sessions: Rpc<"held" | "all", readonly SharedSession[]>;
+}
+
+export interface SharedSession {
+  readonly token: string;
+  readonly user: string;
+  /** CRC-32C of the user's password hash. */
+  readonly passwordChecksum: number;
 }
 
 interface Rpc<Request, Answer> {

@@ -168,9 +168,20 @@ export function served(methods: readonly ServiceMethod[], deps: ServeDeps): read
     stream: new ClientVersions("stream", registry),
   };
   return methods.map((method) => {
-    const checking = serve(method, deps, versions);
+    const plain = serve(method, deps, versions);
+    const checking = method.kind !== "unary" || isLongLived(method) ? holdingToken(plain, deps) : plain;
     return servesData(method) && isLongLived(method) ? untilStop(checking, deps.member) : checking;
   });
+}
+
+/** A stream has the token that it was opened with, and needs it for each new watch. */
+function holdingToken(method: RpcMethod, { identification }: ServeDeps): RpcMethod {
+  const handle = (request: never, call: CallContext, sink: ResponseSink<unknown>) => {
+    const release = identification.hold(call);
+    const run = () => method.handle(request, call, sink);
+    return release === undefined ? run() : (async () => run())().finally(release);
+  };
+  return { ...method, handle } as RpcMethod;
 }
 
 /** Ends the open calls of `method` when the cluster stops serving. */

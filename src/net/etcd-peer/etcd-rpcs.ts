@@ -100,6 +100,7 @@ const rpcs: {
   delayExpiry: notCapable,
   sizeFile: notCapable,
   joinFlags: notCapable,
+  sessions: notCapable,
   space: notCapable,
   nextStore: notCapable,
   vitals: notCapable,

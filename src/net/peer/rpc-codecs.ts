@@ -264,6 +264,13 @@ const forms: {
     toAnswer: (flags) => flags,
     fromAnswer: (flags) => flags,
   },
+  sessions: {
+    asker: "member",
+    toRequest: (which) => ({ all: which === "all" }),
+    fromRequest: ({ all }) => (all ? "all" : "held"),
+    toAnswer: (sessions) => ({ sessions: [...sessions] }),
+    fromAnswer: ({ sessions }) => sessions,
+  },
 };
 
 export interface RpcCodec<Request, Answer> {

@@ -61,6 +61,12 @@ export class PrimaryTokens implements Tokens {
   }
 
   lookUp(token: string): Promise<void> | undefined {
+    return (
+      this.deps.own.lookUp?.(token)?.then(() => this.lookUpAtPrimary(token)) ?? this.lookUpAtPrimary(token)
+    );
+  }
+
+  private lookUpAtPrimary(token: string): Promise<void> | undefined {
     const { member, issuer } = this.deps;
     if (!member.access.auth.enabled) return undefined;
     const primary = issuer();
@@ -74,14 +80,14 @@ export class PrimaryTokens implements Tokens {
   private ofPrimary(token: string): Identity | undefined {
     const session = this.sessions.get(token);
     if (session === undefined) return undefined;
-    const { auth } = this.deps.member.access;
+    const { auth, sessions } = this.deps.member.access;
     const user = auth.user(session.name);
     const nowMs = this.deps.clock.monotonicMs();
     const hasEnded = user === undefined || !equalBytes(user.passwordHash, session.passwordHash);
     if (
       hasEnded ||
       this.deps.clock.nowMs() >= session.expiresMs ||
-      nowMs - session.usedMs >= this.options.ttlMs
+      (nowMs - session.usedMs >= this.options.ttlMs && !sessions.isHeld(token))
     ) {
       this.sessions.delete(token);
       return undefined;

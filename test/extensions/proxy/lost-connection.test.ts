@@ -1,6 +1,5 @@
 /** A watch through the proxy, whose connection to the only member breaks. The cluster has users. */
 
-import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { connect, type QuorateClient } from "../../../src/client/index.js";
@@ -15,7 +14,6 @@ import { requireOurBinary } from "../../support/processes/server-binary.js";
 import type { TempDir } from "../../support/temp-dir.js";
 import { type RunningProxy, startProxy } from "./start-proxy.js";
 
-const tokenSeconds = 3;
 const auth = { user: "root", password: "secret" };
 
 let directory: TempDir;
@@ -29,8 +27,7 @@ beforeAll(async () => {
   const planned = await planCluster(1);
   ({ directory } = planned);
   const plan = planned.members[0]!;
-  const extraArgs = [`--auth-token-ttl=${tokenSeconds}`];
-  member = startMember(requireOurBinary(), plan, { members: [plan], extraArgs });
+  member = startMember(requireOurBinary(), plan, { members: [plan], extraArgs: [] });
   await member.healthy();
   await using first = connect({ endpoints: [member.endpoint] });
   await first.auth.userAdd("root", { password: auth.password });
@@ -89,7 +86,7 @@ test("it resumes when there is a connection again", async () => {
 
 test("its call ends if its token is no longer valid, so that the client comes with a new one", async () => {
   const seen = await watch("b");
-  await delay(2_000 * tokenSeconds);
+  await root.auth.userChangePassword(auth.user, auth.password);
   wire.cut();
   await expect.poll(() => seen).toEqual(["created", "1", StatusCode.Unavailable]);
 });

@@ -344,6 +344,7 @@ export class Member {
       confirmJoin: () => false,
       delayExpiry: () => undefined,
       sizeFile: () => 0,
+      sessions: () => [],
       joinFlags: () => ({ isAuto: false, token: "" }),
       space: () => undefined,
       nextStore: async () => false,

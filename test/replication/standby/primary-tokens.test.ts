@@ -1,6 +1,7 @@
 /** A standby that cannot check the primary's signature. If this fails, a token that is in use never expires there. */
 import { createSecretKey } from "node:crypto";
 import { expect, test } from "vitest";
+import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { StandbyTokenUserResponse } from "../../../src/gen/quorate.js";
 import type { Member } from "../../../src/member/contract.js";
 import { JwtTokens, jwtMethods } from "../../../src/net/api/auth/jwt.js";
@@ -8,7 +9,7 @@ import { noTokens } from "../../../src/net/api/auth/tokens.js";
 import type { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { PrimaryTokens } from "../../../src/replication/standby/primary-tokens.js";
 
-test("a signed token of the primary expires at the standby too, and a simple one lasts while it is used", async () => {
+test("a signed token of the primary expires at the standby too, and a simple one lasts while it is used or held", async () => {
   let nowMs = 0;
   const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs };
   const ttlMs = 300_000;
@@ -20,7 +21,8 @@ test("a signed token of the primary expires at the standby too, and a simple one
   const channel = { unary: async () => StandbyTokenUserResponse.encode({ name: "app" }).finish() };
   const primary = { isReachable: () => true, connected: async () => channel } as unknown as Forwarder;
   const auth = { enabled: true, revision: 3, user: () => ({ passwordHash: new Uint8Array(1) }) };
-  const member = { access: { auth } } as unknown as Member;
+  const sessions = new SessionTable({ ttlMs, nowMs });
+  const member = { access: { auth, sessions } } as unknown as Member;
   const tokens = new PrimaryTokens({ ttlMs }, { own: noTokens, member, issuer: () => primary, clock });
 
   const both = [await signer.issue({ name: "app", authRevision: 3 }), "abcdefghijklmnop.7"];
@@ -30,4 +32,10 @@ test("a signed token of the primary expires at the standby too, and a simple one
   expect(areValid()).toEqual([true, true]);
   nowMs = ttlMs;
   expect(areValid()).toEqual([false, true]);
+  const release = sessions.hold(both[1]!);
+  nowMs += ttlMs;
+  expect(areValid()).toEqual([false, true]);
+  release();
+  nowMs += ttlMs;
+  expect(areValid()).toEqual([false, false]);
 });

@@ -54,6 +54,22 @@ export class Identification {
     return caughtUp === undefined ? tokens.lookUp?.(bare) : caughtUp.then(() => tokens.lookUp?.(bare));
   }
 
+  /** Keeps the simple token of a stream from expiring until the result is called. Undefined for a call without a token. */
+  hold(call: CallContext): (() => void) | undefined {
+    const token = tokenOf(call);
+    if (token === undefined) return undefined;
+    const bare = withoutScheme(token);
+    const { member, tokens } = this.deps;
+    // A standby notices only at a use that a token of the primary has expired, and the hold must not revive it.
+    tokens.identify(bare);
+    const release = member.access.sessions.hold(bare);
+    return () => {
+      // The time to live begins now.
+      tokens.identify(bare);
+      release();
+    };
+  }
+
   private catchUpWithLog(bare: string, untilMs: number): Promise<void> | undefined {
     const { tokens, member } = this.deps;
     if (!tokens.mayComeLater(bare) && !isFromLater(tokens.identify(bare), member.access.auth))

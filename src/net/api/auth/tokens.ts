@@ -23,7 +23,7 @@ export interface Tokens {
   identify(token: string): Identity | undefined;
   /** True if this member may know the token once it has applied more of the log. */
   mayComeLater(token: string): boolean;
-  /** Asks another cluster about a token that this one does not know. Undefined: there is nothing to ask. */
+  /** Asks other members or another cluster about a token that this member does not know. Undefined: there is nothing to ask. */
   lookUp?(token: string): Promise<void> | undefined;
 }
 
