@@ -6,6 +6,8 @@ const programs = [
   { name: "etcd", packages: "etcd-server" },
   { name: "etcdctl", packages: "etcd-client" },
   { name: "chromium", packages: "chromium" },
+  { name: "certutil", packages: "libnss3-tools" },
+  { name: "curl", packages: "curl" },
   { name: "openssl", packages: "openssl" },
   { name: "python3", packages: "python3 python3-venv", test: "python3 -c 'import ensurepip, venv'" },
   { name: "nginx", packages: "nginx" },
@@ -17,6 +19,9 @@ const programs = [
   { name: "runc", packages: "runc" },
   { name: "nft", packages: "nftables" },
   { name: "age", packages: "age" },
+  ...(process.env.QUORATE_LONG_TESTS === "1"
+    ? [{ name: "postgres", packages: "postgresql", test: "ls /usr/lib/postgresql/*/bin/postgres" }]
+    : []),
 ];
 
 /** Debian lacks these, or has them too old. They fetch the programs of test/support/tools. */
