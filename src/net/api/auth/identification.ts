@@ -60,7 +60,7 @@ export class Identification {
     if (token === undefined) return undefined;
     const bare = withoutScheme(token);
     const { member, tokens } = this.deps;
-    // A standby notices only at a use that a token of the primary has expired, and the hold must not revive it.
+    // A token of another cluster is found to have expired only when it is used, and the hold must not revive it.
     tokens.identify(bare);
     const release = member.access.sessions.hold(bare);
     return () => {
