@@ -1,5 +1,6 @@
 /** Uses each module of the package. types.test.ts compiles it in every way that people have, and runs it. */
-import { compare, connect, GrpcCode, type LiveCopy, put, type QuorateClient } from "quorate/client";
+import { connect, type LiveCopy } from "quorate";
+import { compare, GrpcCode, put, type QuorateClient } from "quorate/client";
 import { Mutex, openSession } from "quorate/recipes";
 import { type QuorateServer, startServer as startMember } from "quorate/server";
 import { startServer } from "quorate/testing";
