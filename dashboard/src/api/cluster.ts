@@ -10,7 +10,7 @@ import { Trouble } from "../../../src/gen/trouble.js";
 import { releaseOf } from "../members/release.js";
 import { busiestCallers, workOf } from "../overview/pace.js";
 import { type CallOptions, call, GatewayError } from "./gateway.js";
-import { meetMembers } from "./other-members.js";
+import { inTime, meetMembers } from "./other-members.js";
 
 interface JsonStatus {
   readonly header: { readonly cluster_id: string; readonly member_id: string; readonly revision: string };
@@ -36,9 +36,6 @@ interface JsonMembers {
   }[];
 }
 
-/** A member that hangs must not hold up the others. */
-const statusTimeoutMs = 2_000;
-
 /** By the ids of members that do not answer: how many times they were asked since they did. */
 const failures = new Map<string, number>();
 
@@ -60,7 +57,10 @@ export async function loadCluster(signal: AbortSignal): Promise<ClusterView> {
       const status = isStranger ? undefined : answer;
       const endpoint = isOwn ? "" : urls[0]!;
       const [release, work] = status
-        ? await Promise.all([releaseOf(endpoint), workOf(id, { endpoint, signal })])
+        ? await Promise.all([
+            releaseOf(endpoint),
+            workOf(id, { endpoint, signal: isOwn ? signal : inTime(signal) }),
+          ])
         : [];
       const view = status && viewOf(status, id, release);
       if (answer === undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
@@ -81,10 +81,7 @@ export async function loadCluster(signal: AbortSignal): Promise<ClusterView> {
 
 async function statusOf(urls: readonly string[], signal: AbortSignal): Promise<JsonStatus | undefined> {
   for (const endpoint of urls) {
-    const options: CallOptions = {
-      endpoint,
-      signal: AbortSignal.any([signal, AbortSignal.timeout(statusTimeoutMs)]),
-    };
+    const options: CallOptions = { endpoint, signal: inTime(signal) };
     try {
       return await call<JsonStatus>("maintenance/status", {}, options);
     } catch (error) {

@@ -75,6 +75,13 @@ export function meetMembers(urls: readonly string[]): void {
   messenger = undefined;
 }
 
+const answerMsMax = 2_000;
+
+/** For each request to another member: one that freezes must not hold up the page. */
+export function inTime(signal: AbortSignal, timeoutMs = answerMsMax): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+}
+
 /** As `fetch`, for a URL of any member. Pass the signal as `signal`, not in `init`. It resolves when the whole answer is there. */
 export function fetchFromMember(url: string, init: RequestInit, signal?: AbortSignal): Promise<Response> {
   messenger ??= new Messenger();

@@ -1,10 +1,13 @@
 /** Draws the members in a circle, with a line for each connection. The table beside it says the same in words. */
-import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
+import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
+import { roleOf } from "./member-text.js";
 
 const width = 200;
 const radius = 52;
-/** Around the circle. */
-const border = 18;
+const nodeRadius = 11;
+/** Around the circle, for the names. */
+const border = 32;
+const labelLengthMax = 12;
 
 export interface MemberGraphProps {
   readonly members: readonly MemberView[];
@@ -50,15 +53,30 @@ export function MemberGraph({ members, lostLinks }: MemberGraphProps) {
             />
           )),
       )}
-      {nodes.map(({ member: { status, isLearner }, at, x, y }) => (
-        <circle
-          key={at}
-          class={`member-${at % 7} ${status === undefined ? "silent" : status.isLeader ? "leader" : isLearner ? "learner" : ""}`}
-          cx={x}
-          cy={y}
-          r={status?.isLeader ? 15 : 11}
-        />
+      {nodes.map(({ member, at, x, y }) => (
+        <g key={at} class={`node ${stateOf(member)}`}>
+          <title>{`${shownName(member)}: ${roleOf(member)}`}</title>
+          <circle cx={x} cy={y} r={nodeRadius} />
+          <text x={x} y={y < 0 ? y - nodeRadius - 6 : y + nodeRadius + 14}>
+            {labelOf(member, members)}
+          </text>
+        </g>
       ))}
     </svg>
   );
+}
+
+/** Colours show the state, as the badges of the table do. Those of the charts include orange and red, which would look like an alarm. */
+function stateOf({ status, isLearner }: MemberView): string {
+  return status === undefined ? "silent" : status.isLeader ? "leader" : isLearner ? "learner" : "";
+}
+
+/** A long name keeps the part in which the names differ: the end of "quorate-etcd-0", and the host of "db1.example.org". */
+function labelOf(member: MemberView, members: readonly MemberView[]): string {
+  const name = shownName(member);
+  if (name.length <= labelLengthMax) return name;
+  const hostOf = (one: MemberView): string => shownName(one).split(".")[0]!;
+  const isUnique = members.every((other) => other === member || hostOf(other) !== hostOf(member));
+  const short = isUnique ? hostOf(member) : name;
+  return short.length <= labelLengthMax ? short : `…${short.slice(1 - labelLengthMax)}`;
 }

@@ -21,11 +21,9 @@ export interface MembersProps {
 }
 
 export function Members({ cluster: { members, newestIndex, revision }, history }: MembersProps) {
-  /** The names of those to which a member has no connection; undefined if it does not say so. */
-  const lostLinks = ({ id }: MemberView): readonly MemberView[] | undefined => {
-    const lost = history?.get(id)?.at(-1)?.unreachable;
-    return lost && members.filter((other) => lost.includes(other.id));
-  };
+  /** Those to which a member has no connection now; undefined if it does not say so. */
+  const lostLinks = ({ brokenLinks }: MemberView): readonly MemberView[] | undefined =>
+    brokenLinks && members.filter(({ id }) => brokenLinks.has(id));
   return (
     <Card title="Members" aside={<Tolerance members={members} />}>
       <div class="members">

@@ -1,4 +1,4 @@
-/** The cluster's replication role, and the age of a standby's data. */
+/** The cluster's role among several sites, and the age of a standby's data. A cluster without another site shows nothing. */
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
 import { ageText, durationText } from "../numbers.js";
@@ -20,6 +20,7 @@ export function Replication() {
   );
   // An old age would understate what a failover loses.
   if (value?.member_role === undefined || error !== undefined) return null;
+  if (value.member_role === "standalone") return null;
   return (
     <li>Replication role: {value.member_role === "standby" ? standbyText(value) : value.member_role}</li>
   );

@@ -1,10 +1,11 @@
 /** The charts of the first screen. */
 import { useMemo, useState } from "preact/hooks";
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
+import { isSilent } from "../../../src/diagnosis/link-problems.js";
 import type { Polled } from "../api/polled.js";
 import { ageText, bytesText, countText, durationText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
-import { Empty, Loaded, Meter } from "../parts/states.js";
+import { Empty, Loaded, Meter, Notice } from "../parts/states.js";
 import type { History, Sample } from "./load-sample.js";
 import { type Line, Plot, type PlotProps, type Span } from "./plot.js";
 
@@ -96,6 +97,9 @@ export function LoadView({ members, history }: LoadViewProps) {
     [history.value, share],
   );
   const span: Span = { fromMs: toMs - Number(minutes) * 60_000, toMs, pointedMs, point };
+  const unknown = members.filter(
+    (member) => isSilent(member) && member.name !== "" && history.value?.get(member.id)?.length === 0,
+  );
   return (
     <>
       <div class="row between">
@@ -105,6 +109,12 @@ export function LoadView({ members, history }: LoadViewProps) {
           <Choice label="Range" options={ranges} value={minutes} onChange={setChosen} />
         </div>
       </div>
+      {unknown.length > 0 && (
+        <Notice kind="quiet">
+          The charts lack {unknown.map(shownName).join(", ")}: each member keeps its own history, and this
+          browser has no copy.
+        </Notice>
+      )}
       <Loaded from={history}>
         {() =>
           toMs === 0 ? (

@@ -1,12 +1,35 @@
 /** What each member did in the last hour. */
 import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
-import { fetchFromMember } from "../api/other-members.js";
+import { fetchFromMember, inTime } from "../api/other-members.js";
 import type { History, Sample } from "./load-sample.js";
 
 const hourMs = 3_600_000;
 
-/** By member; the oldest sample first. Later calls ask for new samples only. */
+/** An hour of samples has about 150 kB. */
+const answerMsMax = 10_000;
+const storageKey = "quorate.history";
+
+/**
+ * By member; the oldest sample first. Later calls ask for new samples only. Only a member itself has its samples, so the browser keeps them
+ * for a page that opens while that member does not answer. They need no login.
+ */
 const known = new Map<string, readonly Sample[]>();
+
+function stored(): History {
+  try {
+    return new Map(JSON.parse(localStorage.getItem(storageKey) ?? "[]"));
+  } catch {
+    return new Map();
+  }
+}
+
+function store(history: History): void {
+  try {
+    localStorage.setItem(storageKey, JSON.stringify([...history]));
+  } catch {
+    // The browser allows no storage. The open page still has the samples.
+  }
+}
 
 export async function loadHistory(members: readonly MemberView[], signal: AbortSignal): Promise<History> {
   await Promise.all(
@@ -17,7 +40,7 @@ export async function loadHistory(members: readonly MemberView[], signal: AbortS
         const afterMs = before.at(-1)?.atMs ?? 0;
         try {
           const url = `${urls[0]}/dashboard/load?after=${afterMs}`;
-          const answer = await fetchFromMember(url, {}, signal);
+          const answer = await fetchFromMember(url, {}, inTime(signal, answerMsMax));
           if (!answer.ok) return;
           const news = ((await answer.json()) as readonly Sample[]).filter(({ atMs }) => atMs > afterMs);
           const newestMs = news.at(-1)?.atMs ?? afterMs;
@@ -30,5 +53,11 @@ export async function loadHistory(members: readonly MemberView[], signal: AbortS
         }
       }),
   );
-  return new Map(members.map(({ id }) => [id, known.get(id) ?? []]));
+  const newestMs = Math.max(0, ...[...known.values()].map((samples) => samples.at(-1)?.atMs ?? 0));
+  const earlier = members.every(({ id }) => known.has(id)) ? undefined : stored();
+  const samplesOf = (id: string): readonly Sample[] =>
+    known.get(id) ?? earlier?.get(id)?.filter(({ atMs }) => atMs > newestMs - hourMs) ?? [];
+  const history = new Map(members.map(({ id }) => [id, samplesOf(id)]));
+  store(history);
+  return history;
 }
