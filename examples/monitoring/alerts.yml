@@ -107,6 +107,24 @@ groups:
         annotations:
           summary: "A restore would lose the writes of the last {{ $value | humanizeDuration }}. Run quorate why."
 
+      # A certificate is due in its last 30 days, and a CA in its last 90, but only in the last quarter of its lifetime.
+      - alert: CertificateExpiresSoon
+        expr: >-
+          quorate_certificate_expiration_timestamp_seconds{job="quorate"} - time() > 0
+          and quorate_certificate_renewal_due_timestamp_seconds{job="quorate"} <= time()
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.subject }} in {{ $labels.file }} at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Run quorate setup renew, or ask your CA."
+
+      - alert: CertificateExpired
+        expr: >-
+          quorate_certificate_expiration_timestamp_seconds{job="quorate"} <= time()
+          and quorate_certificate_renewal_due_timestamp_seconds{job="quorate"}
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.subject }} in {{ $labels.file }} at {{ $labels.instance }} has expired, so new connections fail. Run quorate setup renew, or ask your CA."
+
       - alert: FewFileDescriptors
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8
         for: 10m

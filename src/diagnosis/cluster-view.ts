@@ -1,4 +1,5 @@
 /** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
+import type { CertificateReport } from "../gen/quorate.js";
 import type { MembershipReport, Trouble } from "../gen/trouble.js";
 
 export interface MemberView {
@@ -13,6 +14,10 @@ export interface MemberView {
   readonly isAwaited?: boolean;
   /** At its address, a member of another cluster answers. */
   readonly isStranger?: boolean;
+  /** It does not answer, because this program takes its certificate or the CA for expired. */
+  readonly showsExpiredCertificate?: boolean;
+  /** Absent without TLS, and for etcd and earlier releases. */
+  readonly certificates?: CertificateReport | undefined;
   /** Absent where it was not measured. */
   readonly pace?: MemberPace | undefined;
   /** How far the clocks of other members are ahead of its own, ms, by their ids. */

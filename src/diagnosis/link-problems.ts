@@ -2,6 +2,7 @@
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
 import { shell } from "../base/text/printed-text.js";
+import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
@@ -86,9 +87,13 @@ export function noLeaderProblem(members: readonly MemberView[], waiting: readonl
 /** Only a running program can fail a TLS handshake in these ways. */
 const tlsFailure = /\b(x509:|tls:|remote error:|certificate\b)/;
 
-function isKnownToRun({ id, isStranger }: MemberView, members: readonly MemberView[]): boolean {
+function isKnownToRun(
+  { id, isStranger, showsExpiredCertificate }: MemberView,
+  members: readonly MemberView[],
+): boolean {
+  if (isStranger || showsExpiredCertificate) return true;
   const links = members.flatMap(({ brokenLinks }) => brokenLinks?.get(id) ?? []);
-  return isStranger === true || links.some(({ reason, isRefusal }) => isRefusal || tlsFailure.test(reason));
+  return links.some(({ reason, isRefusal }) => isRefusal || tlsFailure.test(reason));
 }
 
 /** The members that answer while the leader does not reach them. What is written there waits. */
@@ -142,6 +147,11 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
       text: `${shownName(member)} runs, but does not belong to this cluster`,
       advice: `Look at its --data-dir${repair}${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
       page,
+    };
+  if (member.showsExpiredCertificate)
+    return {
+      text: `${shownName(member)} runs, but its certificate for clients has expired or is not yet valid`,
+      advice: renewalAdvice,
     };
   // It publishes its name and its client URLs once it has the data, so nobody can ask it yet.
   if (member.name === "" && !isLost(member, members))

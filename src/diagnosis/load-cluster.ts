@@ -1,6 +1,7 @@
 /** Asks each member by itself how it does, so that the answer does not depend on a majority. */
 
 import { safe } from "../base/go/format.js";
+import { TlsError } from "../client/errors.js";
 import type { BusyName, Member, MemberLoadResponse, QuorateClient, StatusResponse } from "../client/index.js";
 import {
   alarmsIn,
@@ -61,9 +62,16 @@ export class ClusterReader {
   async read(signal: AbortSignal): Promise<TopView> {
     const answers: Answer[] = [];
     const asked = new Set<string>();
+    const expired = new Set<string>();
     const ask = async (urls: readonly string[]): Promise<void> => {
       for (const url of urls) asked.add(addressOf(url));
-      answers.push({ urls, ...(await askMember(this.clientOf(urls), signal)) });
+      try {
+        answers.push({ urls, ...(await askMember(this.clientOf(urls), signal)) });
+      } catch (error) {
+        if (error instanceof TlsError && error.problem === "expired")
+          for (const url of urls) expired.add(addressOf(url));
+        throw error;
+      }
     };
     const isNew = (urls: readonly string[]): boolean =>
       urls.length > 0 && !urls.some((url) => asked.has(addressOf(url)));
@@ -92,7 +100,7 @@ export class ClusterReader {
     // Those that this look has found.
     await askMembers();
     this.takeList(answers);
-    return this.view(answers);
+    return this.view(answers, expired);
   }
 
   /** A member can have got the data of another cluster. Then it still answers at its address, and even under its id. */
@@ -114,7 +122,8 @@ export class ClusterReader {
     }
   }
 
-  private view(all: readonly Answer[]): TopView {
+  /** `expired`: the addresses whose certificates were refused for their dates. */
+  private view(all: readonly Answer[], expired: ReadonlySet<string>): TopView {
     const own = all.filter((answer) => this.isOwn(answer));
     // A copy of a member has its id, and may have put its client URLs into the member list. It counts only if it was asked on purpose.
     const twins = own.filter((answer) => isTwin(answer.status, idOf(answer)));
@@ -137,6 +146,8 @@ export class ClusterReader {
         isLearner: member.isLearner,
         status: status && statusOf(status, member.ID),
         isStranger: member.clientURLs.some((url) => strangers.includes(addressOf(url))),
+        showsExpiredCertificate: member.clientURLs.some((url) => expired.has(addressOf(url))),
+        certificates: load?.certificates,
         load,
         work,
         pace: work && paceOf(work),

@@ -1,6 +1,7 @@
 /** What is wrong with a cluster, and what to do. Pure: the dashboard runs it in a browser. */
 import { shell } from "../base/text/printed-text.js";
 import { blockerAdvice } from "../core/self-managed/blockers.js";
+import { expiredProblems, expiringProblems } from "./certificate-problems.js";
 import { clockProblems } from "./clock-problems.js";
 import {
   type Alarm,
@@ -66,7 +67,7 @@ export function problemsOf(
       ({ kind }) => kind === "twin" || kind === "disk" || kind === "peerUrl" || kind === "overload",
     ),
   ];
-  problems.push(...causes);
+  problems.push(...expiredProblems(members), ...causes);
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT") problems.push({ ...corruptionProblem(memberID, members), page: "members" });
     else if (alarm === "NOSPACE")
@@ -98,6 +99,7 @@ export function problemsOf(
     ...clockProblems(members),
     ...said.filter((problem) => !causes.includes(problem)),
     ...exposureProblems(members),
+    ...expiringProblems(members),
   );
   return problems;
 }

@@ -227,6 +227,40 @@ export interface MemberLoadResponse {
   /** Absent from an earlier release. */
   safeguards: Safeguards | undefined;
   fallbacks: Fallback[];
+  /** Absent without TLS, and from an earlier release. */
+  certificates?: CertificateReport | undefined;
+}
+
+/** Times are in ms since 1970. */
+export interface CertificateReport {
+  /** By the clock of the member. */
+  nowMs: number;
+  /** Each certificate and CA that the member has loaded. */
+  own: OwnCertificate[];
+  /** The connected clients whose certificates are due, the earliest first. Only for the role root. */
+  clients: ClientCertificate[];
+  /** How many of them the list leaves out. */
+  moreClients: number;
+}
+
+export interface OwnCertificate {
+  file: string;
+  subject: string;
+  isCa: boolean;
+  /** The member has made it, for --auto-tls. */
+  isAutomatic: boolean;
+  endMs: number;
+  /** From then on, its renewal is late. 0 for a CA that nothing needs any more. */
+  dueMs: number;
+  /** It lives for 30 days or less, and its file has not changed since the member started. */
+  awaitsFirstRenewal: boolean;
+}
+
+export interface ClientCertificate {
+  /** Its common name; may be empty. */
+  user: string;
+  address: string;
+  endMs: number;
 }
 
 /** Something that the process of a member lacks and works without, such as a native module. */
@@ -2048,6 +2082,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     peerExposure: "",
     safeguards: undefined,
     fallbacks: [],
+    certificates: undefined,
   };
 }
 
@@ -2160,6 +2195,9 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     for (const v of message.fallbacks) {
       Fallback.encode(v!, writer.uint32(178).fork()).join();
+    }
+    if (message.certificates !== undefined) {
+      CertificateReport.encode(message.certificates, writer.uint32(186).fork()).join();
     }
     return writer;
   },
@@ -2381,6 +2419,273 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.fallbacks.push(Fallback.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.certificates = CertificateReport.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCertificateReport(): CertificateReport {
+  return { nowMs: 0, own: [], clients: [], moreClients: 0 };
+}
+
+export const CertificateReport: MessageFns<CertificateReport> = {
+  encode(message: CertificateReport, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nowMs !== 0) {
+      writer.uint32(9).double(message.nowMs);
+    }
+    for (const v of message.own) {
+      OwnCertificate.encode(v!, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.clients) {
+      ClientCertificate.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.moreClients !== 0) {
+      writer.uint32(32).uint32(message.moreClients);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CertificateReport {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCertificateReport();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.nowMs = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.own.push(OwnCertificate.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.clients.push(ClientCertificate.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.moreClients = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseOwnCertificate(): OwnCertificate {
+  return { file: "", subject: "", isCa: false, isAutomatic: false, endMs: 0, dueMs: 0, awaitsFirstRenewal: false };
+}
+
+export const OwnCertificate: MessageFns<OwnCertificate> = {
+  encode(message: OwnCertificate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.file !== "") {
+      writer.uint32(10).string(message.file);
+    }
+    if (message.subject !== "") {
+      writer.uint32(18).string(message.subject);
+    }
+    if (message.isCa !== false) {
+      writer.uint32(24).bool(message.isCa);
+    }
+    if (message.isAutomatic !== false) {
+      writer.uint32(32).bool(message.isAutomatic);
+    }
+    if (message.endMs !== 0) {
+      writer.uint32(41).double(message.endMs);
+    }
+    if (message.dueMs !== 0) {
+      writer.uint32(49).double(message.dueMs);
+    }
+    if (message.awaitsFirstRenewal !== false) {
+      writer.uint32(56).bool(message.awaitsFirstRenewal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): OwnCertificate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOwnCertificate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.file = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subject = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isCa = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isAutomatic = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.endMs = reader.double();
+            continue;
+          }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.dueMs = reader.double();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.awaitsFirstRenewal = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientCertificate(): ClientCertificate {
+  return { user: "", address: "", endMs: 0 };
+}
+
+export const ClientCertificate: MessageFns<ClientCertificate> = {
+  encode(message: ClientCertificate, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.user !== "") {
+      writer.uint32(10).string(message.user);
+    }
+    if (message.address !== "") {
+      writer.uint32(18).string(message.address);
+    }
+    if (message.endMs !== 0) {
+      writer.uint32(25).double(message.endMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientCertificate {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientCertificate();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.endMs = reader.double();
             continue;
           }
         }

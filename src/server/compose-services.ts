@@ -50,7 +50,8 @@ export interface Port {
   readonly options: ListenOptions;
 }
 
-interface ClientDeps extends Pick<ExtensionContext, "clock" | "logger" | "registry" | "mapError"> {
+interface ClientDeps
+  extends Pick<ExtensionContext, "clock" | "logger" | "registry" | "mapError" | "certificates"> {
   readonly calls: CallRegistry;
   readonly requestTimes: RequestTimes;
   readonly tokens: Tokens;
@@ -63,13 +64,14 @@ interface ClientDeps extends Pick<ExtensionContext, "clock" | "logger" | "regist
 
 /** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extensions have wrapped it. */
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
-  const { calls, logger, registry, mapError, allHooks, instances } = deps;
+  const { calls, logger, registry, mapError, allHooks, instances, certificates } = deps;
   const receiveBytesMax = clientRequestBytesMax(config);
   const { corsOrigins, hostWhitelist } = config.http;
   const { methods, jsonPaths } = clientMethods(config, member, { ...deps, receiveBytesMax });
   const refreshMetrics = (): void => {
     for (const hooks of allHooks) hooks.refreshMetrics?.();
   };
+  const prepareMetrics = () => certificates.refreshMetrics();
   const refusal = refusalOf(instances, member);
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
@@ -88,12 +90,19 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     isValidToken: (token) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
     hostWhitelist,
     endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
+    prepareMetrics,
     refreshMetrics,
     refusal,
   });
   const httpAlone = (endpoints: Endpoints): ListenOptions["http"] =>
-    createMetricsHandler(member, registry, { log: logger, endpoints, refreshMetrics, refusal });
-  const common = { ...connectionOptions(config), endpoint: "client" as const };
+    createMetricsHandler(member, registry, {
+      log: logger,
+      endpoints,
+      prepareMetrics,
+      refreshMetrics,
+      refusal,
+    });
+  const common = { ...connectionOptions(config), endpoint: "client" as const, certificates };
   const port = (urls: Port["urls"], http: ListenOptions["http"]): Port => {
     return { urls, options: { ...common, service: noCalls, http } };
   };
@@ -180,6 +189,7 @@ interface PeerServicesDeps extends SnapshotReceiverDeps {
   readonly router: Router;
   readonly dialers: PeerDialers;
   readonly mapError: ExtensionContext["mapError"];
+  readonly certificates: ExtensionContext["certificates"];
 }
 
 /** What other members call on the peer URLs. */
@@ -247,6 +257,7 @@ export function peerServices(
   return {
     ...connectionOptions(config),
     endpoint: "peer",
+    certificates: deps.certificates,
     // 0 means no limit: only clients are limited in how often they may ping.
     keepaliveMinTimeMs: 0,
     keepaliveIntervalMs: limits.peerPingMs,

@@ -39,6 +39,7 @@ import { safeguardsOf } from "./safeguards.js";
 import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
 import { afterRemoval, decideStart, type Restart } from "./start/decide-start.js";
 import { Bootstrap } from "./start/discovery/bootstrap.js";
+import { CertificateInventory } from "./tls/certificate-inventory.js";
 import { watchPeerExposure } from "./tls/peer-exposure.js";
 import { readTokenConfig } from "./token-config.js";
 
@@ -128,6 +129,8 @@ async function openAll(
     measured: requestTimes,
     disk: diskOf(config.dataDir),
     peerExposure: watchPeerExposure(config, logger),
+    // TLS checks dates by the system's clock, also where a test gives the member another one.
+    certificates: new CertificateInventory({ registry, nowMs: Date.now }),
     safeguards: () => safeguardsOf(config, instances),
     mapError,
     fail,
@@ -137,6 +140,7 @@ async function openAll(
   for (const open of config.extensions) instances.push(opened.add(await open(context)));
   const addresses = new KnownAddresses(config, { log: logger });
   const dialers = peerDialers(config, host, { logger, addresses });
+  context.certificates.add(dialers.certificateSource);
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger });
   const newListeners = (graceMs: number): Listeners => {
     const made = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });

@@ -31,6 +31,7 @@ import type { Environment } from "./flags/environment.js";
 import type { FlagGroup } from "./flags/flag-spec.js";
 import type { FlagValues } from "./flags/flag-values.js";
 import type { ServerUrl } from "./flags/urls.js";
+import type { CertificateInventory } from "./tls/certificate-inventory.js";
 
 export interface Extension {
   readonly flags?: FlagGroup;
@@ -71,6 +72,8 @@ export interface ExtensionContext {
   readonly disk: () => Promise<{ readonly sizeBytes: number; readonly freeBytes: number }>;
   /** Why the peer port admits the member's clients; undefined if it does not. */
   readonly peerExposure: () => Promise<string | undefined>;
+  /** An extension that loads a certificate or a CA adds it, so that its end is announced. */
+  readonly certificates: CertificateInventory;
   /** Call this after all extensions are open. */
   readonly safeguards: () => Safeguards | undefined;
   /** Turns an error into a status. Stops the member if its data are damaged. */

@@ -185,9 +185,69 @@ test("the first page shows the replication role, and the age of a standby's data
   await using primary = await startServer({ enableDashboard: true });
   await primary.client().kv.put("k", "1");
   const page = await dashboard.visit(`${primary.endpoint}/dashboard/`);
-  await page.getByText("Replication role: standalone").waitFor();
+  // The second request follows the rendering of the first answer.
+  for (let asked = 0; asked < 2; asked++) await page.waitForResponse(/standby\/status/);
+  expect(await page.getByText("Replication role").count()).toBe(0);
   await using standby = await startServer({ enableDashboard: true, standbyOf: primary.endpoint });
   await page.getByText("Replication role: primary").waitFor();
   await page.goto(`${standby.endpoint}/dashboard/`);
   await page.getByText(/Replication role: standby of http.*; age of its data: [\d.]+ m?s/).waitFor();
+});
+
+test("a frozen member keeps its name and its history, also after a reload, and the others have no link to it", async () => {
+  const page = await dashboard.open("");
+  const { endpoint } = dashboard.server;
+  const answer = await fetch(`${endpoint}/v3/maintenance/status`, { method: "POST", body: "{}" });
+  const own = (await answer.json()) as { readonly header: { readonly member_id: string } };
+  const members = [
+    { ID: own.header.member_id, name: "m1", clientURLs: [endpoint] },
+    { ID: "2", name: "db2.example.org", clientURLs: [`${endpoint}/second`] },
+  ];
+  const idle = { perSecond: 0 };
+  const sample: Sample = {
+    ...{ atMs: Date.now(), reads: idle, writes: idle, syncs: idle, leader: "2", unreachable: [], alarms: [] },
+    ...{ processorPercent: 42, storeBytes: 1, memoryBytes: 1 },
+  };
+  let isFrozen = false;
+  const context = page.context();
+  await context.route(/cluster\/member\/list/, (route) => route.fulfill({ json: { members } }));
+  await context.route(/\d\/v3\/member\/load/, (route) =>
+    route.fulfill({ json: { broken_links: isFrozen ? [{ member: "2" }] : [] } }),
+  );
+  await context.route(/\d\/dashboard\/load/, (route) =>
+    route.fulfill({ json: [{ ...sample, processorPercent: 7 }] }),
+  );
+  await context.route(/\/second\//, async (route) => {
+    if (isFrozen) return;
+    const isLoad = route.request().url().includes("dashboard/load");
+    await route.fulfill({ json: isLoad ? [sample] : { ...own, header: { ...own.header, member_id: "2" } } });
+  });
+  await page.reload();
+  const itsLoad = page.getByRole("region", { name: "CPU" }).locator("figcaption").getByText("42 %");
+  await itsLoad.waitFor();
+  expect(await page.locator(".graph text").allTextContents()).toEqual(["db2", "m1"]);
+  // The second colour of the charts is orange.
+  const colourOf = (selector: string, property: string) =>
+    page.evaluate(`getComputedStyle(document.querySelector("${selector}")).${property}`);
+  expect(await colourOf(".graph .leader circle", "fill")).toBe(await colourOf(".badge.accent", "color"));
+
+  isFrozen = true;
+  await page.reload();
+  await page.getByRole("cell", { name: "none to db2.example.org" }).waitFor();
+  await itsLoad.waitFor();
+});
+
+test("the first page names a certificate that expires soon, and the command", async () => {
+  const page = await dashboard.open("");
+  const dayMs = 86_400_000;
+  const own = [{ file: "/tls/ca.crt", subject: "CN=ca", is_ca: true, end_ms: 12 * dayMs, due_ms: 1 }];
+  const certificates = {
+    now_ms: 2 * dayMs,
+    own,
+    clients: [{ user: "app", address: "10.0.0.5", end_ms: 5 * dayMs }],
+  };
+  await page.context().route(/v3\/member\/load/, (route) => route.fulfill({ json: { certificates } }));
+  await page.getByText("The CA CN=ca in /tls/ca.crt of test expires in 10 days").waitFor();
+  await page.getByText("The certificate of the user app at 10.0.0.5 expires in 3 days").waitFor();
+  await page.getByText("quorate setup renew").first().waitFor();
 });

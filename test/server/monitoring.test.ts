@@ -5,6 +5,8 @@ import { describe, expect, test } from "vitest";
 import { everyMetric } from "../support/fakes/extension-context.js";
 import { runToEnd } from "../support/processes/child-process.js";
 import { findProgram, repositoryRoot } from "../support/processes/server-binary.js";
+import { unpackedPackages } from "../support/tools/debian.js";
+import { isLeftOut } from "../support/vitest/leave-out.js";
 
 const directory = join(repositoryRoot, "examples/monitoring");
 
@@ -25,12 +27,18 @@ describe.each(["alerts.yml", "dashboard.json"])("%s", (file) => {
   });
 });
 
-// Debian's package `prometheus` has the program. It also starts a server, so no test installs it.
-const promtool = findProgram("promtool");
-if (promtool !== undefined) {
-  test("Prometheus accepts the scrape file and the rules", async () => {
-    const file = join(directory, "prometheus.yml");
-    const checked = await runToEnd(promtool, ["check", "config", file]);
-    expect(checked.code, checked.stderr + checked.stdout).toBe(0);
-  });
+const hasTool = ["promtool", "apt-get"].some((name) => findProgram(name) !== undefined);
+
+async function promtool(): Promise<string> {
+  // From Debian 13 on, the program has a package of its own.
+  const packages = ["?or(?exact-name(prometheus),?exact-name(promtool))"];
+  return findProgram("promtool") ?? join(await unpackedPackages("promtool", packages), "usr/bin/promtool");
 }
+
+test.skipIf(isLeftOut(hasTool ? undefined : "neither promtool nor apt-get is in PATH")).each([
+  ["check", "config", "prometheus.yml"],
+  ["test", "rules", "alerts.test.yml"],
+])("promtool %s %s %s", async (command, kind, file) => {
+  const checked = await runToEnd(await promtool(), [command, kind, join(directory, file)]);
+  expect(checked.code, checked.stderr + checked.stdout).toBe(0);
+});

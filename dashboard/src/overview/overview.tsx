@@ -1,4 +1,5 @@
 /** The first screen: what is wrong and what to do, the members, and their last hour. */
+import { firstRenewalNotes } from "../../../src/diagnosis/certificate-problems.js";
 import { type ClusterView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { automaticChanges } from "../../../src/diagnosis/membership.js";
 import { problemsOf } from "../../../src/diagnosis/problems.js";
@@ -56,6 +57,11 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
           </dl>
         </Notice>
       )}
+      {firstRenewalNotes(members).map(({ text, advice }) => (
+        <Notice key={text} kind="quiet">
+          {text}. {advice}
+        </Notice>
+      ))}
       <Members cluster={cluster} history={history.value} />
       {changes.length > 0 && (
         <Notice kind="quiet">

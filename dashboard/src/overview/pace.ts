@@ -1,6 +1,7 @@
 /** The work of the members since the last request of the page, and their busiest users and prefixes. `quorate top` measures the same. */
 import type { BrokenLink, BusyCaller, MemberPace } from "../../../src/diagnosis/cluster-view.js";
 import { busiestOf, type LoadCounts, paceOf, workBetween } from "../../../src/diagnosis/rates.js";
+import type { CertificateReport } from "../../../src/gen/quorate.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
 import { type CallOptions, call } from "../api/gateway.js";
 
@@ -23,12 +24,32 @@ interface JsonLoad {
   readonly busy_addresses?: readonly JsonBusyName[];
   readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
   readonly peer_exposure?: string;
+  readonly certificates?: JsonCertificates;
   readonly broken_links?: readonly {
     readonly member: string;
     readonly reason?: string;
     readonly is_refusal?: boolean;
     readonly relay?: string;
   }[];
+}
+
+interface JsonCertificates {
+  readonly now_ms: number;
+  readonly own: readonly {
+    readonly file: string;
+    readonly subject?: string;
+    readonly is_ca?: boolean;
+    readonly is_automatic?: boolean;
+    readonly end_ms?: number;
+    readonly due_ms?: number;
+    readonly awaits_first_renewal?: boolean;
+  }[];
+  readonly clients?: readonly {
+    readonly user?: string;
+    readonly address?: string;
+    readonly end_ms: number;
+  }[];
+  readonly more_clients?: number;
 }
 
 export interface MemberWork {
@@ -40,6 +61,7 @@ export interface MemberWork {
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
+  readonly certificates: CertificateReport | undefined;
 }
 
 /** By id of the member. */
@@ -57,6 +79,7 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
     pace: work && paceOf(work),
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
     peerExposure: load.peer_exposure || undefined,
+    certificates: load.certificates && certificatesOf(load.certificates),
     brokenLinks: new Map(
       load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false, relay = 0 }) => [
         member,
@@ -74,6 +97,28 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
 /** The busiest of all members together. */
 export function busiestCallers(works: readonly (MemberWork | undefined)[]): readonly BusyCaller[] {
   return [0, 1, 2].flatMap((kind) => busiestOf(works.map((work) => work?.callers[kind] ?? [])));
+}
+
+function certificatesOf({
+  now_ms,
+  own,
+  clients = [],
+  more_clients = 0,
+}: JsonCertificates): CertificateReport {
+  return {
+    nowMs: now_ms,
+    own: own.map((one) => ({
+      file: one.file,
+      subject: one.subject ?? "",
+      isCa: one.is_ca ?? false,
+      isAutomatic: one.is_automatic ?? false,
+      endMs: one.end_ms ?? 0,
+      dueMs: one.due_ms ?? 0,
+      awaitsFirstRenewal: one.awaits_first_renewal ?? false,
+    })),
+    clients: clients.map(({ user = "", address = "", end_ms: endMs }) => ({ user, address, endMs })),
+    moreClients: more_clients,
+  };
 }
 
 function countsOf(load: JsonLoad): LoadCounts {

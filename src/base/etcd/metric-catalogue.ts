@@ -240,6 +240,14 @@ export const metricCatalogue = {
   quorate_backup_log_age_seconds: gauge(
     "Age of the newest state in the archived log; only with --backup-dir",
   ),
+  quorate_certificate_expiration_timestamp_seconds: gauge(
+    "When a certificate or a CA that this member has loaded expires",
+    ["file", "kind", "subject"],
+  ),
+  quorate_certificate_renewal_due_timestamp_seconds: gauge(
+    "From when its renewal is late; absent for a CA that nothing needs any more",
+    ["file", "kind", "subject"],
+  ),
   quorate_rebuild_blocked: gauge(
     "1 while this self-managed member, as the leader, would not rebuild another one for this cause",
     ["cause"],

@@ -39,7 +39,7 @@ export const load: Extension = {
 
 function memberLoad(
   busyNames: BusyNames,
-  { member, clock, disk, measured, peerExposure, safeguards }: MemberExtensionContext,
+  { member, clock, disk, measured, peerExposure, safeguards, certificates }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
@@ -48,7 +48,8 @@ function memberLoad(
     logged: "refusals",
     handle: async (_request, caller) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
-      const busy = seesClients(member, caller) ? busyNames.busiest() : nobody;
+      const withClients = seesClients(member, caller);
+      const busy = withClients ? busyNames.busiest() : nobody;
       return {
         header: generatedHeader(member),
         release: quorateVersion,
@@ -70,6 +71,7 @@ function memberLoad(
         peerExposure: (await peerExposure()) ?? "",
         safeguards: safeguards(),
         fallbacks: fallbacks(),
+        certificates: await certificates.report({ withClients }),
         brokenLinks: member.cluster.brokenLinks().map((id) => {
           const { relay = 0n, problem } = member.cluster.about(id);
           const { reason = "", isRefusal = false } = problem ?? {};

@@ -3,6 +3,7 @@
 import type { Extension } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { flag } from "../../server/flags/flag-spec.js";
+import { bundleSource } from "../../server/tls/certificate-files.js";
 import { openBackups } from "./open-backups.js";
 import { openConfigured, refuseMistyped } from "./open-configured.js";
 
@@ -56,6 +57,8 @@ export const archives: Extension = {
       if (location === "") return {};
       await refuseMistyped(location, context.logger);
       const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
+      const { AWS_CA_BUNDLE: caFile } = process.env;
+      if (caFile && location.startsWith("s3://")) context.certificates.add(bundleSource(caFile));
       return {
         backups: (member) => openBackups(options, member, { ...context, archive }),
         close: () => archive[Symbol.dispose](),

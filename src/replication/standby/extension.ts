@@ -44,12 +44,14 @@ export const standby: Extension = {
   metrics: standbyMetrics,
   configure: (values) => {
     const settings = readStandbySettings(values);
-    const open = (context: ExtensionContext, backups?: FollowedBackups): ExtensionInstance =>
-      standbyInstance(
+    const open = (context: ExtensionContext, backups?: FollowedBackups): ExtensionInstance => {
+      if (settings.certificateSource) context.certificates.add(settings.certificateSource);
+      return standbyInstance(
         settings,
         { ...serverPorts(settings), backups, clock: context.clock },
         { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs },
       );
+    };
     if (flagOf(settings) !== "directory") return open;
     const identityFile = values.text("backup-identity-file");
     return async (context) => open(context, await followedBackups(settings, identityFile));

@@ -7,6 +7,11 @@ import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
 import type { FlagValues } from "../../server/flags/flag-values.js";
+import {
+  type CertificateFile,
+  type CertificateSource,
+  sourceOf,
+} from "../../server/tls/certificate-files.js";
 import { WatchedFiles } from "../../server/tls/file-watch.js";
 
 export interface StandbySettings {
@@ -25,6 +30,8 @@ export interface StandbySettings {
   readonly logFile: string;
   /** `tls` reads the files again for each connection, so certificates can be renewed. */
   readonly connect: { readonly auth: AuthOptions | undefined; readonly tls: (() => TlsOptions) | undefined };
+  /** Undefined without TLS files. */
+  readonly certificateSource: CertificateSource | undefined;
 }
 
 export const standbyFlags: FlagGroup = {
@@ -84,6 +91,7 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
   const hasFiles = Object.values(files).some((path) => path !== "");
   // Reading the CAs of the system blocks, and later their disk may hang.
   if (files.ca === "" && (hasFiles || urls.some((url) => url.startsWith("https:")))) trustedCas();
+  const watched = hasFiles ? watchTls(files) : undefined;
   return {
     urls,
     dataDir,
@@ -92,7 +100,8 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     forwards,
     checksClients: values.bool("client-cert-auth"),
     tokenTtlMs: values.number("auth-token-ttl") * 1_000,
-    connect: { auth, tls: hasFiles ? watchTls(files) : undefined },
+    connect: { auth, tls: watched?.tls },
+    certificateSource: watched?.source,
   };
 }
 
@@ -100,35 +109,37 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
  * The client cannot wait for a disk, so each call returns what was read last, and has the files checked for the next one. Errors:
  * ConfigError.
  */
-function watchTls(files: {
-  readonly ca: string;
-  readonly cert: string;
-  readonly key: string;
-}): () => TlsOptions {
+function watchTls(files: { readonly ca: string; readonly cert: string; readonly key: string }): {
+  readonly tls: () => TlsOptions;
+  readonly source: CertificateSource;
+} {
   const paths = [files.ca, files.cert, files.key];
   const parse = (contents: readonly PemFile[]) => {
     const [ca, cert, key] = paths.map((path) => contents.find(({ name }) => name === path));
     if ((cert === undefined) !== (key === undefined))
       throw new Error("--standby-cert-file and --standby-key-file belong together");
-    if (ca !== undefined) readCertificates(ca);
-    if (cert !== undefined && key !== undefined) readKeyPair(cert, key);
-    const value = { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
-    return { value, endMs: Number.POSITIVE_INFINITY };
+    const loaded: CertificateFile[] = [];
+    if (ca !== undefined) loaded.push({ path: ca.name, kind: "bundle", certificates: readCertificates(ca) });
+    if (cert !== undefined && key !== undefined)
+      loaded.push({ path: cert.name, kind: "chain", certificates: readKeyPair(cert, key).chain });
+    const options = { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
+    return { value: { options, files: loaded }, endMs: Number.POSITIVE_INFINITY };
   };
   const watched = new WatchedFiles(
     paths.filter((path) => path !== ""),
     parse,
   );
   try {
-    let options = watched.load();
+    let inUse = watched.load();
     const refresh = async (): Promise<void> => {
       // Somebody may just be replacing the files.
-      options = await watched.read().catch(() => options);
+      inUse = await watched.read().catch(() => inUse);
     };
-    return () => {
+    const tls = (): TlsOptions => {
       void refresh();
-      return options;
+      return inUse.options;
     };
+    return { tls, source: sourceOf(watched) };
   } catch (error) {
     throw new ConfigError((error as Error).message);
   }

@@ -4,16 +4,20 @@ import { lstatSync, rmSync } from "node:fs";
 import { createServer, isIPv4, isIPv6 } from "node:net";
 import type { Logger } from "../../base/logger.js";
 import { GrpcServer } from "../../http2/server/server.js";
-import type { GrpcServerOptions } from "../../http2/server/server-contract.js";
+import type { GrpcServerOptions, TlsListenOptions } from "../../http2/server/server-contract.js";
 import type { Memory } from "../../memory/memory.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { isUnix, type ServerUrl, socketAddress, usesTls, withPort } from "../flags/urls.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
+import type { CertificateInventory } from "../tls/certificate-inventory.js";
 import type { Resolver } from "../tls/certificate-rules.js";
 import { type ListenAddress, listenTls } from "../tls/tls.js";
 
-export type ListenOptions = Omit<GrpcServerOptions, "tls" | "holdsProcess">;
+export interface ListenOptions extends Omit<GrpcServerOptions, "tls" | "holdsProcess"> {
+  /** Learns of the port's certificates, and of those of its clients. Only the ports of a running member have it. */
+  readonly certificates?: CertificateInventory;
+}
 
 interface ListenersDeps {
   readonly memory: Pick<Memory, "budget" | "pool">;
@@ -82,13 +86,24 @@ export class Listeners {
     await Promise.all(this.servers.map((server) => server.close(options)));
   }
 
+  private tlsOf(address: ListenAddress, tls: TlsConfig, { certificates }: ListenOptions): TlsListenOptions {
+    const { source, ...options } = listenTls(tls, this.policy, address, this.deps);
+    certificates?.add(source);
+    if (certificates === undefined || address.endpoint === "peer") return options;
+    const admit: TlsListenOptions["admit"] = async (socket, certificate) => {
+      await options.admit(socket, certificate);
+      certificates.noteClient(socket, certificate);
+    };
+    return { ...options, admit };
+  }
+
   private create(address: ListenAddress, tls: TlsConfig | undefined, options: ListenOptions): GrpcServer {
-    const { log, holdsProcess, resolver } = this.deps;
+    const { log, holdsProcess } = this.deps;
     const server = new GrpcServer(
       {
         ...options,
         holdsProcess,
-        tls: tls && listenTls(tls, this.policy, address, { log, resolver }),
+        tls: tls && this.tlsOf(address, tls, options),
       },
       { log, memory: this.deps.memory },
     );

@@ -34,6 +34,7 @@ export interface PeerDialers {
   /** The verified certificate of the server at `url`, as of the last `connect` that reached it. */
   readonly certificateAt: (url: string) => X509Certificate | undefined;
   readonly ownCertificate: DialTls["certificate"];
+  readonly certificateSource: DialTls["source"];
 }
 
 export interface DialerDeps {
@@ -70,6 +71,7 @@ export function peerDialers(
     openRequest: peerRequester(route, host),
     certificateAt: (url) => certificates.get(url),
     ownCertificate: route.tlsTo.certificate,
+    certificateSource: route.tlsTo.source,
   };
 }
 

@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import { type ChainFault, chainFault } from "../../base/certificates/certificate-chain.js";
-import { type KeyPair, loadPem, readKeyPair } from "../../base/certificates/pem.js";
+import { type KeyPair, loadPem, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
 import { chainError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import { trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
 import type { Logger } from "../../base/logger.js";
@@ -13,6 +13,7 @@ import { clientContext } from "../../http2/tls/tls-context.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
+import { type CertificateFile, type CertificateSource, sourceOf } from "./certificate-files.js";
 import { CertificateRules, isAllowed, notAllowedText, type Resolver } from "./certificate-rules.js";
 import { WatchedFiles } from "./file-watch.js";
 
@@ -33,12 +34,12 @@ export function listenTls(
   policy: TlsPolicy,
   address: ListenAddress,
   deps: { readonly log: Logger; readonly resolver: Resolver },
-): TlsListenOptions {
+): TlsListenOptions & { readonly source: CertificateSource } {
   checkFlags(tls, address);
   const { certFile, keyFile, trustedCaFile } = tls;
   const common = policyOptions(policy);
   const requestCert = requiresCertificates(tls);
-  const files = watchedContext([certFile, keyFile], { trustedCaFile, verifies: requestCert }, common);
+  const files = watchedContext([certFile, keyFile], { ...tls, verifies: requestCert }, common);
   // Connections over a unix socket have no address.
   const checksAddress =
     address.endpoint === "peer" && !tls.skipClientSanVerification && !address.url.startsWith("unixs:");
@@ -61,7 +62,13 @@ export function listenTls(
   const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
     rules.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
-  return { ...first, requestCert, alsoPlain, refreshed, admit };
+  const source = address.endpoint === "peer" ? peerSource(tls, files) : sourceOf(files);
+  return { ...first, requestCert, alsoPlain, refreshed, admit, source };
+}
+
+/** With auto TLS, members verify no certificates, so their end changes nothing. */
+function peerSource({ autoTls }: TlsConfig, files: WatchedFiles<TlsContext>): CertificateSource {
+  return autoTls ? async () => [] : sourceOf(files);
 }
 
 /** True if a TLS listener with these settings admits only callers with a certificate. */
@@ -124,6 +131,7 @@ interface TlsContext {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   readonly trusted: readonly X509Certificate[] | undefined;
+  readonly files: readonly CertificateFile[];
 }
 
 /**
@@ -134,7 +142,11 @@ interface TlsContext {
  */
 function watchedContext(
   pair: readonly string[],
-  { trustedCaFile, verifies }: { readonly trustedCaFile: string; readonly verifies: boolean },
+  {
+    trustedCaFile,
+    autoTls,
+    verifies,
+  }: Pick<TlsConfig, "trustedCaFile" | "autoTls"> & { readonly verifies: boolean },
   common: SecureContextOptions,
   checkOwn?: (certificate: X509Certificate) => void,
 ): WatchedFiles<TlsContext> {
@@ -146,7 +158,12 @@ function watchedContext(
     const trust = trustedCaFile === "" ? undefined : trustIn(files.at(-1)!);
     const trusted = verifies ? (trust?.authorities ?? trustedCas()) : undefined;
     const options = { ...common, ...own, ...(trusted && { ca: trusted.map(String) }) };
-    const value = { options, context: contextOf(options, trusted, paths), trusted };
+    const loaded: CertificateFile[] = [];
+    if (keyPair)
+      loaded.push({ path: pair[0]!, kind: autoTls ? "automatic" : "chain", certificates: keyPair.chain });
+    if (trust)
+      loaded.push({ path: trustedCaFile, kind: "bundle", certificates: readCertificates(files.at(-1)!) });
+    const value = { options, context: contextOf(options, trusted, paths), trusted, files: loaded };
     return { value, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
   });
 }
@@ -197,6 +214,7 @@ export interface DialTls {
   (host: string, verified?: (certificate: X509Certificate) => void): Promise<ClientTls>;
   /** The certificate that this member shows to servers. */
   readonly certificate: () => Promise<X509Certificate | undefined>;
+  readonly source: CertificateSource;
 }
 
 /**
@@ -212,8 +230,9 @@ export function dialTls(
 ): DialTls {
   const { trustedCaFile, autoTls } = tls;
   const pair = clientPair(tls);
-  const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy), checkOwn);
-  if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.load());
+  const files = watchedContext(pair, { ...tls, verifies: !autoTls }, policyOptions(policy), checkOwn);
+  const hasFiles = pair.length > 0 || trustedCaFile !== "";
+  if (hasFiles) readForStart(() => files.load());
   const warn = oncePerText((text) => log.warn("server/tls", text));
   const latest = () => files.latest(warnOfOldFiles(log, pair));
   const certificate = async () =>
@@ -229,7 +248,7 @@ export function dialTls(
     };
     return clientTls({ ...(await latest()), warn, admit }, host);
   };
-  return Object.assign(tlsTo, { certificate });
+  return Object.assign(tlsTo, { certificate, source: hasFiles ? peerSource(tls, files) : async () => [] });
 }
 
 function policyOptions(policy: TlsPolicy) {

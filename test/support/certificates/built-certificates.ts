@@ -50,6 +50,8 @@ export interface Plan {
   readonly serial?: string;
   readonly hash?: "sha1" | "sha256";
   readonly isExpired?: boolean;
+  /** When it begins and ends, in days from now. Default: from 2020 on, without an end. */
+  readonly days?: readonly [start: number, end: number];
   /** Changes the signed part before it is signed. */
   readonly alter?: (body: Buffer) => void;
 }
@@ -72,13 +74,18 @@ export function build(plan: Plan): Built {
     hash = "sha256",
   } = plan;
   const algorithm = sequence(objectId(hash === "sha1" ? "2a8648ce3d0401" : "2a8648ce3d040302"));
-  const end = plan.isExpired ? "20210101000000Z" : "99991231235959Z";
+  const timeIn = (days: number): string =>
+    new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, "");
+  const [start, end] = plan.days?.map(timeIn) ?? [
+    "20200101000000Z",
+    plan.isExpired ? "20210101000000Z" : "99991231235959Z",
+  ];
   const body = sequence(
     ...(extensions ? [der(0xa0, der(Tag.Integer, hex("02")))] : []),
     der(Tag.Integer, hex(serial)),
     algorithm,
     nameOf(issuer.name),
-    sequence(der(Tag.UtcTime, Buffer.from("200101000000Z")), der(Tag.GeneralizedTime, Buffer.from(end))),
+    sequence(der(Tag.UtcTime, Buffer.from(start!.slice(2))), der(Tag.GeneralizedTime, Buffer.from(end!))),
     nameOf(name),
     keys.publicKey.export({ type: "spki", format: "der" }),
     ...(extensions ? [der(0xa3, sequence(...extensions))] : []),

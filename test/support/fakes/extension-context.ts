@@ -7,6 +7,7 @@ import type { ExtensionContext } from "../../../src/server/extension.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes } from "../../../src/server/show-metrics.js";
+import { CertificateInventory } from "../../../src/server/tls/certificate-inventory.js";
 import { testMemory } from "./test-memory.js";
 
 export function testContext(): ExtensionContext {
@@ -23,6 +24,7 @@ export function testContext(): ExtensionContext {
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     timers: { heartbeatMs: 100, electionTicks: 10 },
     peerExposure: async () => undefined,
+    certificates: new CertificateInventory({ registry, nowMs: Date.now }),
     safeguards: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,

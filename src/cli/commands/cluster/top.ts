@@ -3,6 +3,7 @@
 import { durationFlag, switchFlag } from "../../../base/go/flags.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
+import { firstRenewalNotes } from "../../../diagnosis/certificate-problems.js";
 import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
 import type { Problem } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
@@ -11,6 +12,7 @@ import { problemsOf } from "../../../diagnosis/problems.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";
+import { expiryFailure } from "../../top/expiry-failure.js";
 import { plainTable, problemText } from "../../top/plain-table.js";
 import { showTop } from "../../top/show.js";
 import { waitingProblems } from "../../top/waiting-problems.js";
@@ -53,7 +55,7 @@ Into a file or a pipe, it prints one table.`,
 export const whyCommand: CommandSpec = {
   use: "why",
   description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
-member that lags or is unreachable, a full store. It measures for a second. Works without a majority.
+member that lags or is unreachable, a full store, a certificate that expires soon. It measures for a second. Works without a majority.
 
 It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.`,
   reportsLogIn: true,
@@ -62,7 +64,8 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
     const interrupted = host.untilInterrupted();
     try {
       const found = await diagnose(session, interrupted);
-      const [problems, advice] = [found.problems.map(escaped), checklistAdvice(found.members).map(escaped)];
+      const problems = found.problems.map(escaped);
+      const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
       const changes = automaticChanges(found.members).map((change) => escapeControls(change));
       const rows = [
         ...problems.map((problem) => [problem.text, problem.advice]),
@@ -96,7 +99,7 @@ async function diagnose(
     first = await reader.read(signal);
   } catch (error) {
     const problems = await waitingProblems(session, session.endpoints, { timeoutMs: measuredMs, signal });
-    if (problems.length === 0) throw error;
+    if (problems.length === 0) throw expiryFailure(error, session) ?? error;
     return { problems, members: [] };
   }
   const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));

@@ -21,6 +21,8 @@ export interface HttpOptions extends AccessOptions {
   readonly gateway: HttpHandler | undefined;
   /** Endpoints of other services, by path. */
   readonly endpoints: ReadonlyMap<string, Endpoint>;
+  /** Reads the files that /metrics reports on, before a request waits for its share of a turn. */
+  readonly prepareMetrics: () => Promise<void>;
   /** Called before each answer of /metrics. */
   readonly refreshMetrics: () => void;
   /** Why another cluster accepts the writes; undefined: this one does. */
@@ -34,7 +36,10 @@ export function createHttpHandler(
   options: HttpOptions,
 ): HttpHandler {
   const { log, gateway } = options;
-  const serve = router(new Map([...options.endpoints, ...clientEndpoints(member, registry, options)]), log);
+  const serve = router(
+    new Map([...options.endpoints, ...clientEndpoints(member, registry, options)]),
+    options,
+  );
   const handler: HttpHandler = (request, response) => {
     const { url = "" } = request;
     // Old clients use this prefix for the same paths.
@@ -49,10 +54,10 @@ export function createHttpHandler(
 export function createMetricsHandler(
   member: Member,
   registry: MetricRegistry,
-  options: Pick<HttpOptions, "log" | "endpoints" | "refreshMetrics" | "refusal">,
+  options: Pick<HttpOptions, "log" | "endpoints" | "prepareMetrics" | "refreshMetrics" | "refusal">,
 ): HttpHandler {
   const endpoints = new Map([...options.endpoints, ...monitoringEndpoints(member, registry, options)]);
-  return withPathTarget(withPlainPath(router(endpoints, options.log)));
+  return withPathTarget(withPlainPath(router(endpoints, options)));
 }
 
 type MonitoringOptions = Pick<HttpOptions, "log" | "refreshMetrics" | "refusal">;
@@ -88,7 +93,10 @@ function monitoringEndpoints(
 }
 
 /** All pages but those of probes share the time of a turn (loop/README.md). */
-function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHandler {
+function router(
+  endpoints: ReadonlyMap<string, Endpoint>,
+  { log, prepareMetrics }: Pick<HttpOptions, "log" | "prepareMetrics">,
+): HttpHandler {
   return (request, response) => {
     const { path, query } = targetOf(request);
     const endpoint = endpoints.get(path);
@@ -98,9 +106,9 @@ function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHand
     }
     const serve = async (): Promise<void> =>
       response.destroyed ? undefined : endpoint(request, response, query);
-    const served = isProbe(path)
-      ? serve()
-      : processLoop.begin({ peer: formatRemoteAddress(request.socket) }, serve);
+    const begin = () =>
+      isProbe(path) ? serve() : processLoop.begin({ peer: formatRemoteAddress(request.socket) }, serve);
+    const served = path === "/metrics" ? prepareMetrics().then(begin) : begin();
     served.catch((error: unknown) => {
       log.error("api/http", "request failed", { path, error });
       if (!response.headersSent) respondError(response, 500, "Internal Server Error");

@@ -38,6 +38,7 @@ const options: HttpOptions = {
   isValidToken: () => false,
   hostWhitelist: ["*"],
   endpoints: new Map(),
+  prepareMetrics: async () => {},
   refreshMetrics: () => {},
   refusal: () => undefined,
   gateway: (incoming, response) => respond(response, 200, "application/json", `gateway ${incoming.url}`),
@@ -121,6 +122,7 @@ test("in a turn without time, pages wait and probes do not", async () => {
   const handler = createHttpHandler(fakeMember(state), registry, {
     ...options,
     endpoints,
+    prepareMetrics: async () => {},
     refreshMetrics,
     refusal,
   });

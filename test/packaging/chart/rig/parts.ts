@@ -1,16 +1,8 @@
 /** Fetches and builds what the nodes run, because nothing can be fetched inside. Installs nothing. */
 import { createHash } from "node:crypto";
-import {
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { cacheDirectory, makeOnce, run } from "../../../support/made-once.js";
+import { run } from "../../../support/made-once.js";
 import {
   buildPackages,
   findCommit,
@@ -18,6 +10,7 @@ import {
   lastReleaseCommit,
 } from "../../../support/processes/old-release.js";
 import { condaTool } from "../../../support/tools/conda.js";
+import { cached, unpackedPackages } from "../../../support/tools/debian.js";
 import { controllers } from "./host.mjs";
 
 const condaPrograms = [
@@ -43,7 +36,7 @@ export async function collectParts(
     symlinkSync(file("-chart.tgz"), join(charts, `${name}.tgz`));
   }
   await buildPauseImage(folder("pause"), join(images, "pause"));
-  const runtime = await containerRuntime();
+  const runtime = await unpackedPackages("containerd", ["containerd", "containernetworking-plugins"]);
   return {
     PATH: [bin, join(runtime, "usr/bin"), process.env.PATH].join(":"),
     CONTROLLERS: controllers.join(" "),
@@ -60,31 +53,6 @@ export function lastReleasePackages(): Promise<string> {
     if ("missing" in commit) throw new Error(commit.missing);
     await buildPackages(await installSources(commit.hash, work), output, "image", "chart");
   });
-}
-
-/** Debian's packages are only unpacked: an installation would start containerd on the host, or replace Docker's. */
-function containerRuntime(): Promise<string> {
-  return cached("containerd", async (work, output) => {
-    mkdirSync(join(work, "lists/partial"), { recursive: true });
-    const own = ["-qq", "-o", `Dir::State::Lists=${work}/lists`, "-o", `Dir::Cache=${work}`];
-    await run("apt-get", [...own, "update"], work);
-    await run("apt-get", [...own, "download", "containerd", "containernetworking-plugins"], work);
-    for (const name of readdirSync(work).filter((name) => name.endsWith(".deb")))
-      await run("dpkg", ["--extract", name, output], work);
-  });
-}
-
-async function cached(name: string, make: (work: string, output: string) => Promise<void>): Promise<string> {
-  const folder = join(cacheDirectory, `${name}-${process.arch}`);
-  await makeOnce(folder, async () => {
-    const work = `${folder}.new`;
-    rmSync(work, { recursive: true, force: true });
-    mkdirSync(work);
-    await make(work, join(work, "output"));
-    renameSync(join(work, "output"), folder);
-    rmSync(work, { recursive: true });
-  });
-  return folder;
 }
 
 /** The process that holds the namespaces of a pod. */

@@ -37,6 +37,7 @@ async function join(...flags: readonly string[]): Promise<unknown> {
     openRequest,
     certificateAt: () => undefined,
     ownCertificate: async () => undefined,
+    certificateSource: async () => [],
     stopSignal: new AbortController().signal,
     logger: silentLogger,
   };

@@ -1,0 +1,41 @@
+# promtool test rules alerts.test.yml. The clock of these tests starts at 0.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a certificate for one hour that nobody renews
+    interval: 1m
+    input_series:
+      - series: 'quorate_certificate_expiration_timestamp_seconds{job="quorate",instance="m1",file="tls.crt",kind="certificate",subject="CN=m1"}'
+        values: 3600x70
+      - series: 'quorate_certificate_renewal_due_timestamp_seconds{job="quorate",instance="m1",file="tls.crt",kind="certificate",subject="CN=m1"}'
+        values: 2700x70
+    alert_rule_test:
+      - { eval_time: 44m, alertname: CertificateExpiresSoon, exp_alerts: [] }
+      - eval_time: 50m
+        alertname: CertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: { severity: warning, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
+            exp_annotations:
+              summary: "CN=m1 in tls.crt at m1 expires in 10m 0s. Run quorate setup renew, or ask your CA."
+      - { eval_time: 59m, alertname: CertificateExpired, exp_alerts: [] }
+      - { eval_time: 61m, alertname: CertificateExpiresSoon, exp_alerts: [] }
+      - eval_time: 61m
+        alertname: CertificateExpired
+        exp_alerts:
+          - exp_labels: { severity: critical, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
+            exp_annotations:
+              summary: "CN=m1 in tls.crt at m1 has expired, so new connections fail. Run quorate setup renew, or ask your CA."
+
+  - name: one that is renewed after 40 minutes, and an old CA that nothing needs
+    interval: 1m
+    input_series:
+      - series: 'quorate_certificate_expiration_timestamp_seconds{job="quorate",kind="certificate"}'
+        values: 3600x40 6000x30
+      - series: 'quorate_certificate_renewal_due_timestamp_seconds{job="quorate",kind="certificate"}'
+        values: 2700x40 5100x30
+      - series: 'quorate_certificate_expiration_timestamp_seconds{job="quorate",kind="ca"}'
+        values: 3600x70
+    alert_rule_test:
+      - { eval_time: 40m, alertname: CertificateExpiresSoon, exp_alerts: [] }
+      - { eval_time: 50m, alertname: CertificateExpiresSoon, exp_alerts: [] }
+      - { eval_time: 70m, alertname: CertificateExpired, exp_alerts: [] }

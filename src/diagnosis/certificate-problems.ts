@@ -1,0 +1,115 @@
+/** Certificates that end soon. Each member says when its own are due (server/tls/expiry.ts), by its own clock. */
+import type { OwnCertificate } from "../gen/quorate.js";
+import { type MemberView, type Problem, shownName } from "./cluster-view.js";
+
+type Reporting = Pick<MemberView, "name" | "certificates">;
+
+export const renewalAdvice =
+  "Run this in the folder of the cluster's setup, and copy the files that it names: quorate setup renew. With a CA of your own, get new files from there. Members reload them without a restart";
+const automaticAdvice =
+  "The member has made this certificate itself. Delete the file, and restart the member";
+const firstRenewalAdvice =
+  "Make sure that a program renews it. This note ends with the first renewal, and a late one becomes a problem";
+
+interface Found extends OwnCertificate {
+  readonly name: string;
+  readonly leftMs: number;
+  readonly isDue: boolean;
+}
+
+/** These explain broken connections, so they come first. */
+export function expiredProblems(members: readonly Reporting[]): readonly Problem[] {
+  return dueProblems(ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs < 0));
+}
+
+export function expiringProblems(members: readonly Reporting[]): readonly Problem[] {
+  const due = ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs >= 0);
+  return [...dueProblems(due), ...clientProblems(members)];
+}
+
+/** A new certificate for one day is no problem if a program renews it. Until one has, nobody knows. */
+export function firstRenewalNotes(members: readonly Reporting[]): readonly Problem[] {
+  const waiting = ownOf(members).filter(({ isDue, awaitsFirstRenewal }) => !isDue && awaitsFirstRenewal);
+  return byFile(waiting).map((same) => ({
+    text: `${textOf(same)}, and has not been renewed since the member started`,
+    advice: firstRenewalAdvice,
+  }));
+}
+
+function ownOf(members: readonly Reporting[]): readonly Found[] {
+  const all = members.flatMap((member) => {
+    const { own = [], nowMs = 0 } = member.certificates ?? {};
+    return own.map((one) => ({
+      ...one,
+      name: shownName(member),
+      leftMs: one.endMs - nowMs,
+      isDue: one.dueMs > 0 && nowMs >= one.dueMs,
+    }));
+  });
+  return all.toSorted((a, b) => a.endMs - b.endMs);
+}
+
+function dueProblems(found: readonly Found[]): readonly Problem[] {
+  return byFile(found).map((same) => ({
+    text: textOf(same),
+    advice: same[0]!.isAutomatic ? automaticAdvice : renewalAdvice,
+  }));
+}
+
+/** Members mostly have the same files, which were issued on the same day. */
+function byFile(found: readonly Found[]): readonly (readonly Found[])[] {
+  return grouped(found, (one) => `${titleOf(one)} ${dayOf(one.endMs)}`);
+}
+
+function titleOf({ isCa, subject, file }: OwnCertificate): string {
+  return isCa ? `The CA ${subject} in ${file}` : `The certificate ${file}`;
+}
+
+function textOf(same: readonly Found[]): string {
+  const names = [...new Set(same.map(({ name }) => name))].sort().join(", ");
+  return `${titleOf(same[0]!)} of ${names} ${endText(same[0]!)}`;
+}
+
+function clientProblems(members: readonly Reporting[]): readonly Problem[] {
+  const reports = members.flatMap(({ certificates }) => certificates ?? []);
+  const all = reports
+    .flatMap(({ clients, nowMs }) => clients.map((one) => ({ ...one, leftMs: one.endMs - nowMs })))
+    .sort((a, b) => a.endMs - b.endMs);
+  const advice = `${renewalAdvice}, but a client may need one. This is reported until it connects with the new certificate`;
+  const problems = grouped(all, ({ user, endMs }) => `${user} ${dayOf(endMs)}`).map((same) => {
+    const first = same[0]!;
+    const addresses = [...new Set(same.map(({ address }) => address || "a unix socket"))].sort().join(", ");
+    const who = first.user === "" ? "a client" : `the user ${first.user}`;
+    return { text: `The certificate of ${who} at ${addresses} ${endText(first)}`, advice };
+  });
+  const more = Math.max(0, ...reports.map(({ moreClients }) => moreClients));
+  if (more === 0) return problems;
+  return [...problems, { text: `The certificates of at least ${more} more clients expire soon`, advice }];
+}
+
+function grouped<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly (readonly Item[])[] {
+  return [...new Set(items.map(keyOf))].map((key) => items.filter((item) => keyOf(item) === key));
+}
+
+function dayOf(atMs: number): string {
+  return new Date(atMs).toISOString().slice(0, 10);
+}
+
+/** "expires in 12 days (2027-01-14 09:30 UTC)" */
+export function endText({ endMs, leftMs }: { readonly endMs: number; readonly leftMs: number }): string {
+  const time = `${new Date(endMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+  return leftMs < 0
+    ? `expired ${spanText(-leftMs)} ago (${time})`
+    : `expires in ${spanText(leftMs)} (${time})`;
+}
+
+const units = [
+  ["days", 86_400_000],
+  ["hours", 3_600_000],
+  ["minutes", 60_000],
+] as const;
+
+function spanText(ms: number): string {
+  const [unit, unitMs] = units.find(([, size]) => ms >= 2 * size) ?? ["seconds", 1_000];
+  return `${Math.floor(ms / unitMs)} ${unit}`;
+}
