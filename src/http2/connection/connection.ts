@@ -4,7 +4,6 @@
  */
 import type { Socket } from "node:net";
 import { assert } from "../../base/assert.js";
-import { processLoop } from "../../loop/process-loop.js";
 import type { MemoryAccount } from "../../memory/budget.js";
 import type { BufferPool } from "../../memory/port.js";
 import { lingerThenDestroy } from "../fair-timer.js";
@@ -24,7 +23,6 @@ import type { Setting } from "../frames/settings.js";
 import { flushAtEndOfTurn } from "../frames/turn-flush.js";
 import { http2Limits } from "../limits.js";
 import { accountOf } from "../server/open-connections.js";
-import { formatRemoteAddress } from "../server/remote-address.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { FloodGuard } from "./flood-guard.js";
 import { Inbound } from "./inbound.js";
@@ -34,6 +32,7 @@ import { Receiver } from "./receiver.js";
 import { Sender } from "./sender.js";
 import { Stream, type StreamHandler } from "./stream.js";
 import { WindowPing, windowPingHigh, windowPingLow } from "./window-ping.js";
+import { WriteTurns } from "./write-turns.js";
 
 type Phase = "open" | "draining" | "lastStreamsNamed" | "closed";
 
@@ -50,12 +49,11 @@ export class Connection implements ReceivingEnd {
   readonly account: MemoryAccount;
   readonly receiving: Receiver;
   readonly reads: ReadTurns;
+  private readonly writes: WriteTurns;
   private readonly resetByUs = new Set<number>();
   /** Any stream up to this id may have been reset too. A peer that lags answers thousands that have timed out here. */
   private forgottenResetId = 0;
   private phase: Phase = "open";
-  /** Whether the last write to a client has left more than another one takes. */
-  private backlog: "none" | "left" | "awaits its share" = "none";
   private readonly windowPing = new WindowPing();
   private readonly openedMs = performance.now();
 
@@ -84,6 +82,7 @@ export class Connection implements ReceivingEnd {
       noteSent: () => this.keepalive.noteSent(),
       localEnd: (stream) => this.localEnd(stream),
     });
+    this.writes = new WriteTurns(socket, () => this.send());
     this.inbound = new Inbound(this);
     socket.setNoDelay(true);
     this.reads = new ReadTurns(socket, (bytes) => this.received(bytes), options.isTimeLimited === true);
@@ -299,20 +298,7 @@ export class Connection implements ReceivingEnd {
   }
 
   flush(): void {
-    if (this.backlog === "none") this.send();
-    else if (this.backlog === "left") void this.sendInShare();
-  }
-
-  /** Clients with a backlog share the time of a turn. TLS needs several ms for each MiB, so every write would wait for all of them. */
-  private async sendInShare(): Promise<void> {
-    this.backlog = "awaits its share";
-    await processLoop.nextShare({
-      way: "grpc",
-      peer: formatRemoteAddress(this.socket),
-      account: this.account,
-    });
-    this.backlog = "left";
-    this.send();
+    this.writes.take();
   }
 
   private send(): void {
@@ -328,8 +314,8 @@ export class Connection implements ReceivingEnd {
     if (this.windowPing.isDueAfter(output.queuedBytes))
       this.writePing(windowPingHigh, windowPingLow, Flag.Ack);
     output.flush();
-    const isLeft = this.sender.waitingBytes > http2Limits.outputFlushBytes && this.reads.isTimeLimited;
-    this.backlog = isLeft ? "left" : "none";
+    this.writes.hasBacklog =
+      this.sender.waitingBytes > http2Limits.outputFlushBytes && this.reads.isTimeLimited;
     if (more && !output.congested) {
       output.flushRequested = true;
       setImmediate(flushConnection, this);
