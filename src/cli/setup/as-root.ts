@@ -34,6 +34,7 @@ export async function asRoot<Result>(
     tls: { caPem, certPem, keyPem },
     timeouts: { callMs },
   });
+  const where = plan.isCompose ? ', which only "docker compose run --rm setup" reaches' : "";
   try {
     for (let isFirst = true; ; isFirst = false) {
       try {
@@ -41,7 +42,7 @@ export async function asRoot<Result>(
       } catch (error) {
         const isFinal = !isTemporary(error) || (error instanceof TlsError && error.isFinal);
         if (isFinal || performance.now() >= endMs) throw error;
-        if (isFirst) host.error(`Waiting for the cluster: ${failureText(error)}\n`);
+        if (isFirst) host.error(`Waiting for the cluster${where}: ${failureText(error)}\n`);
       }
       await pause(askAgainMs);
     }

@@ -37,14 +37,15 @@ export type Renewal = "none" | "old" | "all";
 
 /** `clusterTag` makes the name unique: a browser that knows two clusters tells their CAs apart by it. */
 export function addCa(draft: Draft, ca: Ca, clusterTag: string): void {
-  const privateKey = addKey(draft, `${ca}.key`);
+  const privateKey = keyAt(draft, ca);
   signCa(draft, ca, { name: named(`quorate ${ca} ${clusterTag}`), privateKey, hash: "sha256" });
 }
 
 /** The name and the key stay, so old and new certificates verify with either certificate of the CA, until that expires. */
 export function renewCa(draft: Draft, ca: Ca): void {
   const signer = signerOf(draft, ca);
-  if (expiryMs(draft, ca) < Date.now() + caRenewalMs) signCa(draft, ca, signer);
+  const old = certificateOf(draft, ca);
+  if (Date.parse(old.validTo) < Date.now() + caRenewalMs || isEarly(old)) signCa(draft, ca, signer);
 }
 
 function signCa(draft: Draft, ca: Ca, signer: Signer): void {
@@ -66,11 +67,14 @@ function signCa(draft: Draft, ca: Ca, signer: Signer): void {
 /** Issues the certificate if it is missing, or if `renewal` says so. */
 export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
   const { path, ca, commonName, purposes, hosts } = leaf;
-  if (draft.has(`${path}.crt`) && !isDue(draft, path, renewal)) return;
+  const old = draft.has(`${path}.crt`) ? certificateOf(draft, path) : undefined;
+  if (old !== undefined && !isDue(old, renewal)) return;
   const certificate = writeCertificate(
     {
-      subject: named(commonName),
-      publicKey: publicKeyOf(draft, path),
+      // A folder that was copied or renamed must not make its key that of another user.
+      subject: named((old && commonNameOf(old)) ?? commonName),
+      // The operator may have moved the private key to its user.
+      publicKey: old?.publicKey ?? createPublicKey(keyAt(draft, path)),
       ...validity(leafMs),
       isCa: false,
       usages: ["digitalSignature"],
@@ -82,28 +86,25 @@ export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
   draft.set(`${path}.crt`, certificate.toString());
 }
 
-function isDue(draft: Draft, path: string, renewal: Renewal): boolean {
+function isDue(old: X509Certificate, renewal: Renewal): boolean {
   if (renewal !== "old") return renewal === "all";
-  const ageMs = Date.now() + leafMs - expiryMs(draft, path);
-  // One that was issued while the clock was ahead is not valid yet.
-  return ageMs >= dayMs || ageMs < -backdatedMs;
+  return Date.parse(old.validTo) <= Date.now() + leafMs - dayMs || isEarly(old);
 }
 
-/** The operator may have moved the private key to its user. */
-function publicKeyOf(draft: Draft, path: string): KeyObject {
-  if (draft.has(`${path}.key`)) return createPublicKey(privateKeyOf(draft, path));
-  if (draft.has(`${path}.crt`)) return certificateOf(draft, path).publicKey;
-  return createPublicKey(addKey(draft, `${path}.key`));
+/** It was issued while the clock was ahead. */
+function isEarly({ validFrom }: X509Certificate): boolean {
+  return Date.parse(validFrom) > Date.now();
 }
 
-function addKey(draft: Draft, file: string): KeyObject {
+/** Generates the key if there is none. */
+function keyAt(draft: Draft, path: string): KeyObject {
   const { privateKey } = generateKeyPairSync("ec", {
     namedCurve: "P-256",
     publicKeyEncoding: { type: "spki", format: "pem" },
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
   });
-  draft.add(file, privateKey);
-  return readPrivateKey(draft.read(file));
+  draft.add(`${path}.key`, privateKey);
+  return privateKeyOf(draft, path);
 }
 
 function signerOf(draft: Draft, ca: Ca): Signer {

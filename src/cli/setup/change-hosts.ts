@@ -76,8 +76,8 @@ export async function replaceHost(
   await save(draft, context);
   await setAside(draft, next);
   context.host.out(
-    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then erase /etc/quorate, /var/lib/quorate ` +
-      `and the copied folder on ${old.address}, because its keys stay valid.\n`,
+    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then stop its service, and erase ` +
+      `/etc/quorate, /var/lib/quorate and the copied folder on ${old.address}, because its keys stay valid.\n`,
   );
 }
 

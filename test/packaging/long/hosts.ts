@@ -28,7 +28,7 @@ touch "$root/etc/machine-id" "$root/etc/resolv.conf"`;
 /** Makes the file system of which each host gets a copy. It has Docker, which does not start by itself. */
 export async function makeHostTemplate(root: string): Promise<void> {
   await makeDebianRoot(root, ["libstdc++6", "passwd"]);
-  await succeed(dirname(root), "sh", "-ec", unpack, "sh", root, "systemd", "docker.io", "openssl", "age");
+  await succeed(dirname(root), "sh", "-ec", unpack, "sh", root, "systemd", "docker.io");
 }
 
 /** Starts a program that is killed at the end of the test. */
@@ -70,7 +70,7 @@ export async function makeNetwork(): Promise<string> {
 
 export interface Host {
   readonly root: string;
-  /** Runs a script as root, until a command fails. As in a terminal, the directory and the exported variables stay for the next one. */
+  /** Runs a script as root, until a command fails. As in a terminal, the directory, functions and exported variables stay for the next one. */
   type(script: string): Promise<FinishedProcess>;
 }
 
@@ -104,7 +104,7 @@ export async function startHost(
     await runc.exited;
   });
   const type = (script: string): Promise<FinishedProcess> => {
-    const remember = `trap '{ export -p; echo "cd $PWD"; } >/terminal' EXIT`;
+    const remember = `trap '{ export -p; declare -f; echo "cd $PWD"; } >/terminal' EXIT`;
     return runToEnd("runc", [
       state,
       "exec",

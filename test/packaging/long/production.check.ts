@@ -1,8 +1,8 @@
 /**
- * Types docs/operate/systemd.md and docs/operate/compose.md, with the packages, a real systemd, and a real Docker. If this fails, an operator
+ * Types docs/operate/systemd.md, docs/operate/compose.md and docs/recover/drills.md, with the packages, a real systemd, and a real Docker. If this fails, an operator
  * who follows them gets no cluster, or does not get it back after the loss of a disk.
  *
- * The bucket is MinIO without TLS, `scp` is a local copy, timeouts are longer, and the upgrade installs the same release again.
+ * The bucket is MinIO without TLS, `scp` and `ssh` are stand-ins, timeouts are longer, and the upgrade installs the same release again.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,12 @@ const patience = "ETCDCTL_COMMAND_TIMEOUT=60s\nETCDCTL_DIAL_TIMEOUT=60s\nETCD_EL
 const scp = `#!/bin/bash
 target=\${!#}
 address=\${target%:*}
-exec cp "\${@:1:$#-1}" "/hosts/\${address#root@}/files\${target#*:}"
+path=\${target#*:}
+[[ $path == /* ]] || path=~/$path
+exec cp "\${@:1:$#-1}" "/hosts/\${address#root@}/files$path"
+`;
+const ssh = `#!/bin/bash
+echo "\${@:2}" >>"/hosts/\${1#root@}/files/ssh"
 `;
 
 let directory: TempDir;
@@ -61,29 +66,46 @@ function comparable(output: string): readonly string[] {
     .sort();
 }
 
+const pageOf = (name: string): string => readFileSync(join(repositoryRoot, "docs", name), "utf8");
+
 /** Each `sh` block must succeed. One that a `text` block follows is a check, and is repeated until it prints that text. */
-async function typePage(name: string, hostsOf: (firstLine: string) => readonly Host[]): Promise<void> {
-  const page = readFileSync(join(repositoryRoot, "docs/operate", name), "utf8");
+async function typePage(
+  page: string,
+  hostsOf: (firstLine: string) => readonly Host[],
+  afterBlock = async () => {},
+): Promise<void> {
   const force = /quorate member force \w+/;
   let printed = "";
   for (const [, block, shown] of page.matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)) {
     const script = block!
-      .replace("https://s3.example.com", `http://${bucketAddress}\n${patience}`)
+      .replace("https://s3.example.com", `http://${bucketAddress}`)
+      .replace(/quorate setup cluster .*/, `$&\necho '${patience}' | tee -a $(find cluster -name bucket.env)`)
+      .replace("setup renew", "$& --force")
       .replace(force, force.exec(printed)?.[0] ?? "$&");
-    const hosts = hostsOf(script.split("\n")[0]!);
-    expect(hosts, script).not.toEqual([]);
-    for (const host of hosts) {
-      const type = async () => {
-        const { code, stdout } = await host.type(script);
-        printed = stdout;
-        return { code, lines: comparable(stdout) };
-      };
-      if (shown === undefined) expect((await type()).code, `${script}${printed}`).toBe(0);
-      else
-        await expect
-          .poll(type, { message: script, interval: 2_000 })
-          .toEqual({ code: 0, lines: comparable(shown) });
+    // The commands of `ssh` run after their part of the block.
+    for (const part of script.split(/^(?=quorate setup app)/m)) {
+      for (const host of hostsOf(script.split("\n")[0]!)) {
+        const type = async () => {
+          const { code, stdout } = await host.type(part);
+          printed = stdout;
+          return { code, lines: comparable(stdout) };
+        };
+        if (shown === undefined) expect((await type()).code, `${part}${printed}`).toBe(0);
+        else
+          await expect
+            .poll(type, { message: part, interval: 2_000 })
+            .toEqual({ code: 0, lines: comparable(shown) });
+      }
+      await afterBlock();
     }
+  }
+}
+
+/** Runs what the stand-in for `ssh` has noted. */
+async function runSsh(members: ReadonlyMap<string, Host>): Promise<void> {
+  for (const host of members.values()) {
+    const { code, stdout } = await host.type("cd; [ ! -e /ssh ] || { bash -e /ssh; rm /ssh; }");
+    expect(code, stdout).toBe(0);
   }
 }
 
@@ -110,13 +132,26 @@ else {
   afterAll(() => directory.remove());
 
   test(titles.systemd, async () => {
-    const { admin, members } = await startSite("systemd", ["10.0.0.1", "10.0.0.2", "10.0.0.3"]);
-    writeFileSync(join(admin.root, "usr/bin/scp"), scp, { mode: 0o755 });
-    await typePage("systemd.md", (line) => {
-      if (line === "# on the admin host") return [admin];
-      const isEach = line === "# on each member's host";
-      return [...members].flatMap(([address, host]) => (isEach || line.includes(address) ? host : []));
-    });
+    const addresses = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
+    const { admin, members } = await startSite("systemd", [...addresses, "10.0.0.4"]);
+    for (const [name, script] of Object.entries({ scp, ssh }))
+      writeFileSync(join(admin.root, "usr/bin", name), script, { mode: 0o755 });
+    const hostsOf = (line: string): readonly Host[] => {
+      if (line.startsWith("# Compose")) return [];
+      if (!/^# systemd, on (?!the admin host)/.test(line)) return [admin];
+      const named = addresses.filter(
+        (address) => line.endsWith("each member's host") || line.includes(address),
+      );
+      expect(named, line).not.toEqual([]);
+      return named.map((address) => members.get(address)!);
+    };
+    // The drills have the first three addresses.
+    const [first, replacement] = pageOf("operate/systemd.md").split("## Add or replace a host");
+    const check =
+      "```sh\nquorate why | head -n 1\n```\n\n```text\nAll members answer. Nothing is wrong.\n```\n";
+    await typePage([first, pageOf("recover/drills.md"), replacement, check].join("\n"), hostsOf, () =>
+      runSsh(members),
+    );
     // With a timeout, systemd would restart a member in the middle of a long restore, again and again.
     const { stdout } = await admin.type("systemctl show --value --property=TimeoutStartUSec quorate");
     expect(stdout.trim()).toBe("infinity");
@@ -130,6 +165,9 @@ else {
       "systemd-run --service-type=notify -p Delegate=yes dockerd --exec-opt native.cgroupdriver=cgroupfs";
     const { code, stdout } = await admin.type(`${engine} || { journalctl -n 50; false; }`);
     expect(code, stdout).toBe(0);
-    await typePage("compose.md", () => [admin]);
+    const drills = pageOf("recover/drills.md").replaceAll("10.0.0.", "m");
+    await typePage(pageOf("operate/compose.md") + drills, (line) =>
+      line.startsWith("# systemd") ? [] : [admin],
+    );
   });
 }

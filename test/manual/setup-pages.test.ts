@@ -1,0 +1,89 @@
+/**
+ * Types "Set it up" of docs/operate/systemd.md and docs/operate/compose.md without packages, systemd or Docker.
+ * test/packaging/long/production.check.ts types the whole pages with them.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { MemoryBucket } from "../support/network/memory-bucket.js";
+import { freePortRow } from "../support/network/ports.js";
+import { patienceMs } from "../support/patience.js";
+import { runToEnd } from "../support/processes/child-process.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+import { readVariables, startFromFolder } from "../support/processes/setup-cluster.js";
+import { makeTempDir } from "../support/temp-dir.js";
+
+function linesUpToFirstWrite(page: string): readonly string[] {
+  const text = readFileSync(join(repositoryRoot, "docs/operate", page), "utf8");
+  const lines = [...text.matchAll(/^```sh\n(.*?)\n```/gms)].flatMap(([, block]) => block!.split("\n"));
+  const typed = lines.filter((line) => !line.startsWith("#"));
+  return typed.slice(0, typed.findIndex((line) => line.includes("quorate put")) + 1);
+}
+
+/** A shell in an empty directory, with `functions` in place of programs. Returns the output of a script, which must succeed. */
+async function openShell(functions: string) {
+  const temp = await makeTempDir("pages");
+  onTestFinished(() => temp.remove());
+  const env = {
+    PATH: `${repositoryRoot}/bin:${process.env.PATH}`,
+    ETCDCTL_COMMAND_TIMEOUT: `${patienceMs}ms`,
+    AWS_SESSION_TOKEN: "",
+  };
+  const type = async (script: string): Promise<string> => {
+    const { code, stdout, stderr } = await runToEnd("bash", ["-ec", `${functions}\n${script}`], {
+      cwd: temp.path,
+      env,
+    });
+    expect(code, script + stderr).toBe(0);
+    return stdout;
+  };
+  return { type, directory: temp.path };
+}
+
+test.each(["systemd.md", "compose.md"])(
+  "%s has at most ten lines up to the first write of an application",
+  (page) => {
+    expect(linesUpToFirstWrite(page).length).toBeGreaterThan(0);
+    expect(linesUpToFirstWrite(page).length).toBeLessThanOrEqual(10);
+  },
+);
+
+test("the lines for systemd give an application its first write, and the admin a backup that the key opens", async () => {
+  using bucket = await MemoryBucket.start();
+  const port = await freePortRow(3);
+  const { type, directory } = await openShell(
+    `dpkg() { :; }; scp() { cp -r "$3" .; }; ssh() { test -f "$host/install"; }`,
+  );
+  // One member shows the same, in a third of the time.
+  const [written, used] = linesUpToFirstWrite("systemd.md")
+    .join("\n")
+    .replace("cluster 10.0.0.1 10.0.0.2 10.0.0.3", `cluster 127.0.0.1:${port}`)
+    .replace("in 10.0.0.1 10.0.0.2 10.0.0.3", `in 127.0.0.1_${port}`)
+    .replace("https://s3.example.com", bucket.env.AWS_ENDPOINT_URL_S3)
+    .replace("s3://backups", bucket.url)
+    .split(/^(?=quorate setup app)/m);
+  await type(written!);
+  const folder = join(directory, `127.0.0.1_${port}`);
+  const member = startFromFolder(folder, join(directory, "data"), readVariables(join(folder, "bucket.env")));
+  onTestFinished(async () => void (await member.kill()));
+  expect(await type(used!.replace("setup app", `$& --command-timeout=${patienceMs}ms`))).toMatch(/\nOK$/);
+  await expect.poll(() => [...bucket.objects.keys()].join()).toMatch(/\.db\.gz\.age/);
+  const verify = `quorate backup verify ${bucket.url}/quorate --backup-identity-file backup-key.txt`;
+  expect(await type(`mv cluster moved; cd moved; source admin.env; quorate user get app; ${verify}`)).toMatch(
+    /Roles: app\nRESTORED TO/,
+  );
+});
+
+test("the lines for Compose write a project, and run its service `setup`", async () => {
+  const docker = `docker() {
+    case $1 in
+      load) echo "Loaded image: loaded" ;;
+      run) while [ "$1" != loaded ]; do shift; done; shift; "$@" ;;
+      compose) grep -q '^  setup:' compose.yaml && echo "$*" ;;
+    esac
+  }`;
+  const { type } = await openShell(docker);
+  const output = await type(linesUpToFirstWrite("compose.md").join("\n"));
+  expect(output).toContain("docker compose run --rm setup app NAME");
+  expect(output).toContain("compose run --rm setup app app");
+});
