@@ -9,18 +9,19 @@ import { defaultFormats } from "../../client/recipes/services.js";
 import { Permission_Type } from "../../gen/auth.js";
 import { CliFailure, ExitCode } from "../failure.js";
 
-/** The service whose gRPC entries have this prefix: "shop" for "shop/". Undefined if DNS could not have that name. */
+/** The service whose gRPC entries have this prefix: "shop" for "shop/" and "shop". Undefined if DNS could not have that name. */
 export function serviceOf(prefix: string): string | undefined {
-  const name = prefix.slice(0, -1);
-  return prefix.endsWith("/") && isDnsName(name) ? name : undefined;
+  const name = prefix.replace(/\/$/, "");
+  return isDnsName(name) ? name : undefined;
 }
 
 /** A service is registered in several formats at once, so the prefix of one brings the keys of the others. */
 export function keysOf(prefixes: readonly string[]): readonly KeySelector[] {
-  return [...new Set(prefixes)].flatMap((key) => {
-    const service = serviceOf(key);
-    if (service === undefined) return { key, prefix: true };
-    return serviceFormats(defaultFormats, {}).flatMap((format) => format.selectors(service));
+  const formats = serviceFormats(defaultFormats, {});
+  return [...new Set(prefixes)].flatMap((prefix) => {
+    const service = serviceOf(prefix);
+    const entries = service === undefined ? [] : formats.flatMap((format) => format.selectors(service));
+    return [{ key: prefix, prefix: true }, ...entries.filter(({ key }) => !key.startsWith(prefix))];
   });
 }
 
