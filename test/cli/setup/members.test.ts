@@ -78,13 +78,14 @@ test("an application with the name of a member gives that member's certificate n
 test("a second run for an application changes nothing, and one with another prefix must list the first too", async () => {
   const { auth } = clientOf(cluster.root, cluster.endpoints);
   const state = async () => [(await auth.status()).authRevision, contentsOf(cluster.directory)];
-  const files = await cluster.addApp("db", "/service/");
+  expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("--prefix=SERVICE/");
   const before = await state();
   expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("Nothing has changed");
   await expect(cluster.addApp("db", "/other/")).rejects.toThrow('permissions for other keys: "/service/"');
   expect(await state()).toEqual(before);
-  await cluster.addApp("db", "/service/", "/other/");
-  await clientOf(files, cluster.endpoints).kv.put("/other/a", "1");
+  const client = clientOf(await cluster.addApp("db", "/service/", "web"), cluster.endpoints);
+  await client.kv.put("/service/a", "1");
+  expect(await new Services(client).resolve("web")).toEqual([]);
 });
 
 test("no certificate is issued for an existing user with other roles, and an interrupted run is completed", async () => {
