@@ -72,7 +72,9 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
   );
   return (
     section(`The user ${name} may read and write the keys, locks and elections that begin with:`, rights) +
-    (prefixes.some(serviceOf) ? "" : "To let it register a service, repeat the command with --prefix=SERVICE/ added.\n") +
+    (prefixes.some(serviceOf)
+      ? ""
+      : "To let it register a service, repeat the command with --prefix=SERVICE/ added.\n") +
     section(`Give the application the folder ${folder}. It connects without a password, by gRPC or JSON:`, [
       `endpoints    ${endpointsOf(plan).join()}`,
       "CA           ca.crt",
