@@ -1,19 +1,24 @@
 /**
- * `npm run screenshots`: makes the pictures of the README and docs/operate/dashboard.md, from an embedded cluster with some data. Prints
- * how long the first view takes.
+ * `npm run screenshots`: makes the pictures of the README and docs/operate/dashboard.md, from three processes that serve a light load for
+ * five minutes. Prints how long the first view takes.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import { type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { quorateVersion } from "../src/base/etcd/version.js";
-import { put } from "../src/client/index.js";
+import { connect, put } from "../src/client/index.js";
 import { Mutex, openSession } from "../src/client/recipes/index.js";
-import { startCluster } from "../src/embedded/testing.js";
-import { exampleLoad } from "./example-load.js";
+import { ProcessCluster } from "../test/support/processes/process-cluster.js";
+import { requireOurBinary } from "../test/support/processes/server-binary.js";
 
 const directory = `${import.meta.dirname}/../docs/images`;
 const settings = { host: "db.example.org", port: 5_432, pool: { min: 2, max: 20 }, options: { ssl: true } };
 
-await using cluster = await startCluster({ flags: { enableDashboard: true } });
-const client = cluster.client();
+const cluster = await ProcessCluster.start(requireOurBinary(), {
+  count: 3,
+  extraArgs: ["--enable-dashboard"],
+});
+await using _end = { [Symbol.asyncDispose]: () => cluster.destroy() };
+await using client = cluster.connect();
 const names = ["api", "mail", "web"];
 await client
   .txn()
@@ -33,7 +38,18 @@ for (const image of [1, 2, 3, 4, 5]) await client.kv.put(`images/${image}`, Buff
 const session = await openSession(client);
 await new Mutex(session, "jobs/nightly").lock();
 
-const { leader, dbSizeInUse } = await client.maintenance.status();
+/** The first member has the most clients, and their number rises and falls. */
+async function serveLoad(endpoint: string, at: number): Promise<void> {
+  await using user = connect({ endpoints: [endpoint] });
+  const startMs = Date.now();
+  for (let ms = 0; ms < 280_000; ms = Date.now() - startMs) {
+    const key = `status/${names[at]}`;
+    await Promise.all([user.kv.put(key, String(ms)), user.kv.get(key), user.kv.get("config/database")]);
+    await delay((100 + 100 * at) * (1.5 + Math.sin(ms / 30_000 + at)));
+  }
+}
+await Promise.all(cluster.urls.map(serveLoad));
+
 const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"] });
 
 async function picture(
@@ -42,29 +58,20 @@ async function picture(
   steps: (page: Page) => Promise<unknown>,
 ) {
   const context = await browser.newContext(options);
-  // Nobody wants to wait an hour for the charts.
-  await context.route(/dashboard\/load/, (route) => {
-    const { origin } = new URL(route.request().url());
-    const place = cluster.members.findIndex(({ endpoint }) => endpoint === origin);
-    return route.fulfill({
-      json: exampleLoad({ place, leader: String(leader), storeBytes: Number(dbSizeInUse) }),
-      headers: { "access-control-allow-origin": "*" },
-    });
-  });
   // The pictures show a release, not the commit that they were made from.
   await context.route("**/version", (route) =>
     route.fulfill({ json: { quorate: quorateVersion }, headers: { "access-control-allow-origin": "*" } }),
   );
   const page = await context.newPage();
-  await page.goto(`${cluster.members[0]!.endpoint}/dashboard/`);
-  await page.getByRole("heading", { level: 1 }).waitFor();
+  await page.goto(`${cluster.urls[0]}/dashboard/`);
+  await page.getByText("All members answer").waitFor({ timeout: 120_000 });
   await steps(page);
   await page.screenshot({ path: `${directory}/${name}.png` });
   await context.close();
 }
 
 const screen = { width: 1_280, height: 900 };
-const charts = (page: Page) => page.locator(".plot svg").first();
+const charts = (page: Page) => page.locator(".plot:has(.line.member-2[d^=M]) svg").first();
 await picture("dashboard-overview", { viewport: screen, colorScheme: "light" }, (page) =>
   charts(page).hover({ position: { x: 250, y: 60 } }),
 );
@@ -83,7 +90,7 @@ async function firstViewMs(): Promise<number> {
   let bestMs = Number.POSITIVE_INFINITY;
   for (let visit = 0; visit < 6; visit++) {
     const startedMs = performance.now();
-    await page.goto(`${cluster.members[0]!.endpoint}/dashboard/`);
+    await page.goto(`${cluster.urls[0]}/dashboard/`);
     await page.getByRole("cell", { name: "leader" }).waitFor();
     bestMs = Math.min(bestMs, performance.now() - startedMs);
   }
