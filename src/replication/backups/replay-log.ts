@@ -47,6 +47,16 @@ export interface Replayed {
 /** The new cluster has no member of etcd, so nothing looks at them. A user whom etcd 3.4 has added needs a new password. */
 const flags = { learnersMax: 0, leaseTtlSecondsMin: 0, hashPassword: () => "" };
 
+/** The state over a store that no member runs. Errors: DamageError. */
+export function offlineState(store: RevisionStore, clock: Clock): Promise<ReplicatedState> {
+  return restoreState(store, flags, {
+    leaseMetrics: leaseMetrics(new MetricRegistry()),
+    sessions: new SessionTable({ ttlMs: Number.POSITIVE_INFINITY, nowMs: 0 }),
+    clock,
+    logger: silentLogger,
+  });
+}
+
 /** Afterwards close the store: its memory may be ahead of its files. Errors: SnapshotError, and those of the store. */
 export async function replayLog(
   store: RevisionStore,
@@ -54,12 +64,7 @@ export async function replayLog(
   { until, snapshotRecord, checksHashes }: ReplayOptions,
   clock: Clock,
 ): Promise<Replayed> {
-  const state = await restoreState(store, flags, {
-    leaseMetrics: leaseMetrics(new MetricRegistry()),
-    sessions: new SessionTable({ ttlMs: Number.POSITIVE_INFINITY, nowMs: 0 }),
-    clock,
-    logger: silentLogger,
-  });
+  const state = await offlineState(store, clock);
   const replay = new Replay(
     state,
     snapshotRecord,

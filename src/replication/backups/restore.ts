@@ -1,4 +1,5 @@
-/** Makes the data directory of a member from continuous backups: for `snapshot restore`, `--restore-from` and `backup verify`. */
+/** Makes the data directory of a member from continuous backups: for `snapshot restore`, `--restore-from`, `backup verify` and `export`. */
+import { statSync } from "node:fs";
 import { basename } from "node:path";
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { RefusalError } from "../../base/etcd/errors.js";
@@ -13,6 +14,7 @@ import { nodeClock as clock } from "../../server/process/node-clock.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { backupsAmong } from "../../storage/backups/backup-files.js";
 import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
+import { isUrl } from "../../storage/backups/object-store.js";
 import { openArchive } from "../../storage/backups/open-archive.js";
 import { BucketError } from "../../storage/backups/s3/bucket-error.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
@@ -51,6 +53,12 @@ export interface FoundRestore extends Pick<FoundState, "warning"> {
 export function isRestoreFailure(error: unknown): error is Error {
   const kinds = [ConfigError, RefusalError, SnapshotError, BackupKeyError, BucketError];
   return kinds.some((kind) => error instanceof kind) || (error instanceof Error && "syscall" in error);
+}
+
+/** False for a snapshot file. A path that does not exist counts as one, and is reported as a missing file. */
+export function isBackupLocation(path: string): boolean {
+  if (isUrl(path)) return true;
+  return statSync(parseLocation(path).directory, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
 /** True if any cluster has left a snapshot or a log there. Needs no key. Rejects if the location cannot be read; a missing directory has none. */

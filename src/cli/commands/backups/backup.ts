@@ -1,17 +1,8 @@
 /** `backup`: shows and checks continuous backups. It needs no running member. */
 
-import { rmSync } from "node:fs";
-import { mkdtemp } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { durationFlag, textFlag } from "../../../base/go/flags.js";
 import { listRestorable, type SeriesRanges } from "../../../replication/backups/restorable-ranges.js";
-import {
-  type FoundRestore,
-  findRestore,
-  isRestoreFailure,
-  type Restored,
-} from "../../../replication/backups/restore.js";
+import { findRestore } from "../../../replication/backups/restore.js";
 import type { RestorePoint, RoughInterval } from "../../../replication/backups/rough-times.js";
 import { isDatedAhead } from "../../../storage/backups/backup-files.js";
 import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
@@ -20,6 +11,7 @@ import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.
 import { log, loggerOf } from "../../global-flags.js";
 import type { Rows } from "../../printers/printable.js";
 import { loadPrinter } from "../../printers/printer.js";
+import { explain, ScratchMember } from "./scratch-member.js";
 
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
 const usualAgeMsMax = 3_600_000;
@@ -77,7 +69,8 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     const startedMs = Date.now();
     backupThread.sizeForCommand();
     const found = await findRestore(location, { kind: "newest" }, options).catch(explain);
-    const state = await restoreAndDelete(found, host.untilInterrupted()).catch(explain);
+    using scratch = new ScratchMember();
+    const state = await found.restore(scratch.flags).catch(explain);
     const { verified } = state;
     const restored = `revision ${state.revision} of ${pointOf(state).time} was restored`;
     if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);
@@ -99,25 +92,6 @@ export const backupCommand: CommandSpec = {
   use: "backup <subcommand>",
   children: subcommands(listCommand, verifyCommand),
 };
-
-/** The directory has decrypted data, so it also goes after Ctrl-C. */
-async function restoreAndDelete(found: FoundRestore, interrupted: AbortSignal): Promise<Restored> {
-  const dataDir = await mkdtemp(join(tmpdir(), "quorate-verify-"));
-  const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 });
-  interrupted.addEventListener("abort", () => {
-    remove();
-    process.exit(ExitCode.Interrupted);
-  });
-  const [name, peerUrl] = ["verify", "http://127.0.0.1:2380"];
-  const cluster = {
-    initialCluster: `${name}=${peerUrl}`,
-    initialClusterToken: name,
-    advertisePeerUrls: [peerUrl],
-  };
-  return found
-    .restore({ ...cluster, name, dataDir, walDir: undefined, revisionBump: 0, skipHashCheck: false })
-    .finally(remove);
-}
 
 function rowsOf({ location, isDefault, ranges }: SeriesRanges): Rows["rows"] {
   return ranges.flatMap(({ from, to, gap, rough }, at) => {
@@ -164,10 +138,6 @@ function cellsOf(point: RestorePoint): readonly string[] {
 async function printerOf({ host, flags }: CommandContext): Promise<(rows: Rows, data: object) => void> {
   const printer = await loadPrinter(flags.string("write-out"), false, (text) => host.out(text));
   return (rows, data) => printer.print({ kind: "rows", ...rows, data });
-}
-
-function explain(error: unknown): never {
-  throw isRestoreFailure(error) ? failure(error.message) : error;
 }
 
 function failure(text: string): CliFailure {

@@ -1,11 +1,8 @@
 /** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
 
-import { statSync } from "node:fs";
-import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
 import { formatId } from "../../../member/ids.js";
-import { parseLocation } from "../../../replication/backups/choose-series.js";
-import type { RestoreTarget } from "../../../replication/backups/find-state.js";
-import { findRestore, isRestoreFailure } from "../../../replication/backups/restore.js";
+import { findRestore, isBackupLocation, isRestoreFailure } from "../../../replication/backups/restore.js";
 import {
   type RestoredCluster,
   type RestoreFlags,
@@ -18,6 +15,7 @@ import type { CommandSpec } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";
 import { refuseOwnDataDir, withSnapshotFile } from "../../snapshot-file.js";
+import { restoreChoicesOf, restoreFlags } from "./restore-flags.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
 const revisionBumpMax = 2 ** 52;
@@ -48,18 +46,12 @@ export const snapshotRestoreCommand: CommandSpec = {
     textFlag("initial-cluster", "all members, as name=URL,name=URL", "default=http://localhost:2380"),
     textFlag("initial-cluster-token", "token of the new cluster", "etcd-cluster"),
     textFlag("initial-advertise-peer-urls", "peer URLs of the member", "http://localhost:2380"),
-    switchFlag("skip-hash-check", "accept a file without its SHA-256, such as the copy of a database"),
     intFlag("bump-revision", "add this to the revision"),
     switchFlag(
       "mark-compacted",
       "count everything before the new revision as compacted (required with --bump-revision)",
     ),
-    intFlag("to-revision", "restore the state before the next revision"),
-    textFlag(
-      "to-time",
-      "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z",
-    ),
-    textFlag("backup-identity-file", "file with the age private keys for encrypted backups"),
+    ...restoreFlags,
     intFlag("initial-memory-map-size", "ignored: files are not mapped into memory"),
   ],
   async run({ flags, host, positional }) {
@@ -71,6 +63,7 @@ export const snapshotRestoreCommand: CommandSpec = {
     if (revisionBump > 0 !== flags.bool("mark-compacted")) {
       throw badArguments("--mark-compacted required if --revision-bump > 0");
     }
+    const { until, identityFile, skipHashCheck } = restoreChoicesOf(flags);
     const name = flags.string("name");
     const values = { text: (flag: string) => flags.string(flag) };
     const dataDir = dataDirOf(values);
@@ -83,16 +76,15 @@ export const snapshotRestoreCommand: CommandSpec = {
       initialClusterToken: flags.string("initial-cluster-token"),
       advertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
       revisionBump,
-      skipHashCheck: flags.bool("skip-hash-check"),
+      skipHashCheck,
     };
-    const until = targetOf(flags);
     refuseOwnDataDir(path);
     // A URL is printed only once it is known to have no password.
     log(host, "info", "restoring snapshot", isUrl(path) ? { "data-dir": dataDir } : fields);
     let cluster: RestoredCluster;
     try {
-      if (isUrl(path) || isDirectory(parseLocation(path).directory)) {
-        const options = { identityFile: flags.string("backup-identity-file"), logger: loggerOf(host) };
+      if (isBackupLocation(path)) {
+        const options = { identityFile, logger: loggerOf(host) };
         backupThread.sizeForCommand();
         cluster = await (await findRestore(path, until, options)).restore(member);
       } else if (until.kind === "newest")
@@ -111,25 +103,3 @@ export const snapshotRestoreCommand: CommandSpec = {
     log(host, "info", "restored snapshot", { ...fields, revision: cluster.revision });
   },
 };
-
-/** Errors: CliFailure. */
-function targetOf(flags: FlagValues): RestoreTarget {
-  const revision = Number(flags.int("to-revision"));
-  const time = flags.string("to-time");
-  if (time !== "" && flags.changed("to-revision"))
-    throw badArguments("--to-revision and --to-time exclude each other");
-  if (flags.changed("to-revision")) {
-    if (revision < 1) throw badArguments("--to-revision must be at least 1");
-    return { kind: "revision", revision };
-  }
-  if (time === "") return { kind: "newest" };
-  const timeMs = /^[^T]*T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
-  if (Number.isNaN(timeMs))
-    throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
-  return { kind: "time", timeMs };
-}
-
-/** A path that does not exist is reported as a missing file. */
-function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-}

@@ -1,0 +1,43 @@
+/** The flags that choose a state in a snapshot file or in backups: for `snapshot restore` and `export`. */
+import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import type { RestoreTarget } from "../../../replication/backups/find-state.js";
+import { badArguments } from "../../failure.js";
+
+export const restoreFlags = [
+  switchFlag("skip-hash-check", "accept a file without its SHA-256, such as the copy of a database"),
+  intFlag("to-revision", "restore the state before the next revision"),
+  textFlag("to-time", "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z"),
+  textFlag("backup-identity-file", "file with the age private keys for encrypted backups"),
+];
+
+export interface RestoreChoices {
+  readonly until: RestoreTarget;
+  /** "": none. */
+  readonly identityFile: string;
+  readonly skipHashCheck: boolean;
+}
+
+/** Errors: CliFailure. */
+export function restoreChoicesOf(flags: FlagValues): RestoreChoices {
+  return {
+    until: targetOf(flags),
+    identityFile: flags.string("backup-identity-file"),
+    skipHashCheck: flags.bool("skip-hash-check"),
+  };
+}
+
+function targetOf(flags: FlagValues): RestoreTarget {
+  const revision = Number(flags.int("to-revision"));
+  const time = flags.string("to-time");
+  if (time !== "" && flags.changed("to-revision"))
+    throw badArguments("--to-revision and --to-time exclude each other");
+  if (flags.changed("to-revision")) {
+    if (revision < 1) throw badArguments("--to-revision must be at least 1");
+    return { kind: "revision", revision };
+  }
+  if (time === "") return { kind: "newest" };
+  const timeMs = /^[^T]*T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
+  if (Number.isNaN(timeMs))
+    throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
+  return { kind: "time", timeMs };
+}
