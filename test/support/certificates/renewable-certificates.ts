@@ -18,7 +18,7 @@ const pieceGapMs = 50;
 const fileGapMs = 500;
 const readMsMax = 30_000;
 const forServers = "subjectAltName=IP:127.0.0.1";
-/** Without a common name: with one, the JSON API refuses users. */
+/** Without a common name, so that only a token names a user. */
 const clientSubject = "/O=clients";
 const forClients = "extendedKeyUsage=clientAuth";
 
