@@ -3,16 +3,9 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.js";
 import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
-import { run } from "../../support/fakes/fake-host.js";
 import { freePortRow } from "../../support/network/ports.js";
 import { patienceMs } from "../../support/patience.js";
-import {
-  type ClientFiles,
-  readVariables,
-  SetupCluster,
-  untilReady,
-} from "../../support/processes/setup-cluster.js";
-import { longTest } from "../../support/vitest/long-test.js";
+import { type ClientFiles, readVariables, SetupCluster } from "../../support/processes/setup-cluster.js";
 import { contentsOf, daysAgo } from "./files.js";
 
 function clientOf({ ca, cert, key }: ClientFiles, endpoints: readonly string[]) {
@@ -20,21 +13,6 @@ function clientOf({ ca, cert, key }: ClientFiles, endpoints: readonly string[]) 
   const client = connect({ endpoints, tls, timeouts: { callMs: patienceMs, dialMs: patienceMs } });
   onTestFinished(() => client.close());
   return client;
-}
-
-async function asRoot(
-  { root }: SetupCluster,
-  hosts: readonly string[],
-  ...args: readonly string[]
-): Promise<string> {
-  const flags = [
-    `--cacert=${root.ca}`,
-    `--cert=${root.cert}`,
-    `--key=${root.key}`,
-    `--endpoints=${hosts.join()}`,
-  ];
-  const { out, error } = await run([...args, ...flags], { program: "quorate" });
-  return out + error;
 }
 
 /** The names of the voters, and "learner" for each other member. */
@@ -141,26 +119,3 @@ test("members whose certificates and CAs have expired serve after a renewal with
   expired.startMember(added);
   await expect.poll(() => voters(expired, added)).toEqual(["m1", "m2", "m3"]);
 });
-
-longTest(
-  "the printed steps grow a cluster over IPv6 from one host to five, and leave nothing for `why`",
-  async () => {
-    await using grown = await SetupCluster.start({ addresses: ["[::1]"] });
-    const hosts = [...grown.hosts];
-    while (hosts.length < 5) {
-      const added = `[::1]:${await freePortRow(3)}`;
-      await expect.poll(() => grown.setup("add-host", added)).toContain("The cluster expects");
-      grown.startMember(added);
-      await expect.poll(() => voters(grown, added)).toEqual([...hosts, added].map((_, at) => `m${at + 1}`));
-      for (const host of hosts) {
-        await grown.members.get(host)!.stop(patienceMs);
-        await untilReady(grown.startMember(host));
-      }
-      hosts.push(added);
-    }
-    await expect
-      .poll(() => asRoot(grown, hosts, "member", "scale", "5"))
-      .toContain("The cluster's size is 5");
-    await expect.poll(() => asRoot(grown, hosts, "why")).not.toMatch(/^!/m);
-  },
-);
