@@ -3,7 +3,7 @@
 import type { FlagSpec, FlagValues } from "../base/go/flags.js";
 import { CliFailure, ExitCode } from "./failure.js";
 import type { CliHost, ProgramName } from "./host.js";
-import type { Session } from "./session.js";
+import type { MessageBytes, Session } from "./session.js";
 
 export interface CommandContext {
   readonly host: CliHost;
@@ -34,6 +34,8 @@ export interface CommandSpec {
   readonly hasNoDeadline?: boolean;
   /** True: the command writes escape sequences itself, so it must escape users' text itself too. */
   readonly drawsScreen?: boolean;
+  /** Its defaults for --max-request-bytes and --max-recv-bytes. */
+  readonly messageBytes?: MessageBytes;
   /** Undefined for a command that only has subcommands. Errors: CliFailure, CliExit, QuorateClientError. */
   run?(context: CommandContext): Promise<void>;
 }

@@ -11,7 +11,11 @@ export const ExitCode = {
   /** A known flag with an invalid value. */
   BadFeature: 4,
   Interrupted: 5,
+  /** Not one of etcd's, which uses 6 for I/O errors. An import has left out keys that somebody changed. */
+  Conflict: 7,
   BadArguments: 128,
+  /** What a shell reports for a program that SIGPIPE has ended. */
+  ClosedOutput: 141,
 } as const;
 /** One of these codes, or the exit code of a program that was run. */
 export type ExitCode = number;
@@ -65,6 +69,16 @@ export function clientErrorText(error: QuorateClientError): string {
 /** True if nobody answered or the cluster has no leader, so that a later attempt can succeed. */
 export function isTemporary(error: unknown): boolean {
   return isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.DeadlineExceeded);
+}
+
+/** Far above a member's limit, gRPC refuses the message before the member sees it. It refuses an answer with the same text. */
+export function isTooLarge(error: unknown): boolean {
+  if (isClientError(error, GrpcCode.InvalidArgument, "etcdserver: request is too large")) return true;
+  return isClientError(error, GrpcCode.ResourceExhausted) && error.message.includes("larger than max");
+}
+
+export function isTooManyOperations(error: unknown): boolean {
+  return isClientError(error, GrpcCode.InvalidArgument, "etcdserver: too many operations in txn request");
 }
 
 /** Returns the message of any error, for commands that continue after a failure. */

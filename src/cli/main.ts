@@ -20,10 +20,18 @@ const programs: readonly ProgramName[] = ["quorate", "etcdctl", "etcdutl"];
 /** The code with which Node.js itself ends when a module still waits at its top level. */
 const unfinishedExitCode = 13;
 
+/** A reader that closes the pipe early (`| head`) is not an error, unless the command has not done its job then. */
+let closedOutputCode: ExitCode = ExitCode.Success;
+
 const host: CliHost = {
   program: programs.find((name) => name === process.env.QUORATE_ARGV0) ?? "quorate",
   environment: exactEnvironment(process.env),
   out: (text) => void process.stdout.write(text),
+  outAndWait(text) {
+    closedOutputCode = ExitCode.ClosedOutput;
+    // After an error, the listener in `main` ends the process.
+    return new Promise((resolve) => process.stdout.write(text, (error) => error || resolve()));
+  },
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,
   execute(command, environment) {
@@ -74,8 +82,7 @@ const screen: TerminalScreen = {
 
 export async function main(args: readonly string[]): Promise<void> {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // A reader that closes the pipe early (`| head`) is not an error.
-    if (error.code === "EPIPE") process.exit(ExitCode.Success);
+    if (error.code === "EPIPE") process.exit(closedOutputCode);
     host.error(`Error: write standard output: ${fileErrorText(error)}\n`);
     process.exit(ExitCode.Error);
   });

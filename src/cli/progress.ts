@@ -14,19 +14,25 @@ export class Progress {
     private readonly host: CliHost,
     /** By default, the numbers are bytes. */
     private readonly textOf: (count: number) => string = (bytes) => humanBytes(BigInt(bytes)),
+    /** For a command with several steps. */
+    private readonly step = "",
   ) {}
 
-  /** Shows the bar, or at most every 100 ms a new state of it. */
-  show(done: number, total: number): void {
+  /** Shows the bar, or at most every 100 ms a new state of it. Without a total, it shows only the numbers. */
+  show(done: number, total: number | undefined): void {
     const nowMs = performance.now();
     if (!this.host.errorIsTerminal || nowMs - this.shownMs < intervalMs) return;
     this.shownMs = nowMs;
+    const perSecond = (done * 1_000) / Math.max(nowMs - this.startedMs, 1);
+    const speed = `${this.textOf(Math.round(perSecond))}/s`;
+    const state = total === undefined ? this.textOf(done) : this.barOf(done, total);
+    this.host.error(`${eraseLine}${this.step === "" ? "" : `${this.step} `}${state}  ${speed}`);
+  }
+
+  private barOf(done: number, total: number): string {
     const part = total === 0 ? 1 : done / total;
     const filled = "=".repeat(Math.floor(part * barColumns)).padEnd(barColumns);
-    const perSecond = (done * 1_000) / Math.max(nowMs - this.startedMs, 1);
-    const sizes = `${this.textOf(done)} of ${this.textOf(total)}`;
-    const speed = `${this.textOf(Math.round(perSecond))}/s`;
-    this.host.error(`${eraseLine}[${filled}] ${Math.floor(part * 100)}%  ${sizes}  ${speed}`);
+    return `[${filled}] ${Math.floor(part * 100)}%  ${this.textOf(done)} of ${this.textOf(total)}`;
   }
 
   /** Removes the bar. */

@@ -91,7 +91,7 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
     async session() {
       if (opened === undefined) {
         const { openSession, reportSilence } = await import("./session.js");
-        opened = await openSession(parsed.flags, host);
+        opened = await openSession(parsed.flags, host, path.spec.messageBytes);
         if (path.spec.reportsLogIn !== true) await opened.logIn();
         if (path.spec.hasNoDeadline === true) void reportSilence(opened, host, over.signal);
       }

@@ -29,7 +29,13 @@ export interface Session {
   close(): Promise<void>;
 }
 
-export async function openSession(flags: FlagValues, host: CliHost): Promise<Session> {
+export type MessageBytes = Pick<ConnectOptions, "sendBytesMax" | "receiveBytesMax">;
+
+export async function openSession(
+  flags: FlagValues,
+  host: CliHost,
+  defaults: MessageBytes = {},
+): Promise<Session> {
   const shared = flags.specs.filter((spec) => globalFlags.includes(spec) || spec.name === "cluster");
   applyEnvironment(flags, shared, host);
   if (flags.bool("debug")) printSettings(flags, host);
@@ -66,8 +72,8 @@ export async function openSession(flags: FlagValues, host: CliHost): Promise<Ses
       timeouts: timeoutsOf(flags),
       tls,
       auth: hasAuth ? auth : undefined,
-      sendBytesMax: positive(flags.int("max-request-bytes")),
-      receiveBytesMax: positive(flags.int("max-recv-bytes")),
+      sendBytesMax: positive(flags.int("max-request-bytes")) ?? defaults.sendBytesMax,
+      receiveBytesMax: positive(flags.int("max-recv-bytes")) ?? defaults.receiveBytesMax,
     });
     clients.set(name, client);
     return client;

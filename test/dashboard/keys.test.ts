@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { startCluster } from "../../src/embedded/testing.js";
 import { textAt } from "../embedded/text-at.js";
+import { run } from "../support/fakes/fake-host.js";
 import { desktop, phone, useDashboard } from "./browser.js";
 
 const dashboard = useDashboard();
@@ -299,11 +300,14 @@ test("exported keys are imported again", async () => {
   const client = dashboard.server.client();
   await client.kv.put("a", "1\n2");
   await client.kv.put("b", Buffer.from([0xff]));
+  await client.kv.put("lock", "", { lease: (await client.leases.grant(600)).ID });
   const page = await dashboard.open("keys");
   await page.getByText("Export and import").click();
   const downloading = page.waitForEvent("download");
   await page.getByRole("button", { name: "Export these keys" }).click();
   const file = await (await downloading).path();
+  const endpoints = `--endpoints=${dashboard.server.endpoint}`;
+  expect(readFileSync(file)).toEqual((await run(["export", "", endpoints], { program: "quorate" })).out);
   await dashboard.server.reset();
   await page.getByLabel("Import a file").setInputFiles({
     name: "keys.jsonl",
@@ -311,6 +315,7 @@ test("exported keys are imported again", async () => {
     buffer: readFileSync(file),
   });
   await page.getByText("None of them exists yet").waitFor();
+  await page.getByText("leaves out 1 key that had a lease").waitFor();
   await page.getByRole("button", { name: "Write 2 keys" }).click();
   await page.getByText("Wrote 2 keys").waitFor();
   const { kvs } = await client.kv.get("", { prefix: true });

@@ -86,6 +86,8 @@ const commandExits: Record<keyof typeof ExitCode, string> = {
   InvalidInput: "Invalid input, such as the standard input of `txn`.",
   BadFeature: "A flag has an unsupported value.",
   Interrupted: "Interrupted: for example, the server cancelled a watch, or a snapshot is incomplete.",
+  Conflict: "`import` has left out keys that somebody changed while it ran.",
+  ClosedOutput: "The reader of `export` or `import --dry-run` has closed the pipe before the end.",
   BadArguments: "Missing, surplus or invalid arguments.",
 };
 

@@ -1,8 +1,10 @@
 /** Replaces `src/base/bytes.ts` in the page (build/bundle.mjs): a browser has no Buffer. It has what the page uses of it. */
-import { joined, prefixEnd, utf8 } from "./bytes.js";
+import { fromBase64, joined, prefixEnd, toBase64, utf8 } from "./bytes.js";
 
 export { prefixEnd };
 export const utf8Bytes = utf8;
+export const base64Bytes = fromBase64;
+export const base64Text = toBase64;
 export const emptyBytes = new Uint8Array(0);
 export const zeroByte = new Uint8Array(1);
 

@@ -1,7 +1,8 @@
 /** Keys and values are bytes. The JSON API has them as base64. */
+import { readableText } from "../../../src/base/text/readable-text.js";
 
-/** `ignoreBOM` keeps a byte-order mark in the text. */
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+export { readableText };
+
 const encoder = new TextEncoder();
 
 export function toBase64(bytes: Uint8Array): string {
@@ -18,17 +19,6 @@ export function fromBase64(text: string | undefined): Uint8Array<ArrayBuffer> {
 
 export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
-}
-
-/** The text, or undefined if the bytes are none that a person can read and write back unchanged. */
-export function readableText(bytes: Uint8Array): string | undefined {
-  try {
-    const text = decoder.decode(bytes);
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what makes a value unreadable.
-    return /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f]/.test(text) ? undefined : text;
-  } catch {
-    return undefined;
-  }
 }
 
 /** For a list: bytes that are no readable text appear as \x1f. Different keys always look different. */

@@ -1,12 +1,19 @@
 import { useState } from "preact/hooks";
+import {
+  beginLine,
+  type ExchangedPair,
+  endLine,
+  headerRow,
+  toLine,
+  toRow,
+} from "../../../src/base/exchange/format.js";
+import { readPairs } from "../../../src/base/exchange/reader.js";
 import { joined, prefixEnd, toBase64 } from "../api/bytes.js";
 import { call } from "../api/gateway.js";
 import { range } from "../api/store.js";
 import { download } from "../download.js";
 import { countText, keysText } from "../numbers.js";
 import { Question } from "../parts/dialog.js";
-import { tableMark } from "../table-file.js";
-import { type ExchangedPair, fromLines, textOf, toLine, toRow } from "./exchange-format.js";
 
 const pageKeys = 1_000;
 /** A transaction may have 128 operations, and a request 1.5 MB. */
@@ -24,6 +31,8 @@ interface Import {
   readonly pairs: readonly ExchangedPair[];
   /** Number of its keys that exist now. */
   readonly existing: number;
+  /** Number of its keys that are left out, because they had a lease: a copy would stay for ever. */
+  readonly leased: number;
 }
 
 /** Saves all keys with a prefix as a file, and writes those of a file. */
@@ -40,15 +49,16 @@ export function Exchange({ prefix, readOnly, onImported }: ExchangeProps) {
   const exportAs = (kind: "jsonl" | "csv") =>
     run(async () => {
       const lines = await linesOf(prefix, kind === "csv" ? toRow : toLine, setProgress);
-      const head = kind === "csv" ? [`${tableMark}key,value`] : [];
-      const text = `${[...head, ...lines].join("\n")}\n`;
+      const all = kind === "csv" ? [headerRow, ...lines] : [beginLine(prefix), ...lines, endLine];
+      const text = `${all.join("\n")}\n`;
       download(`keys.${kind}`, new Blob([text], { type: "application/octet-stream" }));
       return `Saved ${keysText(lines.length)}`;
     });
   const readFile = (file: File) =>
     run(async () => {
-      const pairs = fromLines(textOf(new Uint8Array(await file.arrayBuffer())));
-      setAsked({ pairs, existing: await countExisting(pairs) });
+      const all = readPairs(new Uint8Array(await file.arrayBuffer()));
+      const pairs = all.filter(({ lease }) => lease === 0n);
+      setAsked({ pairs, existing: await countExisting(pairs), leased: all.length - pairs.length });
       return "";
     });
   const write = async (pairs: readonly ExchangedPair[]): Promise<void> => {
@@ -96,6 +106,7 @@ export function Exchange({ prefix, readOnly, onImported }: ExchangeProps) {
               ? "None of them exists yet."
               : `${countText(asked.existing)} of them ${asked.existing === 1 ? "exists" : "exist"}. Old values are replaced, and stay in the history until the next compaction.`}
           </p>
+          {asked.leased > 0 && <p>The import leaves out {keysText(asked.leased)} that had a lease.</p>}
         </Question>
       )}
     </details>
@@ -118,7 +129,7 @@ async function linesOf(
       ...(revision === undefined ? {} : { revision }),
     });
     revision ??= page.revision;
-    for (const pair of page.pairs) lines.push(lineOf(pair));
+    for (const pair of page.pairs) lines.push(lineOf({ ...pair, lease: BigInt(pair.lease) }));
     const last = page.pairs.at(-1);
     more = page.more && last !== undefined;
     if (last !== undefined) from = joined(last.key, Uint8Array.of(0));

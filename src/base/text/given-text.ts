@@ -2,7 +2,7 @@
  * Text that people give in a file or on standard input. Editors and shells on Windows save it with a byte-order mark, or as
  * UTF-16.
  */
-import { concatBytes, emptyBytes } from "../bytes.js";
+import { concatBytes, emptyBytes, utf8Bytes } from "../bytes.js";
 
 /** Shells and Docker keep the CR of a Windows line end in a variable. As in etcd, it is a part of the value. */
 export const carriageReturnText =
@@ -38,13 +38,13 @@ export class Utf8Converter {
 
   /** Returns what was held back because more could have followed. */
   end(): Uint8Array {
-    const rest = this.start ?? Buffer.from(this.decoder?.decode() ?? "");
+    const rest = this.start ?? utf8Bytes(this.decoder?.decode() ?? "");
     this.start = undefined;
     return rest;
   }
 
   private decode(bytes: Uint8Array): Uint8Array {
-    return this.decoder === undefined ? bytes : Buffer.from(this.decoder.decode(bytes, { stream: true }));
+    return this.decoder === undefined ? bytes : utf8Bytes(this.decoder.decode(bytes, { stream: true }));
   }
 }
 

@@ -38,6 +38,20 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
       load: async () => (await import("./keys/rename.js")).renameCommand,
     },
     {
+      name: "export",
+      isLater: true,
+      summary: "Writes the keys of a prefix to a file, from the cluster, a snapshot or backups",
+      programs: ["quorate"],
+      load: async () => (await import("./keys/export.js")).exportCommand,
+    },
+    {
+      name: "import",
+      isLater: true,
+      summary: "Writes the keys of a file to the cluster, and can restore a prefix",
+      programs: ["quorate"],
+      load: async () => (await import("./keys/import.js")).importCommand,
+    },
+    {
       name: "get",
       summary: "Reads a key or a range of keys",
       programs: clients,

@@ -22,6 +22,8 @@ export interface RunOptions {
   readonly screen?: TerminalScreen;
   /** Called for each write to standard output. */
   readonly onOut?: (text: string) => void;
+  /** A command with long output waits for it after each write. */
+  readonly slowReader?: () => Promise<unknown>;
   /** Called for each write to standard error. */
   readonly onError?: (text: string) => void;
   readonly onShowTyping?: (visible: boolean) => void;
@@ -46,6 +48,10 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     out(text) {
       out.push(Buffer.from(text));
       options.onOut?.(Buffer.from(text).toString());
+    },
+    async outAndWait(text) {
+      host.out(text);
+      await options.slowReader?.();
     },
     error: (text) => {
       error += text;

@@ -18,7 +18,7 @@ import {
   type TxnBuilder,
 } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode } from "../../failure.js";
+import { badArguments, CliFailure, ExitCode, isTooLarge, isTooManyOperations } from "../../failure.js";
 import { Progress } from "../../progress.js";
 import { QuotaGuard } from "../../quota-guard.js";
 
@@ -247,20 +247,12 @@ class Rename {
       if (isTooLarge(error)) {
         if (kvs.length === 1) throw tooLarge(kvs);
         this.stepBytes = kvs.reduce((sum, kv) => sum + this.requestBytes(kv), 0) / 2;
-      } else if (kvs.length > 1 && isClientError(error, GrpcCode.InvalidArgument, tooManyText)) {
+      } else if (kvs.length > 1 && isTooManyOperations(error)) {
         this.stepKeys = Math.floor(kvs.length / 2);
       } else throw error;
       return false;
     }
   }
-}
-
-const tooManyText = "etcdserver: too many operations in txn request";
-
-/** Far above the limit, gRPC refuses the message before the member sees it. */
-function isTooLarge(error: unknown): boolean {
-  if (isClientError(error, GrpcCode.InvalidArgument, "etcdserver: request is too large")) return true;
-  return isClientError(error, GrpcCode.ResourceExhausted) && error.message.includes("larger than max");
 }
 
 function tooLarge(kvs: readonly KeyValue[]): CliFailure {

@@ -1,0 +1,139 @@
+/**
+ * The files of export and import, for the commands and the dashboard. They have one JSON object a line, with the key and the value as
+ * text, or as base64 where they are none:
+ *
+ *     {"export":"begin","prefix":"app/"}
+ *     {"key":"app/a","value":"1"}
+ *     {"key":"app/b","valueBase64":"/w==","lease":"694d7b2c1f0e3a05"}
+ *     {"export":"end"}
+ *
+ * The first line says that the file has all keys of a prefix, and the last that it was not cut off. Neither has a count or a revision, so
+ * people can edit the lines between them, and the same keys give the same file. Other files need neither line. A file can also be a
+ * table for spreadsheets (table.ts).
+ */
+import { base64Bytes, base64Text, utf8Bytes } from "../bytes.js";
+import { escapeControls } from "../text/printed-text.js";
+import { readableText } from "../text/readable-text.js";
+import { tableMark, tableRow } from "./table.js";
+
+export interface ExchangedPair {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  /** 0: none. */
+  readonly lease: bigint;
+}
+
+export type Line =
+  | { readonly kind: "begin"; readonly prefix: Uint8Array }
+  | { readonly kind: "pair"; readonly pair: ExchangedPair }
+  | { readonly kind: "end" };
+
+/** A file is invalid. */
+export class FormatError extends Error {
+  override readonly name = "FormatError";
+}
+
+export const wantedText =
+  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value.';
+
+export function beginLine(prefix: Uint8Array): string {
+  return `{"export":"begin",${field("prefix", prefix)}}`;
+}
+
+export const endLine = '{"export":"end"}';
+
+export function toLine({ key, value, lease }: ExchangedPair): string {
+  const leaseField = lease === 0n ? "" : `,"lease":"${BigInt.asUintN(64, lease).toString(16)}"`;
+  return `{${field("key", key)},${field("value", value)}${leaseField}}`;
+}
+
+function field(name: string, bytes: Uint8Array): string {
+  const text = readableText(bytes);
+  if (text === undefined) return `"${name}Base64":"${base64Text(bytes)}"`;
+  const json = JSON.stringify(text);
+  // Beyond ASCII, JSON leaves characters as they are that control a terminal, or that some editors take for line ends.
+  return `"${name}":${text.length === bytes.length ? json : escapeControls(json)}`;
+}
+
+/** Ignores unknown fields. Errors: FormatError. */
+export function fromLine(line: string): Line {
+  const object = objectOf(line);
+  if (object.key === undefined && object.keyBase64 === undefined) {
+    if (object.export === "begin")
+      return { kind: "begin", prefix: bytesOf("prefix", object.prefix, object.prefixBase64) };
+    if (object.export === "end") return { kind: "end" };
+  }
+  const key = bytesOf("key", object.key, object.keyBase64);
+  if (key.length === 0) throw new FormatError("it has no key");
+  const value = bytesOf("value", object.value, object.valueBase64);
+  return { kind: "pair", pair: { key, value, lease: leaseOf(object.lease) } };
+}
+
+function objectOf(line: string): Readonly<Record<string, unknown>> {
+  try {
+    if (line.startsWith("{")) return JSON.parse(line);
+  } catch {}
+  throw new FormatError(`this is no complete JSON object. ${wantedText}`);
+}
+
+function bytesOf(name: string, text: unknown, base64: unknown): Uint8Array {
+  if (typeof base64 === "string") {
+    if (typeof text === "string") throw new FormatError(`it has both ${name} and ${name}Base64`);
+    return fromBase64(base64, `${name}Base64`);
+  }
+  if (typeof text === "string") {
+    // An encoder would write U+FFFD in its place.
+    if (/\p{Surrogate}/u.test(text)) throw new FormatError(`the ${name} has half of a surrogate pair`);
+    return utf8Bytes(text);
+  }
+  if (text === undefined) throw new FormatError(`it has no ${name}`);
+  const shown = JSON.stringify(text);
+  const example = shown.length > exampleLengthMax ? "" : `: ${JSON.stringify(shown)}, not ${shown}`;
+  throw new FormatError(`the ${name} must be a text in quotation marks${example}`);
+}
+
+const exampleLengthMax = 80;
+
+/** Accepts what a browser's `atob` does. Node.js would skip all other characters. */
+function fromBase64(text: string, what: string): Uint8Array {
+  const isValid = (digits: string): boolean =>
+    /^[A-Za-z0-9+/]*={0,2}$/.test(digits) &&
+    (digits.endsWith("=") ? digits.length % 4 === 0 : digits.length % 4 !== 1);
+  if (isValid(text) || isValid(text.replace(/[ \t\r\n]/g, ""))) return base64Bytes(text);
+  throw new FormatError(`${what} is no base64`);
+}
+
+function leaseOf(id: unknown): bigint {
+  if (id === undefined || id === null || id === 0) return 0n;
+  if (typeof id === "string" && /^[\da-f]{1,16}$/i.test(id)) return BigInt.asIntN(64, BigInt(`0x${id}`));
+  throw new FormatError("the lease must be a hexadecimal ID in quotation marks");
+}
+
+/** Before the bytes of a cell that are no text. */
+const bytesMark = "base64:";
+
+export const headerRow = `${tableMark}key,value`;
+
+/** A row of a table for spreadsheets. It has no lease. */
+export function toRow({ key, value }: ExchangedPair): string {
+  return tableRow(
+    [key, value].map((bytes) => {
+      const text = readableText(bytes);
+      return text === undefined || text.startsWith(bytesMark) ? `${bytesMark}${base64Text(bytes)}` : text;
+    }),
+  );
+}
+
+/** Errors: FormatError. */
+export function fromRow(cells: readonly string[]): ExchangedPair {
+  if (cells.slice(2).some((cell) => cell.trim() !== ""))
+    throw new FormatError(`it has ${cells.length} cells, not a key and a value`);
+  const key = cellBytes(cells[0] ?? "");
+  if (key.length === 0) throw new FormatError("it has no key");
+  return { key, value: cellBytes(cells[1] ?? ""), lease: 0n };
+}
+
+function cellBytes(cell: string): Uint8Array {
+  if (!cell.startsWith(bytesMark)) return utf8Bytes(cell);
+  return fromBase64(cell.slice(bytesMark.length), `what follows "${bytesMark}"`);
+}

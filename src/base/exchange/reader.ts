@@ -1,0 +1,172 @@
+/**
+ * Reads a file to import (format.ts) part by part, in UTF-8 or with the byte-order mark of UTF-16. Any other encoding is an error: nothing
+ * says which one it is, and a wrong guess would write wrong keys.
+ */
+import { bytesToLatin1, compareBytes, concatBytes } from "../bytes.js";
+import { Utf8Converter } from "../text/given-text.js";
+import { strictText } from "../text/readable-text.js";
+import { type ExchangedPair, endLine, FormatError, fromLine, fromRow, wantedText } from "./format.js";
+import { TableReader } from "./table.js";
+
+export interface ReadPair extends ExchangedPair {
+  /** Where it begins in the file, counted from 1. */
+  readonly line: number;
+}
+
+const lineFeed = 0x0a;
+/** Several times the largest request that etcd recommends. A file without line ends, or with an open cell, must not fill the memory. */
+const entryBytesMax = 64 * 1024 * 1024;
+/** Spreadsheets save empty columns after the used ones. */
+const tableHeader = /^"?key"?( *([,;\t]) *)"?value"?(?:[ \t,;]|"")*$/i;
+const openCellText = "a cell does not end, or has text after its quotation mark";
+const encodingText = "Open it in your editor, save it as UTF-8, and import it again.";
+
+export class ExchangeReader {
+  /** The prefixes of the complete exports so far. Several can follow each other. */
+  readonly exported: Uint8Array[] = [];
+  private readonly converter = new Utf8Converter({ fatal: true });
+  /** Undefined before the first line with text. */
+  private kind: "json" | TableReader | undefined;
+  /** The parts of a line whose end has not come yet. */
+  private parts: Uint8Array[] = [];
+  private lines = 0;
+  /** Of the line or the row that is being read. A row can have several lines. */
+  private entry = { line: 1, bytes: 0 };
+  /** The export whose last line has not come yet. */
+  private open: { readonly prefix: Uint8Array; readonly line: number } | undefined;
+  private hasLoosePairs = false;
+
+  /** Returns the pairs that this part completes. Errors: FormatError that names the line. */
+  read(part: Uint8Array): readonly ReadPair[] {
+    return this.naming(() => this.split(this.converted(() => this.converter.convert(part))));
+  }
+
+  /** Returns the last pair, if no line end follows it. Errors: FormatError, also for a file that is empty or cut off. */
+  end(): readonly ReadPair[] {
+    const { open } = this;
+    let pairs: readonly ReadPair[];
+    try {
+      pairs = this.naming(() => {
+        const rest = this.converted(() => this.converter.end());
+        const last = this.split(concatBytes([rest, Uint8Array.of(lineFeed)]));
+        if (this.entry.bytes > 0) throw new FormatError(openCellText);
+        return last;
+      });
+    } catch (error) {
+      throw open === undefined ? error : errorAt(this.entry.line, cutOffText(open.line));
+    }
+    if (this.open !== undefined) throw errorAt(this.lines, cutOffText(this.open.line));
+    if (this.kind === undefined)
+      throw new FormatError("The input is empty. If an export should have written it, that has failed.");
+    return pairs;
+  }
+
+  private naming<Result>(read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      throw error instanceof FormatError ? errorAt(this.entry.line, error.message) : error;
+    }
+  }
+
+  private converted(convert: () => Uint8Array): Uint8Array {
+    try {
+      return convert();
+    } catch {
+      throw new FormatError(`here or further on, the file is not valid UTF-16. ${encodingText}`);
+    }
+  }
+
+  private split(bytes: Uint8Array): readonly ReadPair[] {
+    const pairs: ReadPair[] = [];
+    for (let at = 0; at < bytes.length; ) {
+      const end = bytes.indexOf(lineFeed, at);
+      const part = bytes.subarray(at, end < 0 ? bytes.length : end);
+      this.parts.push(part);
+      this.entry.bytes += part.length + 1;
+      if (this.entry.bytes > entryBytesMax)
+        throw new FormatError(`it does not end within ${entryBytesMax} bytes. ${wantedText}`);
+      if (end < 0) break;
+      at = end + 1;
+      const text = strictText(this.parts.length === 1 ? part : concatBytes(this.parts));
+      if (text === undefined) throw new FormatError(`the file is not encoded as UTF-8. ${encodingText}`);
+      this.parts = [];
+      this.lines++;
+      const pair = this.kind instanceof TableReader ? rowPair(this.kind, text) : this.linePair(text.trim());
+      if (pair === "open") continue;
+      if (pair !== undefined)
+        pairs.push({ key: pair.key, value: pair.value, lease: pair.lease, line: this.entry.line });
+      this.entry = { line: this.lines + 1, bytes: 0 };
+    }
+    return pairs;
+  }
+
+  private linePair(text: string): ExchangedPair | undefined {
+    if (text === "") return undefined;
+    this.kind ??= kindOf(text);
+    if (this.kind !== "json") return undefined;
+    const line = fromLine(text);
+    const { open } = this;
+    switch (line.kind) {
+      case "begin":
+        if (open !== undefined) throw new FormatError(cutOffText(open.line));
+        if (this.hasLoosePairs) throw new FormatError("an export begins here. Move the keys above into it");
+        this.open = { prefix: line.prefix, line: this.lines };
+        return undefined;
+      case "end":
+        if (open === undefined) throw new FormatError("an export ends here whose first line is missing");
+        this.exported.push(open.prefix);
+        this.open = undefined;
+        return undefined;
+      case "pair":
+        if (open === undefined && this.exported.length > 0)
+          throw new FormatError(`this key follows the end of the export. Move it above ${endLine}`);
+        this.hasLoosePairs ||= open === undefined;
+        return line.pair;
+    }
+  }
+}
+
+function kindOf(firstLine: string): "json" | TableReader {
+  // UTF-16 without its mark.
+  if (firstLine.includes("\0")) throw new FormatError(`the file is not encoded as UTF-8. ${encodingText}`);
+  if (firstLine.startsWith("{")) return "json";
+  const [, withSpaces, separator] = tableHeader.exec(firstLine) ?? [];
+  if (separator !== undefined) return new TableReader({ separator, isPadded: withSpaces !== separator });
+  const found = firstLine.startsWith("[") ? "a JSON array" : "neither JSON nor a table of keys";
+  throw new FormatError(`This is ${found}. ${wantedText}`);
+}
+
+function rowPair(table: TableReader, text: string): ExchangedPair | "open" | undefined {
+  const row = table.read(text);
+  if (row === "invalid") throw new FormatError(openCellText);
+  if (row === "blank") return undefined;
+  return row === "open" ? row : fromRow(row);
+}
+
+function cutOffText(beginLine: number): string {
+  return `the export that begins in line ${beginLine} is cut off: its last line, ${endLine}, is missing`;
+}
+
+export function errorAt(line: number, text: string): FormatError {
+  return new FormatError(`Line ${line}: ${text}`);
+}
+
+/** For two pairs with the same key. Errors: FormatError unless one only repeats the other. */
+export function checkRepetition(first: Omit<ReadPair, "key">, second: Omit<ReadPair, "key">): void {
+  if (first.lease !== second.lease || compareBytes(first.value, second.value) !== 0)
+    throw errorAt(second.line, `line ${first.line} has the same key, with another value or lease`);
+}
+
+/** The pairs of a file that fits into memory, each key once. Errors: FormatError. */
+export function readPairs(file: Uint8Array): readonly ReadPair[] {
+  const reader = new ExchangeReader();
+  const byKey = new Map<string, ReadPair>();
+  for (const pair of [...reader.read(file), ...reader.end()]) {
+    const key = bytesToLatin1(pair.key);
+    const first = byKey.get(key);
+    if (first === undefined) byKey.set(key, pair);
+    else checkRepetition(first, pair);
+  }
+  return [...byKey.values()];
+}

@@ -1,0 +1,154 @@
+/** `export`: writes the keys of a prefix at one revision, from a cluster, a snapshot or backups. */
+import { realpathSync, rmSync, statSync } from "node:fs";
+import { utf8Bytes } from "../../../base/bytes.js";
+import { beginLine, endLine, toLine } from "../../../base/exchange/format.js";
+import { fileErrorText } from "../../../base/file-error.js";
+import { type FlagValues, intFlag, textFlag } from "../../../base/go/flags.js";
+import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { toKeyRange } from "../../../client/bytes.js";
+import { replaceFile, unfinishedEnding } from "../../../storage/replace-file.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
+import { messageBytes } from "../../exchange/calls.js";
+import { clusterKeys, type ExportedKeys } from "../../exchange/cluster-keys.js";
+import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
+import type { CliHost } from "../../host.js";
+import { Progress } from "../../progress.js";
+import { restoreChoicesOf, restoreFlags } from "../backups/restore-flags.js";
+
+export const exportCommand: CommandSpec = {
+  use: "export [options] <prefix>",
+  description: `Writes all keys that begin with the prefix, as they were at one revision, for quorate import or the dashboard. The prefix ""
+means all keys. Each key is a line of JSON, and the same keys always give the same file. The revision goes to standard error.
+
+With --from, it reads a snapshot or continuous backups, and needs no member. TMPDIR then needs up to twice the size of the store.`,
+  examples: `  quorate export app/ > app.jsonl
+  quorate export app/ --rev 1000 --output app.jsonl
+
+  # From a snapshot, from backups at a time, and from an encrypted bucket
+  quorate export app/ --from backup.db
+  quorate export app/ --from /mnt/backups --to-time 2026-12-19T18:04:05Z
+  quorate export app/ --from s3://bucket/prefix --backup-identity-file key.txt --to-revision 1000`,
+  flags: [
+    { ...textFlag("output", "write this file, and replace it only by a complete export"), short: "o" },
+    intFlag("rev", "export this revision (default: the newest)"),
+    textFlag("from", "read a snapshot file, or the directory or URL of --backup-dir, and not the cluster"),
+    ...restoreFlags,
+  ],
+  drawsScreen: true,
+  messageBytes,
+  async run(context) {
+    const { flags, host, positional } = context;
+    const prefix = argumentBytes(
+      onlyArgument(positional, 'export command needs one prefix, or "" for all keys'),
+    );
+    checkSource(flags);
+    const output = outputOf(flags);
+    await withKeys(context, prefix, async (keys) => {
+      const progress = new Progress(host, String);
+      // On one terminal, the bar would be in the midst of the keys.
+      const hasBar = output !== undefined || host.screen === undefined;
+      const chunks = chunksOf(prefix, keys, (done) => hasBar && progress.show(done, keys.count));
+      try {
+        if (output !== undefined) await save(output, chunks, host);
+        else for await (const chunk of chunks) await host.outAndWait(chunk);
+      } finally {
+        progress.end();
+      }
+      host.error(
+        `Exported ${keys.count} ${keys.count === 1 ? "key" : "keys"} at revision ${keys.revision}\n`,
+      );
+    });
+  },
+};
+
+/** A flag that is ignored would export another state than the user wants. Errors: CliFailure. */
+function checkSource(flags: FlagValues): void {
+  if (flags.int("rev") < 0n) throw badArguments("--rev must not be negative");
+  for (const name of ["from", "output", "to-time"])
+    if (flags.changed(name) && flags.string(name) === "") throw badArguments(`--${name} is empty`);
+  if (flags.changed("rev") && (flags.changed("to-revision") || flags.changed("to-time")))
+    throw badArguments("--rev, --to-revision and --to-time exclude each other");
+  const needless = restoreFlags.find(({ name }) => flags.changed(name) && !flags.changed("from"));
+  if (needless !== undefined)
+    throw badArguments(`--${needless.name} needs --from. For an earlier revision of the cluster, use --rev`);
+}
+
+async function withKeys(
+  { flags, host, session }: CommandContext,
+  prefix: Uint8Array,
+  use: (keys: ExportedKeys) => Promise<void>,
+): Promise<void> {
+  const revision = flags.int("rev");
+  if (!flags.changed("from")) return use(await clusterKeys((await session()).client(), prefix, revision));
+  const choices = restoreChoicesOf(flags);
+  const until = revision > 0n ? ({ kind: "revision", revision: Number(revision) } as const) : choices.until;
+  const span = toKeyRange(prefix, { prefix: true });
+  const { withStoredKeys } = await import("../backups/stored-keys.js");
+  return withStoredKeys({ ...choices, until, location: flags.string("from"), span }, host, use);
+}
+
+async function* chunksOf(
+  prefix: Uint8Array,
+  keys: ExportedKeys,
+  onProgress: (done: number) => void,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield utf8Bytes(`${beginLine(prefix)}\n`);
+  let done = 0;
+  for await (const pairs of keys.pages()) {
+    if (pairs.length > 0) yield utf8Bytes(`${pairs.map(toLine).join("\n")}\n`);
+    done += pairs.length;
+    onProgress(done);
+  }
+  if (done !== keys.count)
+    throw new CliFailure(ExitCode.Error, `the prefix has ${keys.count} keys, but ${done} were read`);
+  yield utf8Bytes(`${endLine}\n`);
+}
+
+interface Output {
+  readonly path: string;
+  readonly mode: number;
+}
+
+/** A new file is private, because values are often secrets. Undefined for standard output. Errors: CliFailure. */
+function outputOf(flags: FlagValues): Output | undefined {
+  const path = flags.string("output");
+  if (path === "" || path === "-") return undefined;
+  const existing = statsOf(path);
+  if (existing === undefined) return { path, mode: 0o600 };
+  if (!existing.isFile()) throw badArguments(`--output ${path} is not a regular file`);
+  const source = statsOf(flags.string("from"));
+  if (source?.ino === existing.ino && source.dev === existing.dev)
+    throw badArguments("--output would replace the snapshot of --from");
+  return { path: realpathSync(path), mode: existing.mode & 0o777 };
+}
+
+/** Whatever is wrong with the path is reported when it is opened. */
+function statsOf(path: string) {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Errors: CliFailure, and those of `chunks`. */
+async function save({ path, mode }: Output, chunks: AsyncIterable<Uint8Array>, host: CliHost): Promise<void> {
+  const signal = host.untilInterrupted();
+  async function* untilSignal(): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const chunk of chunks) {
+      if (signal.aborted) throw new CliFailure(ExitCode.Interrupted, "interrupted");
+      yield chunk;
+    }
+  }
+  // While backups are read, a signal ends the process at once.
+  const removePart = (): void => rmSync(path + unfinishedEnding, { force: true });
+  process.once("exit", removePart);
+  try {
+    await replaceFile(path, untilSignal(), { mode });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    throw new CliFailure(ExitCode.Error, `write ${path}: ${fileErrorText(error)}`);
+  } finally {
+    process.off("exit", removePart);
+  }
+}

@@ -1,0 +1,159 @@
+/** `import`: reads the whole input, compares it with the cluster, and only then writes what differs. */
+import { tmpdir } from "node:os";
+import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
+import { FormatError } from "../../../base/exchange/format.js";
+import { type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { safe } from "../../../base/go/format.js";
+import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { escapeControls } from "../../../base/text/printed-text.js";
+import { QuorateClientError } from "../../../client/index.js";
+import type { CommandContext, CommandSpec } from "../../command.js";
+import { messageBytes } from "../../exchange/calls.js";
+import { checkComplete, openFile, readInput, type Selection, type Source } from "../../exchange/input.js";
+import { Plan } from "../../exchange/plan.js";
+import { ImportReport } from "../../exchange/report.js";
+import { Spool } from "../../exchange/spool.js";
+import { Target } from "../../exchange/target.js";
+import { Writer } from "../../exchange/writer.js";
+import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+
+export const importCommand: CommandSpec = {
+  use: "import [options] [file]",
+  description: `Writes the keys of a file or of standard input: an export, lines such as {"key":"a","value":"1"}, or a CSV table with the
+columns key and value. It checks the whole input first, and writes only the keys that differ. A large input needs its size in TMPDIR.
+
+The changes are one transaction if they fit into one. Otherwise the command says so, and if it is interrupted, running it again
+completes it. A key that somebody changes meanwhile is not overwritten: the command names it, writes the others, and exits with 7.
+
+Keys that had a lease in the export, or have one in the cluster, are left out and counted. With --with-leased they are written. They
+then keep the lease that they have, or get the one that they had. If that has ended, they get none. No key with a lease is deleted.`,
+  examples: `  # See what would change, then make app/ equal to the file
+  quorate import app.jsonl --prefix app/ --delete --dry-run
+  quorate import app.jsonl --prefix app/ --delete
+
+  # Copy a prefix
+  quorate export app/ | quorate import --prefix app/ --dest-prefix staging/app/`,
+  flags: [
+    switchFlag("dry-run", "list what would be created, changed and deleted, and write nothing"),
+    textFlag("prefix", "import only the keys that begin with this"),
+    textFlag("dest-prefix", "write the keys with this in place of --prefix"),
+    switchFlag("delete", "delete the keys that the input lacks, below --dest-prefix or else --prefix"),
+    switchFlag("assume-complete", "allow --delete for an input that is not an export, such as your own file"),
+    switchFlag("with-leased", "also write keys that had or have a lease"),
+  ],
+  drawsScreen: true,
+  messageBytes,
+  async run(context) {
+    const { flags, host, positional } = context;
+    const selection = selectionOf(flags);
+    if (positional.length > 1 || (positional.length === 0 && host.inputIsTerminal))
+      throw badArguments("import command needs one file, or its keys on standard input");
+    const [path = "-"] = positional;
+    const source: Source =
+      path === "-"
+        ? { parts: host.stdin, sizeBytes: undefined, close: async () => {} }
+        : await openFile(path);
+    const spool = new Spool(host.environment.TMPDIR || tmpdir());
+    const report = new ImportReport(host, flags.bool("dry-run"));
+    try {
+      await importKeys(context, selection, { source, spool, report });
+    } catch (error) {
+      if (!(error instanceof FormatError)) throw error;
+      throw new CliFailure(ExitCode.InvalidInput, escapeControls(error.message));
+    } finally {
+      report.endProgress();
+      await spool.close();
+      await source.close();
+    }
+  },
+};
+
+/** Errors: CliFailure. */
+function selectionOf(flags: FlagValues): Selection {
+  const keyOf = (name: string): string => bytesToLatin1(argumentBytes(flags.string(name)));
+  if (flags.changed("dest-prefix") && !flags.changed("prefix"))
+    throw badArguments("--dest-prefix needs --prefix, the beginning that it replaces. That may be empty");
+  const destination = keyOf(flags.changed("dest-prefix") ? "dest-prefix" : "prefix");
+  // A variable that a script has not set must not empty the store.
+  if (flags.bool("delete") && destination === "")
+    throw badArguments("--delete works only below a prefix that is not empty: name it with --prefix");
+  return { prefix: keyOf("prefix"), destination };
+}
+
+async function importKeys(
+  context: CommandContext,
+  selection: Selection,
+  {
+    source,
+    spool,
+    report,
+  }: { readonly source: Source; readonly spool: Spool; readonly report: ImportReport },
+): Promise<void> {
+  const { flags, host } = context;
+  const isDryRun = flags.bool("dry-run");
+  // Before the input, which may take long: whatever somebody writes from now on is not overwritten.
+  const target = await Target.open((await context.session()).client());
+  const onRead = (bytes: number): void => report.showProgress("Reading", bytes, source.sizeBytes);
+  const input = await readInput(source.parts, selection, { spool, onRead });
+  if (flags.bool("delete")) checkComplete(input, selection.prefix, flags.bool("assume-complete"));
+  const plan = new Plan(
+    {
+      deletesBelow: flags.bool("delete") ? selection.destination : undefined,
+      includesLeased: flags.bool("with-leased"),
+      onVerdict: (verdict, key) => report.list(verdict, key),
+      onBatch: () => report.flush(),
+      onProgress: (step, done, total) => report.showProgress(step, done, total),
+    },
+    { pairs: input.pairs, target, spool },
+  );
+  await plan.make();
+  const writer = new Writer(
+    {
+      // Until here, a signal may simply end the process.
+      signal: isDryRun ? undefined : host.untilInterrupted(),
+      onConflict: ({ key }) => report.warn(`changed by somebody else: ${safe(latin1ToBytes(key))}`),
+      onProgress: (done) => report.showProgress("Writing", done, plan.size),
+    },
+    plan,
+    target,
+  );
+  if (plan.size > 0) await (isDryRun ? rehearse : write)(writer, plan, report);
+  report.summarize(plan, isDryRun ? plan.counts : writer.written, input.outside);
+  if (writer.conflicts === 0) return;
+  const text = `keys that somebody changed during the import were left as they are: ${writer.conflicts}. Import again to overwrite them`;
+  throw new CliFailure(ExitCode.Conflict, text);
+}
+
+/** True if the changes need several transactions. Otherwise they are written, except in a dry run. */
+async function needsBatches(writer: Writer, plan: Plan, report: ImportReport): Promise<boolean> {
+  if (await writer.writeAtOnce({ isDryRun: report.isDryRun })) return false;
+  if (!(await writer.checkSizes()))
+    report.warn("Warning: this user may not see how full the store is, so its free space is not checked.");
+  report.warn(
+    `The ${plan.size} changes do not fit into one transaction, so clients can see a part of them. If the import is interrupted, run it again.`,
+  );
+  return true;
+}
+
+async function rehearse(writer: Writer, plan: Plan, report: ImportReport): Promise<void> {
+  try {
+    await needsBatches(writer, plan, report);
+  } catch (error) {
+    // A user who may only read can still compare.
+    if (!(error instanceof QuorateClientError)) throw error;
+    report.warn(`Warning: the cluster would not accept these changes now: ${failureText(error)}`);
+  }
+}
+
+async function write(writer: Writer, plan: Plan, report: ImportReport): Promise<void> {
+  try {
+    if (await needsBatches(writer, plan, report)) await writer.writeInBatches();
+  } catch (error) {
+    const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
+    if (isUnknown || writer.writtenCount > 0) {
+      const count = `${isUnknown ? "At least " : ""}${writer.writtenCount} of ${plan.size}`;
+      report.warn(`${count} changes were written. Run the import again for the rest.`);
+    }
+    throw error;
+  }
+}

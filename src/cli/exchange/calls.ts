@@ -1,0 +1,90 @@
+/** What export and import share in their calls: they outlast an election, and keep their messages small. */
+import { backoffMs } from "../../base/backoff.js";
+import { pause } from "../../base/timers.js";
+import { toKeyRange } from "../../client/bytes.js";
+import { isOverload } from "../../client/errors.js";
+import { GrpcCode, isClientError, QuorateClientError } from "../../client/index.js";
+import { pagesOf } from "../../client/services/pages.js";
+import type { RangeResponse } from "../../gen/etcdserver.js";
+import { isTemporary, isTooLarge } from "../failure.js";
+
+/**
+ * The members decide how large a request may be. Nobody knows the size of values before they arrive, so an answer is refused at its first
+ * bytes if it would take much memory, and is asked for in smaller parts.
+ */
+export const messageBytes = { sendBytesMax: 2 ** 31 - 1, receiveBytesMax: 32 * 1024 * 1024 } as const;
+
+/** What an answer should have. */
+export const answerBytes = 4 * 1024 * 1024;
+
+/** etcd counts all remaining keys for each page, so smaller pages cost it more. It also loads a whole page that the client then refuses. */
+const pageKeysMax = 5_000;
+/** The values may be large. */
+export const firstKeys = 16;
+
+/** Their pauses add up to 8 s, which is several elections. */
+const retriesMax = 5;
+const backoff = { firstMs: 250, msMax: 4_000 } as const;
+
+/** For a call that may be repeated. Errors: those of `call`. */
+export async function retried<Answer>(call: () => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
+  for (let retry = 0; ; retry++) {
+    try {
+      return await call();
+    } catch (error) {
+      const isLost = error instanceof QuorateClientError && error.mayHaveBeenApplied && !isTooLarge(error);
+      const mayPass = isTemporary(error) || isOverload(error) || isLost;
+      if (!mayPass || retry === retriesMax || signal?.aborted) throw error;
+    }
+    await pause(backoffMs(backoff, retry), signal);
+  }
+}
+
+export function isCompacted(error: unknown): boolean {
+  return isClientError(error, GrpcCode.OutOfRange) && error.message.endsWith("has been compacted");
+}
+
+/** Reads a prefix in pages. `get` chooses the revision. Errors: those of `get`. */
+export function boundedPages(
+  prefix: Uint8Array,
+  get: (key: Uint8Array, range: { rangeEnd: Uint8Array; limit: number }) => Promise<RangeResponse>,
+): AsyncGenerator<RangeResponse, void, undefined> {
+  const paging = { firstPageKeys: firstKeys, pageBytes: answerBytes, pageKeysMax };
+  return pagesOf(toKeyRange(prefix, { prefix: true }), paging, async (key, { rangeEnd, limit: wanted }) => {
+    for (let limit = wanted; ; limit = fewerKeys(limit)) {
+      try {
+        return await get(key, { rangeEnd, limit });
+      } catch (error) {
+        if (limit === 1 || !isTooLarge(error)) throw error;
+      }
+    }
+  });
+}
+
+/** How many keys to ask for after the answer for `keys` was too large. */
+export function fewerKeys(keys: number): number {
+  return Math.ceil((keys * answerBytes) / messageBytes.receiveBytesMax);
+}
+
+/** So many calls are on their way at once: the members work while the command prepares the next one, and others' writes wait for few. */
+const callsMax = 4;
+
+/** Calls `call` for several items at once, and yields the results in order. It ends, also by an error, only when no call is left. */
+export async function* overlapped<Item, Result>(
+  items: AsyncIterable<Item>,
+  call: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result, void, undefined> {
+  const running: Promise<Result>[] = [];
+  try {
+    for await (const item of items) {
+      const result = call(item);
+      // It is awaited in its turn.
+      result.catch(() => {});
+      running.push(result);
+      if (running.length === callsMax) yield await running.shift()!;
+    }
+    while (running.length > 0) yield await running.shift()!;
+  } finally {
+    await Promise.allSettled(running);
+  }
+}

@@ -1,0 +1,53 @@
+/** The keys of a prefix at one revision of a cluster, for an export. */
+import type { ExchangedPair } from "../../base/exchange/format.js";
+import type { QuorateClient } from "../../client/index.js";
+import type { RangeResponse } from "../../gen/etcdserver.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import { boundedPages, isCompacted, retried } from "./calls.js";
+
+export interface ExportedKeys {
+  readonly revision: number;
+  readonly count: number;
+  pages(): AsyncIterable<readonly ExchangedPair[]>;
+}
+
+/**
+ * `wanted`: 0 for the newest revision.
+ *
+ * A compaction may remove the revision meanwhile. The remaining pages are then read at the newest one. They are what they were if no key in
+ * them is newer and as many keys remain as before, since an unchanged key existed then too.
+ *
+ * Errors: QuorateClientError; from `pages` also CliFailure, if the keys did change.
+ */
+export async function clusterKeys(
+  client: QuorateClient,
+  prefix: Uint8Array,
+  wanted: bigint,
+): Promise<ExportedKeys> {
+  const first = await client.kv.get(prefix, { prefix: true, countOnly: true, revision: wanted });
+  const revision = wanted || first.header!.revision;
+  let remaining = first.count;
+  let isGone = false;
+  const get = async (key: Uint8Array, range: object): Promise<RangeResponse> => {
+    try {
+      if (!isGone) return await retried(() => client.kv.get(key, { ...range, revision }));
+    } catch (error) {
+      if (!isCompacted(error)) throw error;
+      isGone = true;
+    }
+    const page = await retried(() => client.kv.get(key, range));
+    if (page.count === remaining && page.kvs.every(({ modRevision }) => modRevision <= revision)) return page;
+    const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
+    throw new CliFailure(ExitCode.Error, text);
+  };
+  return {
+    revision: Number(revision),
+    count: Number(first.count),
+    async *pages() {
+      for await (const { kvs } of boundedPages(prefix, get)) {
+        remaining -= BigInt(kvs.length);
+        yield kvs;
+      }
+    },
+  };
+}

@@ -1,0 +1,99 @@
+/** Reads the whole input of an import, selects and renames its keys, and checks that it may be a reason to delete. */
+import { open } from "node:fs/promises";
+import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/reader.js";
+import { fileErrorText } from "../../base/file-error.js";
+import { quoteBytes } from "../../base/go/format.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import { SortedPairs } from "./sorted-pairs.js";
+import type { Spool } from "./spool.js";
+
+/** 2 GB in random order are 128 runs. */
+const runBytes = 16 * 1024 * 1024;
+const readBytes = 1024 * 1024;
+
+/** Prefixes are latin1. */
+export interface Selection {
+  /** Only keys of the file that begin with it are imported. */
+  readonly prefix: string;
+  /** What they begin with in the cluster. */
+  readonly destination: string;
+}
+
+export interface Input {
+  readonly pairs: SortedPairs;
+  /** Number of the file's keys that are not below the prefix. */
+  readonly outside: number;
+  /** The prefixes of which the file says that it has all keys. */
+  readonly exported: readonly string[];
+}
+
+export interface Source {
+  readonly parts: AsyncIterable<Uint8Array>;
+  /** Undefined for a pipe. */
+  readonly sizeBytes: number | undefined;
+  close(): Promise<void>;
+}
+
+/** Errors, also those of `parts`: CliFailure. */
+export async function openFile(path: string): Promise<Source> {
+  const fail = (action: string, error: unknown): never => {
+    throw new CliFailure(ExitCode.Error, `${action} ${path}: ${fileErrorText(error)}`);
+  };
+  const file = await open(path).catch((error: unknown) => fail("open", error));
+  const stats = await file.stat();
+  async function* parts(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* file.createReadStream({ highWaterMark: readBytes, autoClose: false });
+    } catch (error) {
+      fail("read", error);
+    }
+  }
+  return { parts: parts(), sizeBytes: stats.isFile() ? stats.size : undefined, close: () => file.close() };
+}
+
+/** Errors: FormatError, CliFailure. */
+export async function readInput(
+  parts: AsyncIterable<Uint8Array>,
+  { prefix, destination }: Selection,
+  { spool, onRead }: { readonly spool: Spool; readonly onRead: (bytes: number) => void },
+): Promise<Input> {
+  const reader = new ExchangeReader();
+  const pairs = new SortedPairs(spool, runBytes);
+  let outside = 0;
+  const add = async (read: readonly ReadPair[]): Promise<void> => {
+    for (const { key: bytes, value, lease, line } of read) {
+      const name = bytesToLatin1(bytes);
+      if (name === prefix && destination === "") throw errorAt(line, "without its prefix, the key is empty");
+      if (name.startsWith(prefix))
+        await pairs.add({ key: destination + name.slice(prefix.length), value, lease, line });
+      else outside++;
+    }
+  };
+  let bytes = 0;
+  for await (const part of parts) {
+    await add(reader.read(part));
+    bytes += part.length;
+    onRead(bytes);
+  }
+  await add(reader.end());
+  await pairs.flush();
+  // Probably a typing error, or the prefix was meant as the destination.
+  if (pairs.count === 0 && outside > 0)
+    throw new CliFailure(ExitCode.InvalidInput, `no key of the input begins with ${quoted(prefix)}`);
+  return { pairs, outside, exported: reader.exported.map((each) => bytesToLatin1(each)) };
+}
+
+/** Errors: CliFailure unless a key below `prefix` that the input lacks is meant to be missing. */
+export function checkComplete({ exported }: Input, prefix: string, isAssumed: boolean): void {
+  if (exported.length === 0 ? isAssumed : exported.some((each) => prefix.startsWith(each))) return;
+  const text =
+    exported.length === 0
+      ? "--delete needs a complete input, and this one lacks the first and the last line of an export. If you know that it has all keys of the prefix, add --assume-complete"
+      : `--delete needs all keys of ${quoted(prefix)}, and the input is an export of ${exported.map(quoted).join(", ")}. Name that with --prefix`;
+  throw new CliFailure(ExitCode.InvalidInput, text);
+}
+
+function quoted(prefix: string): string {
+  return quoteBytes(latin1ToBytes(prefix));
+}

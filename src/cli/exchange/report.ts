@@ -1,0 +1,73 @@
+/** What an import prints: the list of a dry run and the totals on standard output, progress and warnings on standard error. */
+import { latin1ToBytes } from "../../base/bytes.js";
+import { safe } from "../../base/go/format.js";
+import type { CliHost } from "../host.js";
+import { Progress } from "../progress.js";
+import type { ChangeKind, Plan, Verdict } from "./plan.js";
+
+const listedAs: Readonly<Record<Verdict, string | undefined>> = {
+  create: "create",
+  change: "change",
+  delete: "delete",
+  equal: undefined,
+  hadLease: "leased",
+  hasLease: "leased",
+};
+
+export class ImportReport {
+  private bar: { readonly step: string; readonly progress: Progress } | undefined;
+  private lines = "";
+
+  constructor(
+    private readonly host: CliHost,
+    readonly isDryRun: boolean,
+  ) {}
+
+  /** "Reading" counts bytes, and the other steps keys. */
+  showProgress(step: string, done: number, total: number | undefined): void {
+    if (this.bar?.step !== step)
+      this.bar = { step, progress: new Progress(this.host, step === "Reading" ? undefined : String, step) };
+    this.bar.progress.show(done, total);
+  }
+
+  endProgress(): void {
+    this.bar?.progress.end();
+  }
+
+  /** Collects a line of a dry run for `flush`. */
+  list(verdict: Verdict, key: string): void {
+    const word = listedAs[verdict];
+    if (this.isDryRun && word !== undefined) this.lines += `${word} ${safe(latin1ToBytes(key))}\n`;
+  }
+
+  /** Waits for a slow reader, such as a pager. */
+  async flush(): Promise<void> {
+    const { lines } = this;
+    if (lines === "") return;
+    this.lines = "";
+    if (this.host.screen !== undefined) this.endProgress();
+    await this.host.outAndWait(lines);
+  }
+
+  warn(text: string): void {
+    this.endProgress();
+    this.host.error(`${text}\n`);
+  }
+
+  summarize(plan: Plan, done: Readonly<Record<ChangeKind, number>>, outside: number): void {
+    const { equal, hadLease, hasLease } = plan.counts;
+    const totals = `${done.create} created, ${done.change} changed, ${done.delete} deleted, ${equal} equal`;
+    const notes = [
+      [hadLease, "Left out, because they had a lease (see --with-leased)"],
+      [hasLease, "Left as they are, because they have a lease in the cluster"],
+      [plan.withoutLease, "Without their lease, which the cluster does not have, so they never expire"],
+      [outside, "Left out, because they do not begin with --prefix"],
+    ] as const;
+    const lines = [
+      this.isDryRun ? `Dry run, nothing was written: ${totals}` : totals,
+      ...notes.filter(([count]) => count > 0).map(([count, text]) => `${text}: ${count}`),
+    ];
+    this.endProgress();
+    this.host.out(`${lines.join("\n")}\n`);
+  }
+}

@@ -1,0 +1,142 @@
+/** The cluster of an import: reads its keys as they were when the command started, and learns how much fits into a request. */
+import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
+import { get, type KeyValue, type QuorateClient } from "../../client/index.js";
+import { isTooLarge, isTooManyOperations } from "../failure.js";
+import { answerBytes, boundedPages, fewerKeys, firstKeys, isCompacted, retried } from "./calls.js";
+
+/** What a key should be. */
+export interface Wanted {
+  /** As latin1. */
+  readonly key: string;
+  /** Undefined: it should not exist. */
+  readonly value?: Uint8Array | undefined;
+}
+
+export interface KeyState {
+  /** Of its last change. 0: it does not exist. */
+  readonly revision: bigint;
+  readonly lease: bigint;
+  readonly isAsWanted: boolean;
+}
+
+/** The key is in a condition and in an operation. The rest is the framing of both. */
+export function requestBytes({ key, value }: Wanted): number {
+  return 2 * key.length + (value?.length ?? 0) + 32;
+}
+
+export function sumOfRequestBytes(items: readonly Wanted[]): number {
+  return items.reduce((sum, item) => sum + requestBytes(item), 0);
+}
+
+export class Target {
+  /** A member does not tell its --max-txn-ops and --max-request-bytes. These fit their defaults, and a refusal lowers them. */
+  private operationsMax = 128;
+  private requestBytesMax = 1024 * 1024;
+  /** Keys of the next read, from the size of the last answer. */
+  private readKeys = firstKeys;
+  private isStartCompacted = false;
+
+  private constructor(
+    readonly client: QuorateClient,
+    readonly startRevision: bigint,
+  ) {}
+
+  /** Errors: QuorateClientError. */
+  static async open(client: QuorateClient): Promise<Target> {
+    // An empty transaction needs no permission for any key.
+    return new Target(client, (await client.txn().commit()).header!.revision);
+  }
+
+  /** Groups the items so that each group fits into a request. A large item is a group by itself. */
+  async *batches<Item extends Wanted>(items: AsyncIterable<Item> | Iterable<Item>): AsyncGenerator<Item[]> {
+    let batch: Item[] = [];
+    let bytes = 0;
+    for await (const item of items) {
+      const isFull = batch.length >= this.operationsMax || bytes + requestBytes(item) > this.requestBytesMax;
+      if (isFull && batch.length > 0) {
+        yield batch;
+        [batch, bytes] = [[], 0];
+      }
+      batch.push(item);
+      bytes += requestBytes(item);
+    }
+    if (batch.length > 0) yield batch;
+  }
+
+  /** True if the error says that a request with these items is beyond a limit. Later batches are then smaller. */
+  learnsFrom(error: unknown, items: readonly Wanted[]): boolean {
+    if (isTooManyOperations(error))
+      this.operationsMax = Math.min(this.operationsMax, Math.ceil(items.length / 2));
+    else if (isTooLarge(error))
+      this.requestBytesMax = Math.min(this.requestBytesMax, sumOfRequestBytes(items) / 2);
+    else return false;
+    return true;
+  }
+
+  /** If the start was compacted, the states are those of now. Errors: QuorateClientError. */
+  statesAtStart(items: readonly Wanted[]): Promise<readonly KeyState[]> {
+    return this.atStart((revision) => this.states(items, revision));
+  }
+
+  /**
+   * Reads each key by itself, because a range might have many keys between them, or some that the user may not read. `revision`: 0 for the
+   * newest. Errors: QuorateClientError.
+   */
+  async states(items: readonly Wanted[], revision: bigint): Promise<readonly KeyState[]> {
+    const states: KeyState[] = [];
+    while (states.length < items.length) {
+      const part = items.slice(states.length, states.length + Math.min(this.readKeys, this.operationsMax));
+      const found = await this.read(part, revision);
+      for (const [at, kv] of found.entries()) {
+        const { value } = part[at]!;
+        const isAsWanted = kv && value ? equalBytes(kv.value, value) : kv === value;
+        states.push({ revision: kv?.modRevision ?? 0n, lease: kv?.lease ?? 0n, isAsWanted });
+      }
+    }
+    return states;
+  }
+
+  /** The keys of a prefix, in order. Errors: QuorateClientError. */
+  async *keysAtStart(prefix: string): AsyncGenerator<{ keys: readonly string[]; remaining: number }> {
+    const pages = boundedPages(latin1ToBytes(prefix), (key, range) =>
+      this.atStart((revision) =>
+        retried(() => this.client.kv.get(key, { ...range, revision, keysOnly: true })),
+      ),
+    );
+    for await (const { kvs, count } of pages)
+      yield { keys: kvs.map(({ key }) => bytesToLatin1(key)), remaining: Number(count) - kvs.length };
+  }
+
+  async hasLease(id: bigint): Promise<boolean> {
+    return (await retried(() => this.client.leases.timeToLive(id))).TTL >= 0n;
+  }
+
+  /** Returns nothing if it must be asked for fewer keys. */
+  private async read(items: readonly Wanted[], revision: bigint): Promise<readonly (KeyValue | undefined)[]> {
+    const txn = this.client.txn().then(...items.map(({ key }) => get(latin1ToBytes(key), { revision })));
+    try {
+      const { responses } = await retried(() => txn.commit());
+      const found = responses.map(({ response }) =>
+        response?.$case === "responseRange" ? response.value.kvs[0] : undefined,
+      );
+      const bytes = found.reduce((sum, kv) => sum + (kv?.value.length ?? 0), 1);
+      this.readKeys = Math.ceil((answerBytes * items.length) / bytes);
+      return found;
+    } catch (error) {
+      if (items.length === 1) throw error;
+      if (isTooLarge(error)) this.readKeys = fewerKeys(items.length);
+      else if (!this.learnsFrom(error, items)) throw error;
+      return [];
+    }
+  }
+
+  private async atStart<Answer>(read: (revision: bigint) => Promise<Answer>): Promise<Answer> {
+    try {
+      if (!this.isStartCompacted) return await read(this.startRevision);
+    } catch (error) {
+      if (!isCompacted(error)) throw error;
+      this.isStartCompacted = true;
+    }
+    return read(0n);
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Writes the changes of an import. Each has the condition that its key is as it was at the start. So nobody's write is overwritten, and a
+ * transaction whose answer was lost can be sent again. A key that somebody has changed is left out: the result is then the same as if
+ * that write had come after the import.
+ */
+import { latin1ToBytes } from "../../base/bytes.js";
+import { safe } from "../../base/go/format.js";
+import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import { QuotaGuard } from "../quota-guard.js";
+import { overlapped, retried } from "./calls.js";
+import type { Change, ChangeKind, Plan } from "./plan.js";
+import { sumOfRequestBytes, type Target } from "./target.js";
+
+/** Members may have raised limits, so up to this size a single transaction is tried. etcd recommends no larger request. */
+const singleBytesMax = 10 * 1024 * 1024;
+const singleChangesMax = 10_000;
+
+export interface WriterOptions {
+  /** No further transaction is begun once it is aborted. */
+  readonly signal: AbortSignal | undefined;
+  readonly onConflict: (change: Change) => void;
+  readonly onProgress: (done: number) => void;
+}
+
+export class Writer {
+  readonly written: Record<ChangeKind, number> = { create: 0, change: 0, delete: 0 };
+  conflicts = 0;
+  /** Undefined if the user may not see how full the store is. */
+  private quota: QuotaGuard | undefined;
+
+  constructor(
+    private readonly options: WriterOptions,
+    private readonly plan: Plan,
+    private readonly target: Target,
+  ) {}
+
+  get writtenCount(): number {
+    return this.written.create + this.written.change + this.written.delete;
+  }
+
+  /** False if the changes do not fit into one transaction. Nothing is written then. Errors: QuorateClientError. */
+  async writeAtOnce({ isDryRun }: { readonly isDryRun: boolean }): Promise<boolean> {
+    if (this.plan.size > singleChangesMax || this.plan.requestBytes > singleBytesMax) return false;
+    const changes: Change[] = [];
+    for await (const change of this.plan.changes()) changes.push(change);
+    return this.fits(changes, () => (isDryRun ? this.probe(changes) : this.write(changes)));
+  }
+
+  /**
+   * Finds what would stop several transactions halfway. Returns false if it cannot check the free space. Errors: CliFailure,
+   * QuorateClientError.
+   */
+  async checkSizes(): Promise<boolean> {
+    const largest = this.plan.largest!;
+    if (!(await this.fits([largest], () => this.probe([largest])))) throw tooLarge(largest);
+    // Deletions are the way out of a full store.
+    if (this.plan.size === this.plan.counts.delete) return true;
+    const quota = new QuotaGuard(this.target.client);
+    try {
+      await retried(() => quota.check(this.plan.requestBytes));
+    } catch (error) {
+      if (error instanceof Error && error.message.endsWith("permission denied")) return false;
+      throw error;
+    }
+    this.quota = quota;
+    return true;
+  }
+
+  /** Errors: CliFailure, QuorateClientError. */
+  async writeInBatches(): Promise<void> {
+    for await (const _ of overlapped(this.admitted(), (batch) => this.writeBatch(batch)))
+      this.options.onProgress(this.writtenCount + this.conflicts);
+  }
+
+  private async *admitted(): AsyncGenerator<readonly Change[], void, undefined> {
+    for await (const batch of this.target.batches(this.plan.changes())) {
+      if (this.options.signal?.aborted) throw new CliFailure(ExitCode.Interrupted, "interrupted");
+      const bytes = sumOfRequestBytes(batch);
+      await retried(async () => this.quota?.check(bytes), this.options.signal);
+      this.quota?.noteWritten(bytes);
+      yield batch;
+    }
+  }
+
+  private async writeBatch(changes: readonly Change[]): Promise<void> {
+    if (await this.fits(changes, () => this.write(changes))) return;
+    if (changes.length === 1) throw tooLarge(changes[0]!);
+    for await (const batch of this.target.batches(changes)) await this.writeBatch(batch);
+  }
+
+  private async fits(changes: readonly Change[], send: () => Promise<unknown>): Promise<boolean> {
+    try {
+      await send();
+      return true;
+    } catch (error) {
+      if (this.target.learnsFrom(error, changes)) return false;
+      throw error;
+    }
+  }
+
+  /** Sends the changes with conditions that never hold. The members check their size and the permissions all the same. */
+  private probe(changes: readonly Change[]): Promise<unknown> {
+    const txn = this.txnOf(changes, { isProbe: true });
+    return retried(() => txn.commit(), this.options.signal);
+  }
+
+  private async write(changes: readonly Change[]): Promise<void> {
+    for (let rest = changes; rest.length > 0; ) {
+      const txn = this.txnOf(rest, { isProbe: false });
+      try {
+        if ((await retried(() => txn.commit(), this.options.signal)).succeeded) {
+          for (const { kind } of rest) this.written[kind]++;
+          return;
+        }
+        rest = await this.withoutChanged(rest);
+      } catch (error) {
+        if (!isClientError(error, GrpcCode.NotFound)) throw error;
+        const live = await this.withoutEndedLeases(rest);
+        if (live.length === rest.length) throw error;
+        rest = live;
+      }
+    }
+  }
+
+  private txnOf(changes: readonly Change[], { isProbe }: { readonly isProbe: boolean }): TxnBuilder {
+    const txn = this.target.client.txn();
+    for (const { key: name, value, lease, revision } of changes) {
+      const key = latin1ToBytes(name);
+      txn
+        .if(isProbe ? compare(key, "mod", "<", 0) : compare(key, "mod", "=", revision))
+        .then(value === undefined ? del(key) : put(key, value, { lease }));
+    }
+    return txn;
+  }
+
+  private async withoutChanged(changes: readonly Change[]): Promise<readonly Change[]> {
+    const states = await this.target.states(changes, 0n);
+    const rest: Change[] = [];
+    for (const [at, change] of changes.entries()) {
+      const { isAsWanted, revision } = states[at]!;
+      // By an attempt whose answer was lost, or by somebody who wants the same.
+      if (isAsWanted) this.written[change.kind]++;
+      else if (revision === change.revision) rest.push(change);
+      else this.noteConflict(change);
+    }
+    return rest;
+  }
+
+  /** The end of a lease would have deleted its keys. */
+  private async withoutEndedLeases(changes: readonly Change[]): Promise<readonly Change[]> {
+    const ended = new Set<bigint>();
+    for (const id of new Set(changes.map(({ lease }) => lease)))
+      if (id !== 0n && !(await this.target.hasLease(id))) ended.add(id);
+    for (const change of changes) if (ended.has(change.lease)) this.noteConflict(change);
+    return changes.filter(({ lease }) => !ended.has(lease));
+  }
+
+  private noteConflict(change: Change): void {
+    this.conflicts++;
+    this.options.onConflict(change);
+  }
+}
+
+function tooLarge({ key, value, line }: Change): CliFailure {
+  const where = line === 0 ? "" : `Line ${line}: `;
+  const text = `${where}${safe(latin1ToBytes(key))} (${value?.length ?? 0} bytes) does not fit into one request. Raise --max-request-bytes at the members`;
+  return new CliFailure(ExitCode.InvalidInput, text);
+}

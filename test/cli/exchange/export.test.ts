@@ -1,0 +1,95 @@
+/** If these fail, an export mixes revisions, or one that has failed looks complete. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, test } from "vitest";
+import { run } from "../../support/fakes/fake-host.js";
+import { runToEnd } from "../../support/processes/child-process.js";
+import { exportOf, numbered, Site, servers } from "./site.js";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-export-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test.each([
+  [[], "needs one prefix"],
+  [["a/", "--to-time=2026-12-19T18:04:05Z"], "--to-time needs --from"],
+  [["a/", "--from="], "--from is empty"],
+  [["a/", "--from=b", "--rev=1", "--to-revision=2"], "exclude each other"],
+  [["a/", `--output=${directory}`], "is not a regular file"],
+])("%j is refused before it connects", async (words, message) => {
+  const outcome = await run(["export", "--endpoints=127.0.0.1:1", ...words], { program: "quorate" });
+  expect(outcome).toMatchObject({ exitCode: 128, error: expect.stringContaining(message) });
+});
+
+describe.each(servers)("at a member of %s", (name, start) => {
+  const site = new Site(start);
+  const pairs = numbered(100);
+
+  /** `meanwhile` runs after the first page. */
+  function exportDuring(meanwhile: () => Promise<unknown>) {
+    let writes = 0;
+    return site.quorate(["export", "app/"], { slowReader: async () => ++writes === 2 && meanwhile() });
+  }
+
+  async function compact(): Promise<void> {
+    await site.client.kv.compact((await site.client.kv.put("other", "")).header!.revision);
+  }
+
+  test("all pages are of one revision, and that revision gives the same file later", async () => {
+    await site.fill({ ...pairs, app: "outside" });
+    const revision = await site.revision();
+    const expected = {
+      exitCode: 0,
+      out: exportOf("app/", pairs),
+      error: `Exported 100 keys at revision ${revision}\n`,
+    };
+    expect(await exportDuring(() => site.fill(numbered(101, "new")))).toEqual(expected);
+    expect(await site.quorate(["export", "app/", `--rev=${revision}`])).toEqual(expected);
+    expect((await site.quorate(["export", ""], { errorIsTerminal: true })).error).toMatch(/\[=.* of 102 /);
+  });
+
+  test("a compaction does not end it while the remaining keys are unchanged", async () => {
+    await site.fill(pairs);
+    expect(await exportDuring(compact)).toMatchObject({ exitCode: 0, out: exportOf("app/", pairs) });
+  });
+
+  test.each([
+    ["changed", () => site.client.kv.put("app/0099", "new")],
+    ["deleted", () => site.client.kv.delete("app/0099")],
+  ])("after a compaction and a %s key it fails, and its output cannot be imported", async (_how, change) => {
+    await site.fill(pairs);
+    const { exitCode, out, error } = await exportDuring(() => change().then(compact));
+    expect([exitCode, error]).toEqual([1, expect.stringContaining("was compacted during the export")]);
+    expect((await site.import(out)).error).toContain("is cut off");
+  });
+
+  test("large values after small ones are read in smaller parts, also by an import", async () => {
+    const mixed = { ...numbered(40, "x".repeat(10_000)), ...numbered(16) };
+    await site.fill(mixed);
+    const limit = "--max-recv-bytes=50000";
+    expect((await site.quorate(["export", "app/", limit])).out).toBe(exportOf("app/", mixed));
+    expect((await site.import(exportOf("app/", mixed), limit)).out).toContain("40 equal");
+  });
+
+  if (name !== "quorate") return;
+
+  test("--output is private, and only a complete export replaces it", async () => {
+    await site.fill(pairs);
+    const path = join(directory, "app.jsonl");
+    await site.quorate(["export", "app/", "-o", path]);
+    expect(statSync(path).mode & 0o777).toBe(0o600);
+    const failed = await site.quorate(["export", "", "-o", path], { interrupt: AbortSignal.abort() });
+    expect(failed.exitCode).toBe(5);
+    expect(readdirSync(directory)).toEqual(["app.jsonl"]);
+    expect(readFileSync(path, "utf8")).toBe(exportOf("app/", pairs));
+    expect((await site.quorate(["import", path])).out).toContain("100 equal");
+  });
+
+  test("a reader that closes the pipe ends it quietly, and without success", async () => {
+    await site.fill(numbered(100, "x".repeat(10_000)));
+    const program = join(import.meta.dirname, "../../../bin/quorate");
+    const script = `set -o pipefail; "$0" export app/ --endpoints=${site.server.endpoint} --command-timeout=60s | head -c 9`;
+    const outcome = await runToEnd("bash", ["-c", script, program]);
+    expect(outcome).toMatchObject({ code: 141, stderr: "" });
+  });
+});

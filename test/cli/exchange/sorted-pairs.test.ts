@@ -1,0 +1,56 @@
+/** If these fail, a large import loses or confuses keys, or leaves secrets on the disk. */
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { seededRandom } from "../../../src/base/prng.js";
+import { SortedPairs } from "../../../src/cli/exchange/sorted-pairs.js";
+import { Spool } from "../../../src/cli/exchange/spool.js";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-spool-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const secretOf = (key: string): Buffer => Buffer.alloc(8_000, `secret of ${key}`);
+
+async function sorted(keys: readonly string[], spool: Spool): Promise<SortedPairs> {
+  const pairs = new SortedPairs(spool, 1_000_000);
+  for (const [at, key] of keys.entries())
+    await pairs.add({ key, value: secretOf(key), lease: 0n, line: at + 1 });
+  await pairs.flush();
+  return pairs;
+}
+
+/** Linux shows a file without a name among those that the process has open. */
+function openFiles(): readonly string[] {
+  return readdirSync("/proc/self/fd")
+    .map((fd) => `/proc/self/fd/${fd}`)
+    .filter((path) => existsSync(path) && readlinkSync(path).startsWith(directory));
+}
+
+test("pairs that do not fit into memory come back in order, each key once, from a file that nobody can read", async () => {
+  const random = seededRandom(1);
+  const keys = Array.from({ length: 1_500 }, () => String.fromCharCode(random.below(256), random.below(8)));
+  const spool = new Spool(directory);
+  const read: string[] = [];
+  for await (const { key, value } of await sorted(keys, spool))
+    read.push(secretOf(key).equals(value) ? key : "wrong value");
+  expect(read).toEqual([...new Set(keys)].sort());
+  expect(readdirSync(directory)).toEqual([]);
+  if (process.platform === "linux")
+    expect(openFiles().map((path) => readFileSync(path).includes("secret of"))).toEqual([false]);
+  await spool.close();
+});
+
+test("two values for a key are found in different runs, and both lines are named", async () => {
+  const pairs = new SortedPairs(new Spool(directory), 1);
+  for (const [at, key] of ["b", "c", "a", "b"].entries())
+    await pairs.add({ key, value: Buffer.of(at), lease: 0n, line: at + 1 });
+  await expect(pairs.finder()("z")).rejects.toThrow("Line 4: line 1 has the same key");
+});
+
+test("only a large input needs a temporary directory", async () => {
+  const spool = new Spool(join(directory, "missing"));
+  const keys = Array.from({ length: 1_200 }, (_, at) => String(at));
+  await sorted(keys.slice(0, 100), spool);
+  await expect(sorted(keys, spool)).rejects.toThrow("no such file or directory. Set TMPDIR");
+});
