@@ -1,12 +1,15 @@
 /** The client: one connection and one object for each service. */
+import { concatBytes, emptyBytes } from "../base/bytes.js";
+import { KeyPrefix } from "../base/key-prefix.js";
 import { connectGrpc } from "../http2/client/client.js";
-import type { BytesLike } from "./bytes.js";
+import { type BytesLike, toBytes } from "./bytes.js";
 import type { Connection } from "./connection/connection.js";
 import { GrpcConnection } from "./connection/grpc-connection.js";
 import { GrpcCode, unsent } from "./errors.js";
 import { clientSource, decoderOf, type LiveDecoder } from "./live/client-source.js";
 import { LiveCopies } from "./live/live-copies.js";
 import type { LiveCopy, LiveOptions } from "./live/live-copy.js";
+import { NamespaceConnection } from "./namespace/namespace-connection.js";
 import type { ConnectOptions } from "./options.js";
 import { Auth } from "./services/auth.js";
 import { Cluster } from "./services/cluster.js";
@@ -18,6 +21,7 @@ import { KeyLists, Limits, Load, Records } from "./services/quorate-services.js"
 import { StandbyCalls } from "./services/standby.js";
 import { Timelines } from "./services/timelines.js";
 import type { TxnBuilder } from "./services/txn.js";
+import { checkConnectOptions, checkOptions } from "./unknown-options.js";
 import { Watches, type WatchOptions } from "./watch/watch.js";
 import type { Watcher } from "./watch/watcher.js";
 
@@ -48,8 +52,11 @@ export class QuorateClient implements AsyncDisposable {
     private readonly connection: Connection,
     /** As given to `connect`. */
     readonly endpoints: readonly string[] = [],
+    /** What the store has before each key of this client: the prefixes of all its namespaces. Empty for a client from `connect`. */
+    readonly keyPrefix: Uint8Array = emptyBytes,
   ) {
-    this.kv = new Kv(connection);
+    this.leases = new Leases(connection);
+    this.kv = new Kv(connection, this.leases);
     this.keys = new KeyLists(connection);
     this.cluster = new Cluster(connection);
     this.auth = new Auth(connection);
@@ -60,7 +67,6 @@ export class QuorateClient implements AsyncDisposable {
     this.standby = new StandbyCalls(connection);
     this.timelines = new Timelines(connection);
     this.watches = new Watches(connection);
-    this.leases = new Leases(connection);
     this.lockService = new LockService(connection);
     this.electionService = new ElectionService(connection);
     this.copies = new LiveCopies(clientSource(this.kv, this.watches, this.maintenance, this.timelines));
@@ -85,6 +91,7 @@ export class QuorateClient implements AsyncDisposable {
     prefix: BytesLike,
     options: LiveOptions & Partial<LiveDecoder<Value>> = {},
   ): Promise<LiveCopy<Value>> {
+    checkOptions(options);
     return this.copies.open(prefix, decoderOf(options), options);
   }
 
@@ -93,7 +100,25 @@ export class QuorateClient implements AsyncDisposable {
     return this.kv.txn();
   }
 
-  /** Closes all connections. Calls in progress fail with `Canceled` or `Unavailable`. */
+  /**
+   * Returns a client for the keys with a prefix, on the same connection. It puts the prefix before the keys and the names of locks and
+   * elections in its requests, and removes it from responses. No range leaves the prefix. Permissions, limits and the other calls of
+   * administrators still have the keys of the whole cluster. Errors: `QuorateClientError` InvalidArgument for a prefix of a wrong type.
+   *
+   *     const shop = client.namespace("shop/");
+   *     await shop.kv.put("open", "yes"); // The store has shop/open.
+   */
+  namespace(prefix: BytesLike): QuorateClient {
+    // A copy, because the caller may reuse its buffer.
+    const own = new KeyPrefix(Buffer.from(toBytes(prefix)));
+    const connection = new NamespaceConnection(this.connection, own);
+    return new QuorateClient(connection, this.endpoints, concatBytes([this.keyPrefix, own.bytes]));
+  }
+
+  /**
+   * Closes all connections. Calls in progress fail with `Canceled` or `Unavailable`. A namespace ends only its own calls, watches, live
+   * copies and renewals of leases, and those of the namespaces inside it.
+   */
   close(): Promise<void> {
     return this.connection.close();
   }
@@ -117,5 +142,6 @@ export function connect(options: ConnectOptions): QuorateClient {
       endpoints === undefined ? "endpoints are missing" : "endpoints must be an array of strings";
     throw unsent(GrpcCode.InvalidArgument, `${mistake}: connect({ endpoints: ["host:2379"] })`);
   }
+  checkConnectOptions(options);
   return new QuorateClient(new GrpcConnection(options, connectGrpc), [...options.endpoints]);
 }

@@ -116,7 +116,9 @@ export {
   get,
   type PutOptions,
   put,
+  type TtlOptions,
 } from "./services/operation.js";
+export type { PutResult } from "./services/put-ttl.js";
 export type {
   LimitSubject,
   Limits,

@@ -57,7 +57,7 @@ export class FakeConnection<Request, Response> implements Connection {
   readonly streams: FakeStream<Request, Response>[] = [];
   /** While this is set, opening a stream fails with it. */
   refusal: QuorateClientError | undefined;
-  private readonly movers: (() => void)[] = [];
+  readonly movers = new Set<() => void>();
 
   constructor(
     private readonly onSend: (stream: FakeStream<Request, Response>, request: Request) => void = () => {},
@@ -76,8 +76,9 @@ export class FakeConnection<Request, Response> implements Connection {
 
   async logIn(): Promise<void> {}
 
-  onMove(listener: () => void): void {
-    this.movers.push(listener);
+  onMove(listener: () => void): () => void {
+    this.movers.add(listener);
+    return () => this.movers.delete(listener);
   }
 
   move(): void {

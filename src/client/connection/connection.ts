@@ -32,8 +32,8 @@ export interface Connection {
   ): Promise<DuplexStream<Request>>;
   /** Fetches a token now instead of at the first call. Errors: `QuorateClientError`. */
   logIn(): Promise<void>;
-  /** Calls `listener` when long-lived streams should move to the endpoint that is current now. */
-  onMove(listener: () => void): void;
+  /** Calls `listener` when long-lived streams should move to the endpoint that is current now. The returned function ends that. */
+  onMove(listener: () => void): () => void;
   close(): Promise<void>;
 }
 

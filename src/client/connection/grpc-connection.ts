@@ -26,6 +26,7 @@ import {
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectOptions, EndpointCallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 import { Attempts } from "./attempts.js";
 import { awaitWithin, deadlineAfter, openDuplex, openStream, sendUnary } from "./call.js";
 import { toQuorateError } from "./call-error.js";
@@ -51,7 +52,7 @@ export class GrpcConnection implements Connection {
   private readonly home: HomeKeeper;
   private readonly silence: SilenceMonitor;
   private readonly tokens: TokenSource;
-  private readonly moveListeners: (() => void)[] = [];
+  private readonly moveListeners = new Set<() => void>();
   /** The endpoint of each open bidirectional stream, with a function that breaks the stream. */
   private readonly duplexTargets = new Map<CallTarget, (error: QuorateClientError) => void>();
   /** For each open stream, a function that ends it. */
@@ -89,6 +90,7 @@ export class GrpcConnection implements Connection {
     options: EndpointCallOptions,
     mayMove = true,
   ): Promise<Response> {
+    checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? this.callMs);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
       const target = await this.prepare(method, options, deadlineMs);
@@ -123,6 +125,7 @@ export class GrpcConnection implements Connection {
     request: Request,
     options: EndpointCallOptions,
   ): AsyncGenerator<Response, void, undefined> {
+    checkOptions(options);
     const deadlineMs = deadlineAfter(options.timeoutMs ?? Infinity);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
       const target = await this.prepare(method, options, deadlineMs);
@@ -187,8 +190,9 @@ export class GrpcConnection implements Connection {
     await this.tokens.get();
   }
 
-  onMove(listener: () => void): void {
-    this.moveListeners.push(listener);
+  onMove(listener: () => void): () => void {
+    this.moveListeners.add(listener);
+    return () => this.moveListeners.delete(listener);
   }
 
   async close(): Promise<void> {
@@ -201,7 +205,7 @@ export class GrpcConnection implements Connection {
   /** Calls can leave an endpoint while its streams stay. Those need not move when the calls return. */
   private moveStreams(): void {
     if ([...this.duplexTargets.keys()].every(({ channel }) => this.channels.isCurrent(channel))) return;
-    for (const listener of this.moveListeners) listener();
+    for (const listener of [...this.moveListeners]) listener();
   }
 
   private attempts({ endpoint, signal }: EndpointCallOptions, deadlineMs: number): Attempts {

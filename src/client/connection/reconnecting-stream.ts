@@ -63,15 +63,14 @@ export class ReconnectingStream<Request, Response> {
   /** Distinguishes callbacks of the current stream from those of older ones. */
   private generation = 0;
   private pauseTimer: Timer | undefined;
+  /** Only a running stream listens for moves. Otherwise the connection would keep every namespace that a program has made. */
+  private stopListening: () => void = () => {};
 
   constructor(
     private readonly connection: Connection,
     private readonly method: ClientMethod<Request, Response>,
     private readonly user: ReconnectingStreamUser<Request, Response>,
-  ) {
-    // Move to the endpoint that the connection now prefers.
-    connection.onMove(() => this.reopen());
-  }
+  ) {}
 
   /** The number of the current stream. Later streams have higher ones. */
   get number(): number {
@@ -80,7 +79,9 @@ export class ReconnectingStream<Request, Response> {
 
   /** Opens the stream, unless it is open or about to open. */
   start(): void {
-    if (this.state === "stopped") this.open();
+    if (this.state !== "stopped") return;
+    this.stopListening = this.connection.onMove(() => this.reopen());
+    this.open();
   }
 
   /** Sends a request. Returns false if no stream is open; send again in `onOpen`. */
@@ -112,6 +113,7 @@ export class ReconnectingStream<Request, Response> {
   stop(): void {
     this.abandon();
     this.leaveSlow();
+    this.stopListening();
     this.state = "stopped";
   }
 
@@ -180,6 +182,7 @@ export class ReconnectingStream<Request, Response> {
       if (isWrongMember(error)) stream?.leaveEndpoint();
       return;
     }
+    this.stopListening();
     this.state = "stopped";
     this.user.onFailed(error);
   }

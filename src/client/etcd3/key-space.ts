@@ -1,10 +1,11 @@
 /** Translates between the keys of a caller and those in the store, which begin with the prefix of its namespace. */
-import { prefixEnd, zeroByte } from "../../base/bytes.js";
+import { KeyPrefix } from "../../base/key-prefix.js";
 import type { KeyValue as OwnKeyValue, QuorateClient } from "../index.js";
 import { type KeyValue, pairOf, type Text } from "./answers.js";
 
 export class KeySpace {
   readonly prefix: Buffer;
+  private readonly rules: KeyPrefix;
 
   constructor(
     /** The client of this package. It sees the whole keys. */
@@ -12,15 +13,17 @@ export class KeySpace {
     prefix: Text,
   ) {
     this.prefix = Buffer.from(prefix);
+    this.rules = new KeyPrefix(this.prefix);
   }
 
+  /** As in `etcd3`, the empty key is the prefix itself. */
   inStore(key: Text): Buffer {
-    return Buffer.concat([this.prefix, Buffer.from(key)]);
+    return this.rules.before(Buffer.from(key)) as Buffer;
   }
 
   /** The end of a range of the caller. A zero byte is the end of the namespace. */
   endInStore(end: Buffer): Uint8Array {
-    return end.equals(zeroByte) && this.prefix.length > 0 ? prefixEnd(this.prefix) : this.inStore(end);
+    return this.rules.rangeEnd(end);
   }
 
   /** A pair of the store as the caller sees it. */

@@ -4,6 +4,7 @@ import { TimelineVerdict } from "../../gen/timeline.js";
 import type { Kv } from "../services/kv.js";
 import type { Maintenance } from "../services/maintenance.js";
 import type { Timelines } from "../services/timelines.js";
+import { checkOptions } from "../unknown-options.js";
 import type { Watches } from "../watch/watch.js";
 import type { Watcher } from "../watch/watcher.js";
 import type { StoredPair } from "./key-store.js";
@@ -48,6 +49,7 @@ export function clientSource(
     watch: ({ key, rangeEnd }, startRevision) => watches.watchOneServer(key, { rangeEnd, startRevision }),
     requestProgress: (watch) => watches.requestProgressOf(watch as Watcher),
     status: (options) => maintenance.status(options),
+    checkOptions,
     warn: (error) => process.emitWarning(error),
   };
 }

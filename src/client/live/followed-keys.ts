@@ -120,6 +120,7 @@ export class FollowedKeys {
   }
 
   fresh(options: CallOptions): Promise<void> {
+    this.source.checkOptions?.(options);
     return this.guard.urgently(this.progress.confirm(options));
   }
 

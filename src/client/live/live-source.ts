@@ -93,6 +93,8 @@ export interface LiveSource {
   status(options: {
     readonly signal: AbortSignal;
   }): Promise<{ readonly header: SourceHeader | undefined; readonly version: string }>;
+  /** Warns of unknown options. A source whose callers all have types needs none. */
+  checkOptions?(options: object): void;
   /** Shows a problem that the program does not listen to. */
   warn(error: Error): void;
 }

@@ -3,7 +3,9 @@
  * concurrency.Election.
  */
 
+import { equalBytes } from "../../base/bytes.js";
 import { toBytes } from "../bytes.js";
+import { GrpcCode, unsent } from "../errors.js";
 import {
   type BytesLike,
   type CallOptions,
@@ -14,6 +16,7 @@ import {
   type QuorateClient,
   type ResponseHeader,
 } from "../index.js";
+import { checkOptions } from "../unknown-options.js";
 import { follow, type Update } from "./follow.js";
 import { HeldEntry, waitForFront } from "./held-entry.js";
 import { readPatiently } from "./patient-reads.js";
@@ -78,10 +81,16 @@ export class Election {
 
   /**
    * Waits until the session leads, and publishes `value` for observers. A session can campaign only once at a
-   * time: a second call changes its value. Errors: `RecipeError` session-lost; `QuorateClientError`. After an
-   * error the session no longer campaigns, or leaves the election as soon as a server answers.
+   * time: a second call changes its value. Errors: `RecipeError` session-lost; `QuorateClientError`, with the code
+   * InvalidArgument for a session of another namespace. After an error the session no longer campaigns, or leaves the election
+   * as soon as a server answers.
    */
-  async campaign(session: Session, value: BytesLike, { signal }: WaitOptions = {}): Promise<Leadership> {
+  async campaign(session: Session, value: BytesLike, options: WaitOptions = {}): Promise<Leadership> {
+    checkOptions(options);
+    const { signal } = options;
+    // The session writes the key, so the election would have a leader in each namespace.
+    if (session.client !== this.client && !equalBytes(session.client.keyPrefix, this.client.keyPrefix))
+      throw unsent(GrpcCode.InvalidArgument, "the session belongs to another namespace than the election");
     const waiters = waitersOf(session);
     // One request at a time, because the campaigns of a session share a waiter.
     const { entry, existing } = await waiters.serialized(`campaign ${this.prefix}`, signal, () =>
@@ -112,6 +121,7 @@ export class Election {
    * loop: `QuorateClientError`.
    */
   async *observe(options: WaitOptions & ConnectionListener = {}): AsyncGenerator<Leader, void, undefined> {
+    checkOptions(options);
     const { signal, onConnectionChange } = options;
     const updates = follow(this.client, this.prefix, {
       prefix: true,

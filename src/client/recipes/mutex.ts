@@ -7,6 +7,7 @@
  * refusing a `fencingRevision` below the highest one seen (etcd issue 11457).
  */
 import { type CallOptions, type Compare, get, type ResponseHeader } from "../index.js";
+import { checkOptions } from "../unknown-options.js";
 import { HeldEntry, waitForFront } from "./held-entry.js";
 import { frontOptions, type QueueEntry, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
 import type { Session } from "./session.js";
@@ -53,7 +54,9 @@ export class Mutex {
    * `RecipeError` session-lost; `QuorateClientError`. After an error the caller has left the queue, or leaves it as soon as a server
    * answers.
    */
-  lock({ signal }: WaitOptions = {}): Promise<HeldLock> {
+  lock(options: WaitOptions = {}): Promise<HeldLock> {
+    checkOptions(options);
+    const { signal } = options;
     return waitersOf(this.session).serialized(this.prefix, signal, async () => {
       const { entry, isFront } = await this.queue(signal);
       const isAborted = signal?.aborted === true;
@@ -69,7 +72,9 @@ export class Mutex {
   }
 
   /** Returns the lock, or undefined if somebody else holds it or waits for it. Errors: those of `lock`. */
-  async tryLock({ signal }: WaitOptions = {}): Promise<HeldLock | undefined> {
+  async tryLock(options: WaitOptions = {}): Promise<HeldLock | undefined> {
+    checkOptions(options);
+    const { signal } = options;
     const { entry, isFront } = await this.queue(signal);
     if (isFront) return new HeldLock(this.session, entry, entry.header);
     await waitersOf(this.session).giveUp(entry.waiter);

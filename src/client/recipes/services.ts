@@ -1,6 +1,7 @@
 /** Services by name: programs register where they are, others find them and follow the changes. */
 import { pause } from "../../base/timers.js";
 import type { CallOptions, ConnectionListener, KeyValue, QuorateClient } from "../index.js";
+import { checkLeaseOptions, checkOptions } from "../unknown-options.js";
 import { CopyChanges } from "./copy-changes.js";
 import { readPatiently } from "./patient-reads.js";
 import type { WaitOptions } from "./queue-key.js";
@@ -62,6 +63,7 @@ export class Services {
     private readonly client: QuorateClient,
     private readonly options: ServicesOptions = {},
   ) {
+    checkOptions(options);
     this.formats = serviceFormats(options.formats ?? defaultFormats, options);
   }
 
@@ -70,6 +72,7 @@ export class Services {
    * this process. Errors: `RecipeError` bad-name, bad-address; `QuorateClientError` if the first write fails.
    */
   async register(name: string, address: string, options: RegisterOptions = {}): Promise<Registration> {
+    checkLeaseOptions(options);
     this.checkName(name);
     const parsed = parseAddress(address);
     const settled = { ...options, ttlSeconds: options.ttlSeconds ?? ttlSecondsDefault };
@@ -98,8 +101,10 @@ export class Services {
    */
   async *watch(
     name: string,
-    { signal, onConnectionChange }: WaitOptions & ConnectionListener = {},
+    options: WaitOptions & ConnectionListener = {},
   ): AsyncGenerator<readonly ServiceInstance[], void, undefined> {
+    checkOptions(options);
+    const { signal, onConnectionChange } = options;
     const selectors = this.selectorsOf(name);
     // It waits for the end of an election, and a copy does not.
     await readPatiently(this.client, selectors[0]!.key, { countOnly: true, signal });

@@ -3,6 +3,7 @@
  * with the session, as in Go's clientv3/concurrency.
  */
 import type { CallOptions, KeptLease, QuorateClient } from "../index.js";
+import { checkLeaseOptions } from "../unknown-options.js";
 
 /** The default of Go's sessions. */
 const ttlSecondsDefault = 60;
@@ -69,6 +70,7 @@ export class Session implements AsyncDisposable {
 
 /** Opens a session. Errors: `QuorateClientError` if the lease cannot be granted. */
 export async function openSession(client: QuorateClient, options: SessionOptions = {}): Promise<Session> {
+  checkLeaseOptions(options);
   const { ttlSeconds = ttlSecondsDefault } = options;
   return new Session(client, options.lease ?? (await client.leases.keep(ttlSeconds)));
 }

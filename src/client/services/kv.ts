@@ -18,15 +18,20 @@ import type { Connection } from "../connection/connection.js";
 import { type ClientMethod, clientMethod } from "../connection/method.js";
 import { GrpcCode, QuorateClientError } from "../errors.js";
 import type { CallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
+import type { Leases } from "./lease.js";
 import {
   type DeleteOptions,
   deleteRequest,
   type GetOptions,
+  hasTtl,
   type PutOptions,
   putRequest,
   rangeRequest,
+  type TtlOptions,
 } from "./operation.js";
 import { type Paging, pagesOf } from "./pages.js";
+import { type PutResult, putWithTtl } from "./put-ttl.js";
 import { TxnBuilder } from "./txn.js";
 
 const service = "/etcdserverpb.KV";
@@ -55,7 +60,10 @@ export interface PagesOptions extends Paging, Pick<GetOptions, "keysOnly">, Call
 
 /** Reads and writes keys. Available as `client.kv`. */
 export class Kv {
-  constructor(private readonly connection: Connection) {}
+  constructor(
+    private readonly connection: Connection,
+    private readonly leases: Leases,
+  ) {}
 
   /**
    * Reads a key or a range of keys. The read is linearizable, which means that it sees every write
@@ -74,6 +82,7 @@ export class Kv {
    *     for await (const { kvs } of client.kv.pages("jobs/")) console.log(kvs.length);
    */
   pages(prefix: BytesLike, options: PagesOptions = {}): AsyncGenerator<RangeResponse, void, undefined> {
+    checkOptions(options);
     const { keysOnly, timeoutMs, signal } = options;
     return pagesOf(toKeyRange(prefix, { prefix: true }), options, (key, read) =>
       this.get(key, { ...read, keysOnly, timeoutMs, signal }),
@@ -96,9 +105,20 @@ export class Kv {
    * Writes a key. The client never sends a write twice. Errors: NotFound if the lease does not exist;
    * InvalidArgument if `ignoreValue` or `ignoreLease` is set and the key does not exist; ResourceExhausted if
    * the store is full.
+   *
+   *     const { lease } = await client.kv.put("cache/a", "1", { ttl: 60 });
    */
-  put(key: BytesLike, value: BytesLike, options: PutOptions & CallOptions = {}): Promise<PutResponse> {
-    return this.connection.unary(putMethod, putRequest(key, value, options), options);
+  put(
+    key: BytesLike,
+    value: BytesLike,
+    options: PutOptions & TtlOptions & CallOptions = {},
+  ): Promise<PutResult> {
+    const { connection } = this;
+    const request = putRequest(key, value, options);
+    if (!hasTtl(options)) return connection.unary(putMethod, request, options);
+    return putWithTtl(options, options.timeoutMs ?? connection.callMs, this.leases, (lease, call) =>
+      connection.unary(putMethod, { ...request, lease }, call),
+    );
   }
 
   /**

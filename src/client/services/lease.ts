@@ -19,6 +19,7 @@ import { ClosedError, GrpcCode, QuorateClientError, unsent } from "../errors.js"
 import { clientLimits } from "../limits.js";
 import { type LeaseNames, type NamedLeases, named, namedLease, namedLeases } from "../names.js";
 import type { CallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 import {
   type KeepAliveOptions,
   KeptLease,
@@ -126,6 +127,7 @@ export class Leases {
    * client already does so.
    */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeptLease {
+    checkOptions(options);
     return this.keeper.add(id, undefined, options);
   }
 }

@@ -12,6 +12,7 @@ import {
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
 import { GrpcCode, unsent } from "../errors.js";
+import { checkOptions } from "../unknown-options.js";
 
 export interface GetOptions extends RangeOptions {
   /**
@@ -56,6 +57,17 @@ export interface PutOptions {
   readonly ignoreValue?: boolean | undefined;
   /** Keep the current lease. Errors: InvalidArgument if the key does not exist. */
   readonly ignoreLease?: boolean | undefined;
+}
+
+/** Only for `kv.put`, because a transaction cannot create a lease. */
+export interface TtlOptions {
+  /**
+   * Attach the key to a new lease with this TTL in whole seconds. Nobody renews it; its id is `lease` in the response. Errors:
+   * InvalidArgument below 1, and together with `lease` or `ignoreLease`.
+   */
+  readonly ttl?: IntegerLike | undefined;
+  /** Same as `ttl`: the name in leases, sessions and services. */
+  readonly ttlSeconds?: IntegerLike | undefined;
 }
 
 export interface DeleteOptions extends RangeOptions {
@@ -118,22 +130,35 @@ export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions
   };
 }
 
+/** As for `lease`, null means none. */
+export function hasTtl({ ttl, ttlSeconds }: PutOptions & TtlOptions): boolean {
+  return (ttl ?? ttlSeconds ?? undefined) !== undefined;
+}
+
 export function deleteRequest(key: BytesLike, options: DeleteOptions): DeleteRangeRequest {
   return { ...toKeyRange(key, options), prevKv: options.prevKv === true };
 }
 
 /** A read as one operation of a transaction. It sees the writes before it in the same branch. */
 export function get(key: BytesLike, options: GetOptions = {}): RequestOp {
+  checkOptions(options);
   return { request: { $case: "requestRange", value: rangeRequest(key, options) } };
 }
 
-/** A write as one operation of a transaction. Each branch may write a key only once. */
+/** A write as one operation of a transaction. Each branch may write a key only once. Errors: InvalidArgument for a `ttl`. */
 export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}): RequestOp {
+  checkOptions(options);
+  if (hasTtl(options)) {
+    const text =
+      "a put in a transaction cannot have a ttl: call leases.grant first, and pass its id as lease";
+    throw unsent(GrpcCode.InvalidArgument, text);
+  }
   return { request: { $case: "requestPut", value: putRequest(key, value, options) } };
 }
 
 /** A deletion as one operation of a transaction. */
 export function del(key: BytesLike, options: DeleteOptions = {}): RequestOp {
+  checkOptions(options);
   return { request: { $case: "requestDeleteRange", value: deleteRequest(key, options) } };
 }
 
@@ -187,6 +212,7 @@ export function compare(
   expected: IntegerLike | BytesLike,
   options: RangeOptions = {},
 ): Compare {
+  checkOptions(options);
   const field = known("the target of a comparison", compareTargets, target);
   const result = compareResults[known("the operator of a comparison", compareResults, operator)];
   const base = { ...toKeyRange(key, options), result, target: compareTargets[field] };

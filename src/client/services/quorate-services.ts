@@ -18,6 +18,7 @@ import { type BytesLike, type IntegerLike, toBytes } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 
 const methods = {
   keyList: clientMethod("/quorate.v1.Keys/KeyList", "read", KeyListRequest, KeyListResponse),
@@ -60,6 +61,7 @@ export class Limits {
 
   /** Replaces the limits of a user or a prefix. Requests above them fail with ResourceExhausted. */
   set(subject: LimitSubject, maxima: UsageMaxima, options: CallOptions = {}): Promise<LimitSetResponse> {
+    checkOptions(maxima);
     const { keys, bytes, requestsPerSecond } = maxima;
     const request: UsageLimit = {
       subject:

@@ -24,6 +24,7 @@ import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import { GrpcCode, unsent } from "../errors.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 
 const service = "/quorate.v1.Standby";
 const methods = {
@@ -74,10 +75,9 @@ export class StandbyCalls {
   }
 
   /** Makes a standby the primary: a failover. With `afterLastWrite` it is a switchover, which stops the primary's writes first and loses none. */
-  async promote(
-    { afterLastWrite = false, isPractice = false, force }: PromoteOptions = {},
-    options: CallOptions = {},
-  ): Promise<StandbyPromoteResponse> {
+  async promote(how: PromoteOptions = {}, options: CallOptions = {}): Promise<StandbyPromoteResponse> {
+    checkOptions(how);
+    const { afterLastWrite = false, isPractice = false, force } = how;
     const response = await this.connection.unary(
       methods.promote,
       { afterLastWrite, isPractice, force },

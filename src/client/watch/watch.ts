@@ -24,6 +24,7 @@ import {
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectionListener } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 import { WatchCreation } from "./watch-creation.js";
 import { Watcher, type WatcherOwner } from "./watcher.js";
 
@@ -110,6 +111,7 @@ export class Watches implements WatcherOwner {
   }
 
   private begin(key: BytesLike, options: WatchOptions, isForOneServer: boolean): Watcher {
+    checkOptions(options);
     const request = {
       ...toKeyRange(key, options),
       progressNotify: true,

@@ -8,6 +8,7 @@ import { canceledBy, GrpcCode, QuorateClientError } from "../errors.js";
 import { withJson } from "../json.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
+import { checkOptions } from "../unknown-options.js";
 import { BatchQueue } from "./batch-queue.js";
 
 export interface WatchEvent {
@@ -107,6 +108,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
    * a server, also for ever (`Infinity`).
    */
   async ready(options: Pick<CallOptions, "timeoutMs"> = {}): Promise<bigint> {
+    checkOptions(options);
     const { timeoutMs = this.owner.callMs } = options;
     const deadlineMs = deadlineAfter(timeoutMs);
     const earlier = this.problem;

@@ -5,7 +5,8 @@
  */
 
 import type { DescMessage } from "@bufbuild/protobuf";
-import { concatBytes, emptyBytes, prefixEnd } from "../../base/bytes.js";
+import { emptyBytes } from "../../base/bytes.js";
+import { KeyPrefix } from "../../base/key-prefix.js";
 import { limits } from "../../base/limits.js";
 import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
 import type { MethodPath } from "../../gen/descriptors.js";
@@ -15,17 +16,15 @@ import { type KeyFieldKind, keyFieldsOf } from "../../net/api/json/key-fields.js
 import { messagesOf } from "../../net/api/json/messages.js";
 import type { Translation } from "./forward.js";
 
-const firstKey = Uint8Array.of(0);
-
 /** Returns what a field has on the other side of the proxy. Undefined: it is left out. */
 type Change = (kind: KeyFieldKind, value: Uint8Array) => Uint8Array | undefined;
 
 export class Namespace {
-  private readonly end: Uint8Array;
+  private readonly prefix: KeyPrefix;
 
   /** `prefix` is a text in UTF-8, and not empty. */
-  constructor(private readonly prefix: Uint8Array) {
-    this.end = prefixEnd(prefix);
+  constructor(prefix: Uint8Array) {
+    this.prefix = new KeyPrefix(prefix);
   }
 
   /** Errors: RpcStatus for bytes that are no such message. */
@@ -41,28 +40,21 @@ export class Namespace {
     switch (kind) {
       case "key":
       case "other key":
-        // An empty key stays empty, so that the member refuses it.
-        return value.length === 0 ? value : this.prefixed(value);
+        return this.prefix.key(value);
       case "first key":
-        return this.prefixed(value.length === 0 ? firstKey : value);
+        return this.prefix.firstKey(value);
       case "end":
-        if (value.length === 0) return value;
-        return value.length === 1 && value[0] === 0 ? this.end : this.prefixed(value);
+        return this.prefix.rangeEnd(value);
       case "prefix":
       case "other prefix":
-        return this.prefixed(value);
+        return this.prefix.before(value);
       default:
         return value;
     }
   };
 
   /** The keys of a lease can lie outside of the namespace. */
-  private readonly outside: Change = (_place, value) =>
-    this.prefix.every((byte, at) => value[at] === byte) ? value.subarray(this.prefix.length) : undefined;
-
-  private prefixed(key: Uint8Array): Uint8Array {
-    return concatBytes([this.prefix, key]);
-  }
+  private readonly outside: Change = (_place, value) => this.prefix.strip(value);
 }
 
 /** As in the member. Beyond it, keys would be left as they are. */

@@ -123,7 +123,9 @@ export class SimulatedConnection implements Connection {
 
   async logIn(): Promise<void> {}
 
-  onMove(): void {}
+  onMove(): () => void {
+    return () => {};
+  }
 
   async close(): Promise<void> {}
 

@@ -90,23 +90,19 @@ To delete the key after a minute, unless its lease is renewed:
 $ put <key> <value> --ttl 60`,
   flags: [...putFlags, ttlFlag],
   async run(context) {
-    const ttlSeconds = readTtl(context.flags);
+    const ttl = readTtl(context.flags);
     const { key, value, options } = readPutArguments(context.flags, context.positional);
     const bytes = value ?? (await readPutValue(context.host));
     const session = await context.session();
-    const clock = session.startClock();
-    const client = session.client();
-    const granted = ttlSeconds === undefined ? undefined : await client.leases.grant(ttlSeconds, clock());
-    const lease = granted?.ID ?? options.lease;
-    try {
-      const response = await client.kv.put(key, bytes, { ...options, lease, ...clock() });
-      if (granted !== undefined) session.printer.print({ kind: "leaseGrant", response: granted });
-      session.printer.print({ kind: "put", response });
-    } catch (error) {
-      // The lease is useless without its key. If revoking it fails too, it expires after its TTL.
-      if (granted !== undefined) await client.leases.revoke(granted.ID, clock()).catch(() => {});
-      throw error;
+    const response = await session
+      .client()
+      .kv.put(key, bytes, { ...options, ttl, ...session.startClock()() });
+    const { header, lease, ttlSeconds } = response;
+    if (lease !== undefined) {
+      const granted = { header, ID: lease, TTL: BigInt(ttlSeconds!), error: "" };
+      session.printer.print({ kind: "leaseGrant", response: granted });
     }
+    session.printer.print({ kind: "put", response });
   },
 };
 

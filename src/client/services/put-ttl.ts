@@ -1,0 +1,58 @@
+/** A put with a TTL: it grants a lease, and writes the key with it. */
+import type { PutResponse } from "../../gen/etcdserver.js";
+import type { IntegerLike } from "../bytes.js";
+import { awaitWithin, deadlineAfter } from "../connection/call.js";
+import { GrpcCode, QuorateClientError, unsent } from "../errors.js";
+import type { CallOptions } from "../options.js";
+import type { Leases } from "./lease.js";
+import type { PutOptions, TtlOptions } from "./operation.js";
+
+export interface PutResult extends PutResponse {
+  /** Only after a put with `ttl`: the id of the new lease. */
+  lease?: bigint;
+  /** Only after a put with `ttl`: the TTL of that lease. The server may have chosen a longer one. */
+  ttlSeconds?: number;
+}
+
+/** Errors: `QuorateClientError` InvalidArgument. */
+function checkedTtl({ ttl, ttlSeconds, lease, ignoreLease }: PutOptions & TtlOptions): IntegerLike {
+  const refusal = (text: string) => unsent(GrpcCode.InvalidArgument, text);
+  const seconds = (ttl ?? ttlSeconds)!;
+  if (!(typeof seconds === "bigint" || Number.isSafeInteger(seconds)) || seconds <= 0) {
+    const given = typeof seconds === "string" ? `the string "${seconds}"` : String(seconds);
+    throw refusal(`ttl is a whole number of seconds above 0, and not ${given}`);
+  }
+  if (Number(ttlSeconds ?? seconds) !== Number(seconds))
+    throw refusal("ttl and ttlSeconds are the same option, but have different values");
+  if (BigInt(lease ?? 0) !== 0n || ignoreLease === true)
+    throw refusal("ttl makes a lease: it cannot be set with lease or ignoreLease");
+  return seconds;
+}
+
+/** `timeoutMs` is for all steps together. Errors: those of a grant and of `put`; InvalidArgument for a bad TTL. */
+export async function putWithTtl(
+  options: PutOptions & TtlOptions & CallOptions,
+  timeoutMs: number,
+  leases: Pick<Leases, "grant" | "revoke">,
+  put: (lease: bigint, options: CallOptions) => Promise<PutResponse>,
+): Promise<PutResult> {
+  const seconds = checkedTtl(options);
+  const { signal } = options;
+  const deadlineMs = deadlineAfter(timeoutMs);
+  const { id, ttlSeconds } = await leases.grant(seconds, { timeoutMs, signal }).catch(notWritten);
+  try {
+    const response = await put(id, { ...options, timeoutMs: deadlineMs - performance.now() });
+    return Object.assign(response, { lease: id, ttlSeconds });
+  } catch (error) {
+    // If the put may have been applied, a revocation could delete the key. A lease that is not revoked expires.
+    if (error instanceof QuorateClientError && !error.mayHaveBeenApplied)
+      await awaitWithin(leases.revoke(id), deadlineMs, signal).catch(() => {});
+    throw error;
+  }
+}
+
+/** Whatever became of the grant, the put was not sent. */
+function notWritten(error: unknown): never {
+  if (!(error instanceof QuorateClientError && error.mayHaveBeenApplied)) throw error;
+  throw new QuorateClientError(error.code, error.message, false, error.endpoint, error.cause);
+}

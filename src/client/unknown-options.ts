@@ -1,0 +1,159 @@
+/**
+ * Warns of options that the client does not know, which a program without types can give. Programs share one object between calls, so a
+ * name is known if any call has it. The compiler refuses a table below that lacks a name of the types, or has another one.
+ */
+import { clientLimits } from "./limits.js";
+import type { AuthOptions, ConnectOptions, TimeoutOptions, TlsOptions } from "./options.js";
+
+export const unknownOptionCode = "QUORATE_UNKNOWN_OPTION";
+
+/** Of all members of a union. */
+export type NamesOf<Options> = Options extends unknown ? keyof Options : never;
+
+function namesOf<Options>(table: Record<NamesOf<Options>, true>): ReadonlySet<string> {
+  return new Set(Object.keys(table));
+}
+
+/** The calls import this file, so their types are compared with this table in test/client/unknown-options.test.ts. */
+const callOptions = {
+  timeoutMs: true,
+  signal: true,
+  endpoint: true,
+  onConnectionChange: true,
+  key: true,
+  rangeEnd: true,
+  prefix: true,
+  fromKey: true,
+  permType: true,
+  limit: true,
+  revision: true,
+  sortBy: true,
+  order: true,
+  serializable: true,
+  keysOnly: true,
+  countOnly: true,
+  minModRevision: true,
+  maxModRevision: true,
+  minCreateRevision: true,
+  maxCreateRevision: true,
+  lease: true,
+  prevKv: true,
+  ignoreValue: true,
+  ignoreLease: true,
+  ttl: true,
+  ttlSeconds: true,
+  physical: true,
+  sameRevision: true,
+  firstPageKeys: true,
+  pageBytes: true,
+  pageKeysMax: true,
+  from: true,
+  delimiter: true,
+  contains: true,
+  deleted: true,
+  sinceRevision: true,
+  exact: true,
+  startRevision: true,
+  without: true,
+  progressNotify: true,
+  bytesMax: true,
+  onDecodeError: true,
+  decode: true,
+  decodeBytes: true,
+  id: true,
+  ID: true,
+  keys: true,
+  onRenewed: true,
+  user: true,
+  password: true,
+  noPassword: true,
+  bytes: true,
+  requestsPerSecond: true,
+  learner: true,
+  autoPromote: true,
+  name: true,
+  receivedBytes: true,
+  isFinal: true,
+  force: true,
+  standby: true,
+  afterLastWrite: true,
+  isPractice: true,
+  formats: true,
+  onUnreadable: true,
+  domain: true,
+  dnsPrefix: true,
+  registratorPrefix: true,
+  priority: true,
+  weight: true,
+  metadata: true,
+  check: true,
+  checkIntervalMs: true,
+  checkTimeoutMs: true,
+  onChange: true,
+};
+export type CallOptionName = keyof typeof callOptions;
+
+const callNames: ReadonlySet<string> = new Set(Object.keys(callOptions));
+const connectNames = namesOf<ConnectOptions>({
+  endpoints: true,
+  balance: true,
+  timeouts: true,
+  tls: true,
+  auth: true,
+  sendBytesMax: true,
+  receiveBytesMax: true,
+});
+const timeoutNames = namesOf<TimeoutOptions>({
+  dialMs: true,
+  callMs: true,
+  authMs: true,
+  keepaliveMs: true,
+  keepaliveTimeoutMs: true,
+});
+const tlsNames = namesOf<TlsOptions>({
+  caPem: true,
+  certPem: true,
+  keyPem: true,
+  skipVerify: true,
+  serverName: true,
+});
+const authNames = namesOf<AuthOptions>({ user: true, password: true, token: true });
+
+const reported = new Set<string>();
+
+/** It never shows the value, which may be a secret. */
+function warn(name: string, text: string): void {
+  if (reported.has(name) || reported.size >= clientLimits.clientUnknownOptionsMax) return;
+  reported.add(name);
+  process.emitWarning(text, { code: unknownOptionCode });
+}
+
+function check(options: unknown, known: ReadonlySet<string>, owner: string, path = ""): void {
+  if (typeof options !== "object") return;
+  for (const name in options) {
+    // Inherited names are methods, like `abort` of an `AbortController` that is given for its `signal`.
+    if (known.has(name) || !Object.hasOwn(options, name)) continue;
+    if ((options as Record<string, unknown>)[name] !== undefined)
+      warn(name, `${owner} has no option "${path}${name}", and ignores it`);
+  }
+}
+
+/** The connection calls this for each request. So only a call that does not pass its options on needs to. */
+export function checkOptions(options: object): void {
+  check(options, callNames, "quorate's client");
+}
+
+/** For calls that have only `ttlSeconds`. The `ttl` of a put would pass as known, and leave the default in effect. */
+export function checkLeaseOptions(options: { readonly ttlSeconds?: unknown; readonly ttl?: unknown }): void {
+  checkOptions(options);
+  if (options.ttl !== undefined && options.ttlSeconds === undefined)
+    warn("ttl", 'quorate\'s sessions and services have no option "ttl", and ignore it: use "ttlSeconds"');
+}
+
+export function checkConnectOptions(options: ConnectOptions): void {
+  const owner = "quorate's connect()";
+  check(options, connectNames, owner);
+  check(options.timeouts, timeoutNames, owner, "timeouts.");
+  check(options.tls, tlsNames, owner, "tls.");
+  check(options.auth, authNames, owner, "auth.");
+}
