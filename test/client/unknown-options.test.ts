@@ -36,7 +36,7 @@ type OptionsOfCall<Call> = Call extends (...parameters: infer All) => unknown
 type OptionsOfCalls<Service> = Service extends unknown ? OptionsOfCall<Service[keyof Service]> : never;
 
 type AnyOptions =
-  | OptionsOfCalls<QuorateClient | QuorateClient[keyof QuorateClient]>
+  | OptionsOfCalls<QuorateClient | Exclude<QuorateClient[keyof QuorateClient], ArrayLike<unknown>>>
   | LiveDecoder<unknown>
   | PromoteOptions
   | UsageMaxima
