@@ -54,6 +54,15 @@ test("client.md: reads, writes, transactions", async () => {
   expect([succeeded, kvs]).toMatchObject([true, [{ version: 1n }]]);
 });
 
+test("client.md: a namespace, and a put with a TTL", async () => {
+  const client = server.client();
+  const { all } = await run("develop/client.md", "client.namespace(", { client });
+  expect(all).toMatchObject({ kvs: [{ key: Buffer.from("open") }] });
+  const { lease } = await run("develop/client.md", "ttl: 60", { client });
+  await client.leases.revoke(lease as bigint);
+  expect((await client.kv.get("cache/a")).count).toBe(0n);
+});
+
 test("client.md: a live copy", async () => {
   const client = server.client();
   await client.kv.put("app/config/limits", "5");
