@@ -28,6 +28,7 @@ async function openShell(functions: string) {
     PATH: `${repositoryRoot}/bin:${process.env.PATH}`,
     ETCDCTL_COMMAND_TIMEOUT: `${patienceMs}ms`,
     AWS_SESSION_TOKEN: "",
+    AWS_ENDPOINT_URL_S3: "",
   };
   const type = async (script: string): Promise<string> => {
     const { code, stdout, stderr } = await runToEnd("bash", ["-ec", `${functions}\n${script}`], {

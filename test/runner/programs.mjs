@@ -20,7 +20,10 @@ const programs = [
   { name: "nft", packages: "nftables" },
   { name: "age", packages: "age" },
   ...(process.env.QUORATE_LONG_TESTS === "1"
-    ? [{ name: "postgres", packages: "postgresql", test: "ls /usr/lib/postgresql/*/bin/postgres" }]
+    ? [
+        { name: "postgres", packages: "postgresql", test: "ls /usr/lib/postgresql/*/bin/postgres" },
+        { name: "javac", packages: "default-jdk-headless" },
+      ]
     : []),
 ];
 

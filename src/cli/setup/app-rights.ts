@@ -6,13 +6,16 @@ import type { Auth } from "../../client/index.js";
 import { isDnsName } from "../../client/recipes/service-address.js";
 import { type KeySelector, serviceFormats } from "../../client/recipes/service-formats.js";
 import { defaultFormats } from "../../client/recipes/services.js";
-import { Permission_Type } from "../../gen/auth.js";
+import { type Permission, Permission_Type } from "../../gen/auth.js";
 import { CliFailure, ExitCode } from "../failure.js";
 
-/** The service whose gRPC entries have this prefix: "shop" for "shop/" and "shop". Undefined if DNS could not have that name. */
+/**
+ * The service whose gRPC entries have this prefix: "shop" for "shop/" and "shop". Undefined if DNS could not have that name, or if another
+ * prefix would share its records, as "shop/" would those of "Shop" and "pay.shop".
+ */
 export function serviceOf(prefix: string): string | undefined {
   const name = prefix.replace(/\/$/, "");
-  return isDnsName(name) ? name : undefined;
+  return isDnsName(name) && !/[A-Z.]/.test(name) ? name : undefined;
 }
 
 /** A service is registered in several formats at once, so the prefix of one brings the keys of the others. */
@@ -41,22 +44,25 @@ export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Pro
   const user = await unless("user-not-found", auth.userGet(name));
   const granted = role?.perm ?? [];
   const wanted = keys.map((selector) => toKeyRange(selector.key, selector));
-  const missing = wanted.filter(
-    (range) => !granted.some((one) => isSame(one, range) && one.permType === Permission_Type.READWRITE),
-  );
-  const otherKeys = granted.filter((one) => !wanted.some((range) => isSame(one, range)));
+  const missing = wanted.filter((range) => !granted.some((one) => permits(one, range)));
+  const others = granted.filter((one) => !wanted.some((range) => permits(one, range)));
   const otherRoles = user?.roles.filter((one) => one !== name) ?? [];
   const refusal = (text: string) => new CliFailure(ExitCode.Error, text);
-  if (otherKeys.length > 0 && (missing.length > 0 || !isKnown)) {
-    const shown = otherKeys.map(({ key }) => JSON.stringify(bytesAsText(key))).join(", ");
+  if (others.length > 0 && (missing.length > 0 || !isKnown)) {
+    const shown = others.map(({ key }) => JSON.stringify(bytesAsText(key))).join(", ");
     throw refusal(
-      `the role ${name} has permissions for other keys: ${shown}. Choose another name, list all its prefixes with --prefix, ` +
+      `the role ${name} has other permissions, for ${shown}. Choose another name, list all its prefixes with --prefix, ` +
         `or change the role with "quorate role grant-permission" and "revoke-permission"`,
     );
   }
   if (otherRoles.length > 0 && !isKnown)
     throw refusal(
       `the user ${name} has other roles: ${otherRoles.join(", ")}. Choose another name, or revoke them`,
+    );
+  const holders = role !== undefined && missing.length > 0 ? await otherHolders(auth, name) : [];
+  if (holders.length > 0)
+    throw refusal(
+      `the role ${name} would give its new rights to ${holders.join(", ")} too. Choose another name`,
     );
   const hasRole = user?.roles.includes(name) === true;
   if (role === undefined) await unless("role-exists", auth.roleAdd(name));
@@ -66,8 +72,17 @@ export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Pro
   return missing.length > 0 || !hasRole;
 }
 
-function isSame(one: KeyRange, other: KeyRange): boolean {
-  return Buffer.compare(one.key, other.key) === 0 && Buffer.compare(one.rangeEnd, other.rangeEnd) === 0;
+async function otherHolders(auth: Auth, role: string): Promise<readonly string[]> {
+  const holders: string[] = [];
+  for (const user of (await auth.userList()).users)
+    if (user !== role && (await auth.userGet(user)).roles.includes(role)) holders.push(user);
+  return holders;
+}
+
+/** True if this is the permission to read and write exactly that range. */
+function permits({ permType, key, rangeEnd }: Permission, range: KeyRange): boolean {
+  const isSame = Buffer.compare(key, range.key) === 0 && Buffer.compare(rangeEnd, range.rangeEnd) === 0;
+  return isSame && permType === Permission_Type.READWRITE;
 }
 
 function unless<Answer>(problem: AuthProblem, call: Promise<Answer>): Promise<Answer | undefined> {

@@ -17,15 +17,15 @@ export function memberUser(): Owner {
 export function addComposeProject(draft: Draft, plan: Plan): void {
   draft.add(".env", `IMAGE=quorate/etcd:${quorateVersion}\n`);
   draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
+  draft.add("bucket.env", '# Repeat "quorate setup cluster" with --bucket to fill this file.\n');
   const project = basename(resolve(draft.directory))
     .toLowerCase()
     .replace(/[^\w-]/g, "-");
   const user = ({ uid, gid }: Owner): string => `"${uid}:${gid}"`;
-  const bucket = plan.bucket === undefined ? [] : ["bucket.env"];
   // Names are quoted, because YAML reads some, such as "no", as other values.
   const member = (host: Host): string => `  "${host.name}":
     <<: *member
-    env_file: [${[`${folderOf(host)}/settings.env`, ...bucket, "members.env"].join(", ")}]
+    env_file: [${folderOf(host)}/settings.env, bucket.env, members.env]
     volumes: ["${host.name}:/var/lib/etcd", "./${folderOf(host)}:${installedFolder}:ro"]
 `;
   draft.add(
@@ -57,7 +57,7 @@ ${plan.hosts.map(member).join("")}  # Runs one command as the cluster's user roo
     entrypoint: [quorate]
     working_dir: /admin
     volumes: ["./admin:/admin"]
-    env_file: [${bucket.join()}]
+    env_file: [bucket.env]
     environment:
       ETCDCTL_ENDPOINTS: ${endpointsOf(plan).join()}
       ETCDCTL_CACERT: ca.crt

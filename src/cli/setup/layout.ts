@@ -21,15 +21,20 @@ export const rootPair = "admin/root";
 const newPassword = (): string => `${randomBytes(16).toString("hex")}\n`;
 
 /** Only for a new cluster. If one of these is lost later, a new one would not replace it. */
-export function addSecrets(draft: Draft, bucketSettings: string | undefined): void {
+export function addSecrets(draft: Draft): void {
   const clusterTag = randomBytes(4).toString("hex");
   for (const ca of cas) addCa(draft, ca, clusterTag);
   draft.add("root-password", newPassword());
-  if (bucketSettings === undefined) return;
+}
+
+/** For a cluster that has had no bucket. */
+export function addBucket(draft: Draft, bucketSettings: string): void {
+  draft.set("bucket.env", bucketSettings);
+  // An interrupted run may have left one half of a pair.
+  if (draft.has("backup-key.txt") || draft.has("backup-recipients.txt")) return;
   const { identity, recipients } = newBackupKey();
-  draft.add("backup-key.txt", identity);
-  draft.add("backup-recipients.txt", recipients);
-  draft.add("bucket.env", bucketSettings);
+  draft.set("backup-key.txt", identity);
+  draft.set("backup-recipients.txt", recipients);
 }
 
 export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {

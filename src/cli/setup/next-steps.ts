@@ -50,7 +50,7 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
       setupCommand(draft, plan, "renew"),
     ]) +
     section("Keep a copy of the directory in a safe place, and give nobody else these files:", [
-      "ca.key, peer-ca.key, root-password, admin/: each gives access to all data",
+      "ca.key, peer-ca.key, root-password, admin/, hosts/: each gives access to all data",
       ...(plan.bucket === undefined ? [] : ["backup-key.txt: without it, nobody can read the backups"]),
     ])
   );
@@ -74,7 +74,7 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     section(`The user ${name} may read and write the keys, locks and elections that begin with:`, rights) +
     (prefixes.some(serviceOf)
       ? ""
-      : "To let it register a service, repeat the command with --prefix=SERVICE/ added.\n") +
+      : "To let it register a service, repeat the command with --prefix=SERVICE/ added, in lower case and without dots.\n") +
     section(`Give the application the folder ${folder}. It connects without a password, by gRPC or JSON:`, [
       `endpoints    ${endpointsOf(plan).join()}`,
       "CA           ca.crt",

@@ -40,8 +40,9 @@ ETCD_PEER_CLIENT_CERT_AUTH=true
 ETCD_ROOT_PASSWORD_FILE=${installedFolder}/root-password
 ETCD_AUTO_COMPACTION_RETENTION=1h
 ETCD_ENABLE_DASHBOARD=true
-${plan.bucket === undefined ? "" : backups}`,
+`,
   );
+  if (plan.bucket !== undefined) appendUnless(draft, path, "ETCD_BACKUP_DIR", backups);
   keepCurrent(draft, path, members);
 }
 
@@ -62,9 +63,18 @@ ${endpoints}
 export ETCDCTL_CACERT="\${quorate_file%/*}/ca.crt"
 export ETCDCTL_CERT="\${quorate_file%/*}/${pair}.crt"
 export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
-${hasBucket ? `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n` : ""}`,
+`,
   );
+  if (hasBucket)
+    appendUnless(draft, path, "bucket.env", `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n`);
   keepCurrent(draft, path, endpoints);
+}
+
+/** A bucket can come later than the file. A line that the operator has changed or turned into a comment stays. */
+function appendUnless(draft: Draft, path: string, mark: string, lines: string): void {
+  const { bytes } = draft.read(path);
+  const lineEnd = bytes.toString().endsWith("\n") ? "" : "\n";
+  if (!bytes.includes(mark)) draft.set(path, Buffer.concat([bytes, Buffer.from(lineEnd + lines)]));
 }
 
 /** Replaces the line that sets the same variable, which lists the members. What the operator has changed in other lines stays. */

@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
+import { keysOf } from "../../../src/cli/setup/app-rights.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
@@ -103,6 +104,32 @@ test("a host gets its own keys and no other, only certificates are public, and a
   expect(changedSince(files)).toEqual([]);
   await refuses(["cluster", ...hosts], "other arguments: m1=10.0.0.1 b=fd00::2 m3=db3.example.com --bucket");
   await refuses(["cluster", "10.0.0.1", "10.0.0.2", "10.0.0.3", bucket], "other arguments");
+});
+
+test.each([[hosts], [["--compose"]]])(
+  "a bucket that is added to %j gives the same files as one from the start",
+  async (args) => {
+    const settings = () => {
+      const files = Object.entries(contentsOf(directory));
+      return Object.fromEntries(
+        files.map(([path, text]) => [path, /\.(?:env|yaml|json)$/.test(path) && text]),
+      );
+    };
+    await succeeds("cluster", ...args, bucket);
+    const wanted = settings();
+    rmSync(directory, { recursive: true });
+    await succeeds("cluster", ...args);
+    await succeeds("cluster", ...args, bucket);
+    expect(settings()).toEqual(wanted);
+  },
+);
+
+test("no prefix brings the DNS records of another", () => {
+  expect(["shop/", "Shop/", "pay.shop/"].map((prefix) => keysOf([prefix]).length > 1)).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 test.each([

@@ -59,7 +59,7 @@ test("a second run for an application changes nothing, and one with another pref
   expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("--prefix=SERVICE/");
   const before = await state();
   expect(await cluster.setup("app", "db", "--prefix=/service/")).toContain("Nothing has changed");
-  await expect(cluster.addApp("db", "/other/")).rejects.toThrow('permissions for other keys: "/service/"');
+  await expect(cluster.addApp("db", "/other/")).rejects.toThrow('other permissions, for "/service/"');
   expect(await state()).toEqual(before);
   const client = clientOf(await cluster.addApp("db", "/service/", "web"), cluster.endpoints);
   await client.kv.put("/service/a", "1");
@@ -72,6 +72,13 @@ test("no certificate is issued for an existing user with other roles, and an int
   await auth.userGrantRole("alice", "root");
   await expect(cluster.addApp("alice")).rejects.toThrow("the user alice has other roles: root");
   expect(Object.keys(contentsOf(cluster.directory)).join()).not.toContain("alice");
+
+  await auth.roleAdd("shared");
+  await auth.userGrantRole("alice", "shared");
+  await expect(cluster.addApp("shared")).rejects.toThrow("its new rights to alice too");
+  await auth.roleAdd("reader");
+  await auth.roleGrantPermission("reader", "read", "reader/", { prefix: true });
+  await expect(cluster.addApp("reader")).rejects.toThrow('other permissions, for "reader/"');
 
   await auth.roleAdd("half");
   await auth.roleGrantPermission("half", "readwrite", "half/", { prefix: true });

@@ -21,6 +21,7 @@ const patience = "ETCDCTL_COMMAND_TIMEOUT=60s\nETCDCTL_DIAL_TIMEOUT=60s\nETCD_EL
 const scp = `#!/bin/bash
 target=\${!#}
 address=\${target%:*}
+address=\${address//[][]/}
 path=\${target#*:}
 [[ $path == /* ]] || path=~/$path
 exec cp "\${@:1:$#-1}" "/hosts/\${address#root@}/files$path"

@@ -9,7 +9,7 @@ import { cas, renewCa } from "../../setup/certificates.js";
 import { addHost, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addFolders, addSecrets } from "../../setup/layout.js";
+import { addApp, addBucket, addFolders, addSecrets } from "../../setup/layout.js";
 import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
   checkName,
@@ -27,7 +27,7 @@ const clusterCommand: Subcommand = {
   use: "cluster [options] <[name=]address[:port]>...",
   summary: "Writes the CAs, the secrets, a folder for each host, and the admin's environment",
   description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction and the dashboard, and prints
-what to copy where. It contacts no host. A second run adds only what is missing.
+what to copy where. It contacts no host. A second run adds only what is missing, such as a bucket.
 
 An address is an IP address or a DNS name. The members are called m1, m2 and so on, unless you name them. Clients use the port,
 by default 2379. The next two ports are for peers and for metrics.`,
@@ -49,8 +49,9 @@ by default 2379. The next two ports are for peers and for metrics.`,
       const { host } = context;
       const plan = wantedPlan(context);
       const isNew = draft.list(".").length === 0;
-      if (isNew) addSecrets(draft, plan.bucket === undefined ? undefined : bucketSettings(host.environment));
-      else checkSame(draft, plan);
+      if (isNew) addSecrets(draft);
+      const hadBucket = !isNew && samePlan(draft, plan).bucket !== undefined;
+      if (plan.bucket !== undefined && !hadBucket) addBucket(draft, bucketSettings(host.environment));
       addFolders(draft, plan, "none");
       const changed = await save(draft, context);
       const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");
@@ -71,14 +72,15 @@ function wantedPlan({ flags, positional }: CommandContext): Plan {
   return plan;
 }
 
-function checkSame(draft: Draft, wanted: Plan): void {
+/** The plan of the directory, if it is the wanted one or only lacks its bucket. */
+function samePlan(draft: Draft, wanted: Plan): Plan {
   if (!draft.has(planFile))
     throw new CliFailure(
       ExitCode.Error,
       `${draft.directory} is not empty, and has no ${planFile}; choose another --dir`,
     );
   const plan = readPlan(draft);
-  if (planText(plan) === planText(wanted)) return;
+  if (planText({ ...plan, bucket: plan.bucket ?? wanted.bucket }) === planText(wanted)) return plan;
   const hosts = plan.isCompose
     ? ["--compose", ...plan.hosts.map(({ name }) => name)]
     : plan.hosts.map(hostText);
@@ -91,7 +93,8 @@ function checkSame(draft: Draft, wanted: Plan): void {
 
 function* warningsOf({ host }: CommandContext, draft: Draft, { hosts, bucket }: Plan): Iterable<string> {
   if (hosts.length < 3) yield "with fewer than three members, the cluster stops when one fails";
-  if (bucket === undefined) yield "without --bucket, the cluster saves no backups";
+  if (bucket === undefined)
+    yield "without --bucket, the cluster saves no backups; to add one, repeat this command with it";
   if (bucket === undefined || !draft.has("bucket.env")) return;
   const { name, bytes } = draft.read("bucket.env");
   const { AWS_SECRET_ACCESS_KEY = "" } = host.environment;
