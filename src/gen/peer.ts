@@ -77,13 +77,15 @@ export interface SessionsRequest {
 
 export interface SessionsResponse {
   sessions: Session[];
+  /** Of the users that the sessions belong to. */
+  authRevision: bigint;
 }
 
 export interface Session {
   token: string;
   user: string;
-  /** CRC-32C of the user's password hash. */
-  passwordChecksum: number;
+  /** Since its last use; 0 while a stream holds it. */
+  idleMs: number;
 }
 
 export interface Reply {
@@ -887,13 +889,19 @@ export const SessionsRequest: MessageFns<SessionsRequest> = {
 };
 
 function createBaseSessionsResponse(): SessionsResponse {
-  return { sessions: [] };
+  return { sessions: [], authRevision: 0n };
 }
 
 export const SessionsResponse: MessageFns<SessionsResponse> = {
   encode(message: SessionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.sessions) {
       Session.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.authRevision !== 0n) {
+      if (BigInt.asUintN(64, message.authRevision) !== message.authRevision) {
+        throw new globalThis.Error("value provided for field message.authRevision of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.authRevision);
     }
     return writer;
   },
@@ -919,6 +927,14 @@ export const SessionsResponse: MessageFns<SessionsResponse> = {
             message.sessions.push(Session.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.authRevision = reader.uint64() as bigint;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -933,7 +949,7 @@ export const SessionsResponse: MessageFns<SessionsResponse> = {
 };
 
 function createBaseSession(): Session {
-  return { token: "", user: "", passwordChecksum: 0 };
+  return { token: "", user: "", idleMs: 0 };
 }
 
 export const Session: MessageFns<Session> = {
@@ -944,8 +960,8 @@ export const Session: MessageFns<Session> = {
     if (message.user !== "") {
       writer.uint32(18).string(message.user);
     }
-    if (message.passwordChecksum !== 0) {
-      writer.uint32(29).fixed32(message.passwordChecksum);
+    if (message.idleMs !== 0) {
+      writer.uint32(25).double(message.idleMs);
     }
     return writer;
   },
@@ -980,11 +996,11 @@ export const Session: MessageFns<Session> = {
             continue;
           }
           case 3: {
-            if (tag !== 29) {
+            if (tag !== 25) {
               break;
             }
 
-            message.passwordChecksum = reader.fixed32();
+            message.idleMs = reader.double();
             continue;
           }
         }

@@ -5,13 +5,12 @@
  * - Three times within --auth-token-ttl, a member asks the others for the sessions that their streams hold, and renews them.
  * - After a start or a snapshot, a member knows no earlier login, so it asks for all sessions.
  *
- * The other member may not have applied a new password yet. So a session comes with a checksum of its user's password hash, which has a
- * random salt, and counts only if this member has the same.
+ * The other member may not have applied what has ended a token, such as a new password. So its answer counts only if both members have the
+ * same revision of the users.
  */
 import type { MemberId } from "../base/brand.js";
-import { crc32c } from "../base/crc32c.js";
 import { limits } from "../base/limits.js";
-import type { PeerAsker, SharedSession } from "../core/ports/peer-rpcs.js";
+import type { ListedSessions, PeerAsker, SharedSession } from "../core/ports/peer-rpcs.js";
 import type { Access, Cluster, Gate } from "./contract.js";
 import type { Driver } from "./driver.js";
 import type { Settings } from "./settings.js";
@@ -66,23 +65,21 @@ export class SharedSessions {
 
   /** Resolves with the first answer that has sessions, so that a frozen member holds up no client. Later answers count too. */
   private async ask(which: "held" | "all"): Promise<void> {
-    const { memberId, cluster, parts } = this.deps;
+    const { memberId, access, cluster, parts } = this.deps;
     const others = cluster.members().filter(({ id }) => id !== memberId);
     const answers = others.map(async ({ id }) => {
-      const sessions = await parts.peers.ask(id, "sessions", which, this.options.requestTimeoutMs);
-      for (const session of sessions) this.adopt(session);
-      if (sessions.length === 0) throw new Error("the member has no sessions");
+      const { sessions, authRevision } = await parts.peers.ask(
+        id,
+        "sessions",
+        which,
+        this.options.requestTimeoutMs,
+      );
+      if (sessions.length === 0 || !access.auth.enabled || authRevision !== access.auth.revision)
+        throw new Error("the member has no sessions of these users");
+      for (const session of sessions) access.sessions.adopt(session);
     });
     // The others are down, run etcd or an older release, or have nothing to tell.
     await Promise.any(answers).catch(() => {});
-  }
-
-  private adopt({ token, user: name, passwordChecksum }: SharedSession): void {
-    const { auth, sessions } = this.deps.access;
-    if (!auth.enabled || sessions.use(token) !== undefined) return;
-    const user = auth.user(name);
-    if (user !== undefined && crc32c(user.passwordHash) === passwordChecksum)
-      sessions.begin(token, user.name);
   }
 }
 
@@ -90,14 +87,13 @@ export class SharedSessions {
 export function sessionsToShare(
   which: "held" | "all",
   { auth, sessions }: Pick<Access, "auth" | "sessions">,
-): readonly SharedSession[] {
+): ListedSessions {
   const shared: SharedSession[] = [];
   let bytes = 0;
-  for (const [token, name] of sessions.list(which)) {
-    bytes += token.length + name.length;
+  for (const session of sessions.list(which)) {
+    bytes += session.token.length + session.user.length;
     if (bytes > limits.sharedSessionsBytesMax) break;
-    const user = auth.user(name);
-    if (user !== undefined) shared.push({ token, user: name, passwordChecksum: crc32c(user.passwordHash) });
+    shared.push(session);
   }
-  return shared;
+  return { sessions: shared, authRevision: auth.revision };
 }

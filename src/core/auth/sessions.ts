@@ -4,6 +4,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
+import type { SharedSession } from "../ports/peer-rpcs.js";
 
 export interface Sessions {
   begin(token: string, user: string): void;
@@ -18,7 +19,7 @@ interface Session {
 }
 
 export class SessionTable implements Sessions {
-  /** In the order of their last use. */
+  /** In the order of their last use, or of their adoption. */
   private readonly sessions = new Map<string, Session>();
   /** The number of open streams by token. A token may become known after its stream has opened. */
   private readonly holds = new Map<string, number>();
@@ -40,6 +41,14 @@ export class SessionTable implements Sessions {
     this.sessions.delete(unused!);
   }
 
+  /** Takes a session from another member, with its age. Only one that a stream holds there renews a known one. */
+  adopt({ token, user, idleMs }: SharedSession): void {
+    if (idleMs > 0 && this.sessions.has(token)) return;
+    this.sessions.delete(token);
+    this.begin(token, user);
+    this.sessions.get(token)!.usedMs -= idleMs;
+  }
+
   endOf(user: string): void {
     for (const [token, session] of this.sessions) if (session.user === user) this.sessions.delete(token);
   }
@@ -54,8 +63,10 @@ export class SessionTable implements Sessions {
     const session = this.sessions.get(token);
     if (session === undefined) return undefined;
     if (session.usedMs !== this.nowMs) {
-      session.usedMs = this.nowMs;
       this.sessions.delete(token);
+      // `tick` ends an adopted session only after those before it.
+      if (this.nowMs - session.usedMs >= this.options.ttlMs && !this.isHeld(token)) return undefined;
+      session.usedMs = this.nowMs;
       this.sessions.set(token, session);
     }
     return session.user;
@@ -77,14 +88,14 @@ export class SessionTable implements Sessions {
   }
 
   /** Those that are held come first, and then the others, from the last use backwards. */
-  *list(which: "held" | "all"): Generator<readonly [token: string, user: string]> {
+  *list(which: "held" | "all"): Generator<SharedSession> {
     for (const token of this.holds.keys()) {
       const session = this.sessions.get(token);
-      if (session !== undefined) yield [token, session.user];
+      if (session !== undefined) yield { token, user: session.user, idleMs: 0 };
     }
     if (which === "held") return;
-    for (const token of [...this.sessions.keys()].reverse())
-      if (!this.isHeld(token)) yield [token, this.sessions.get(token)!.user];
+    for (const [token, { user, usedMs }] of [...this.sessions].reverse())
+      if (!this.isHeld(token)) yield { token, user, idleMs: this.nowMs - usedMs };
   }
 
   /** To be called at every heartbeat: ends the sessions that were not used for the time to live. */

@@ -44,14 +44,19 @@ export interface PeerRpcs {
   /** Would the member ask to join if it lost its data, and with which --initial-cluster-token? */
   readonly joinFlags: Rpc<undefined, { readonly isAuto: boolean; readonly token: string }>;
   /** The member's simple tokens: those that its open streams hold, or all. */
-  readonly sessions: Rpc<"held" | "all", readonly SharedSession[]>;
+  readonly sessions: Rpc<"held" | "all", ListedSessions>;
+}
+
+export interface ListedSessions {
+  readonly sessions: readonly SharedSession[];
+  readonly authRevision: number;
 }
 
 export interface SharedSession {
   readonly token: string;
   readonly user: string;
-  /** CRC-32C of the user's password hash. */
-  readonly passwordChecksum: number;
+  /** Since its last use; 0 while a stream holds it. */
+  readonly idleMs: number;
 }
 
 interface Rpc<Request, Answer> {

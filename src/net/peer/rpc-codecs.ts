@@ -268,8 +268,11 @@ const forms: {
     asker: "member",
     toRequest: (which) => ({ all: which === "all" }),
     fromRequest: ({ all }) => (all ? "all" : "held"),
-    toAnswer: (sessions) => ({ sessions: [...sessions] }),
-    fromAnswer: ({ sessions }) => sessions,
+    toAnswer: ({ sessions, authRevision }) => ({
+      sessions: [...sessions],
+      authRevision: BigInt(authRevision),
+    }),
+    fromAnswer: ({ sessions, authRevision }) => ({ sessions, authRevision: Number(authRevision) }),
   },
 };
 

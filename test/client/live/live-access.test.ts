@@ -1,11 +1,11 @@
-/** Live copies of a user with few rights, whose tokens expire. */
+/** Live copies of a user with few rights, whose token ends. */
 import { expect, test } from "vitest";
 import { connect, GrpcCode } from "../../../src/client/index.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { startProxy } from "../breaking-proxy.js";
 
 test("a copy needs the right to read its prefix alone, and outlives tokens and lost rights", async () => {
-  await using server = await startServer({ authTokenTtl: 1 });
+  await using server = await startServer();
   const root = server.client({ auth: { user: "root", password: "r" } });
   await root.auth.userAdd("root", { password: "r" });
   await root.auth.userGrantRole("root", "root");
@@ -21,8 +21,7 @@ test("a copy needs the right to read its prefix alone, and outlives tokens and l
   await expect(alice.live("secret/")).rejects.toMatchObject({ code: GrpcCode.PermissionDenied });
   const problems: (string | undefined)[] = [];
   await using copy = await alice.live("s/", { onConnectionChange: (error) => problems.push(error?.message) });
-  // Longer than a token lives without a request.
-  await new Promise((resolve) => setTimeout(resolve, 2_500));
+  await root.auth.userChangePassword("alice", "a");
   await root.kv.put("s/a", "1");
   await copy.fresh();
   proxy.cut();

@@ -344,7 +344,7 @@ export class Member {
       confirmJoin: () => false,
       delayExpiry: () => undefined,
       sizeFile: () => 0,
-      sessions: () => [],
+      sessions: () => ({ sessions: [], authRevision: 0 }),
       joinFlags: () => ({ isAuto: false, token: "" }),
       space: () => undefined,
       nextStore: async () => false,

@@ -1,6 +1,6 @@
 /**
  * HTTP requests with a client certificate, as programs and browsers send them. If this fails, JSON clients are locked out, or a website
- * acts with the certificate of its visitor. test/interop/setup has a real browser.
+ * acts with the certificate of its visitor. test/interop/production has a real browser.
  */
 import { writeFileSync } from "node:fs";
 import { request } from "node:https";
