@@ -96,11 +96,18 @@ const exampleLengthMax = 80;
 
 /** Accepts what a browser's `atob` does. Node.js would skip all other characters. */
 function fromBase64(text: string, what: string): Uint8Array {
-  const isValid = (digits: string): boolean =>
-    /^[A-Za-z0-9+/]*={0,2}$/.test(digits) &&
-    (digits.endsWith("=") ? digits.length % 4 === 0 : digits.length % 4 !== 1);
-  if (isValid(text) || isValid(text.replace(/[ \t\r\n]/g, ""))) return base64Bytes(text);
+  try {
+    const bytes = base64Bytes(text);
+    // The first check is many times faster, and nearly always enough.
+    if (base64Text(bytes) === text || isBase64(text.replace(/[ \t\r\n]/g, ""))) return bytes;
+  } catch {}
   throw new FormatError(`${what} is no base64`);
+}
+
+/** The padding is optional. */
+function isBase64(digits: string): boolean {
+  const rest = digits.length % 4;
+  return /^[A-Za-z0-9+/]*={0,2}$/.test(digits) && (digits.endsWith("=") ? rest === 0 : rest !== 1);
 }
 
 function leaseOf(id: unknown): bigint {

@@ -94,7 +94,7 @@ export class Plan {
   async *changes(): AsyncGenerator<Change, void, undefined> {
     const find = this.parts.pairs.finder();
     for await (const change of this.listed)
-      yield change.kind === "delete" ? change : { ...change, value: (await find(change.key))!.value };
+      yield change.kind === "delete" ? change : { value: (await find(change.key))!.value, ...change };
   }
 
   private compared<Item extends Wanted>(all: AsyncIterable<Item>) {

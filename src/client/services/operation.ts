@@ -103,8 +103,11 @@ function known<Word extends string>(what: string, words: Readonly<Record<Word, u
 
 export function rangeRequest(key: BytesLike, options: GetOptions): RangeRequest {
   const big = (value: IntegerLike | undefined): bigint => BigInt(value ?? 0);
+  // Node.js 20 takes many times longer for an object that begins with a spread, and has more fields.
+  const range = toKeyRange(key, options);
   return {
-    ...toKeyRange(key, options),
+    key: range.key,
+    rangeEnd: range.rangeEnd,
     limit: big(options.limit),
     revision: big(options.revision),
     sortOrder: sortOrders[known("order", sortOrders, options.order ?? "none")],
@@ -215,8 +218,10 @@ export function compare(
   checkOptions(options);
   const field = known("the target of a comparison", compareTargets, target);
   const result = compareResults[known("the operator of a comparison", compareResults, operator)];
-  const base = { ...toKeyRange(key, options), result, target: compareTargets[field] };
-  if (field === "value")
-    return { ...base, targetUnion: { $case: "value", value: toBytes(expected as BytesLike) } };
-  return { ...base, targetUnion: { $case: integerCases[field], value: BigInt(expected as IntegerLike) } };
+  const range = toKeyRange(key, options);
+  const targetUnion: Compare["targetUnion"] =
+    field === "value"
+      ? { $case: "value", value: toBytes(expected as BytesLike) }
+      : { $case: integerCases[field], value: BigInt(expected as IntegerLike) };
+  return { key: range.key, rangeEnd: range.rangeEnd, result, target: compareTargets[field], targetUnion };
 }
