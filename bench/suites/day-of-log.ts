@@ -40,7 +40,7 @@ export async function measureDayOfLog(scratch: string, isQuick: boolean): Promis
 
 /** A snapshot, and then one put in each object. */
 async function saveBackup(archive: Archive, objects: number): Promise<void> {
-  const writer = objectWriter(archive);
+  const writer = objectWriter(archive, { monotonicMs: () => performance.now() });
   const member = await ArchivedMember.start(archive.location);
   member.requestMs = writer.pace.writeMs;
   member.nowMs = Date.now() - (objects + 1) * member.requestMs;
@@ -64,6 +64,6 @@ async function saveBackup(archive: Archive, objects: number): Promise<void> {
     const last = put();
     const end = { revision: member.revision, timeMs: member.nowMs };
     const batch = encodeBatch({ ...end, entries: member.appliedEntries(last.index - 1, last.index)! });
-    await log.write({ ...end, last, batches: [batch], sizeBytes: batch.length });
+    await log.write({ ...end, last, batches: [batch], sizeBytes: batch.length }, { isBehind: false });
   }
 }

@@ -193,8 +193,9 @@ export class Backups implements MemberBackups {
 
   /** What has gone wrong while this member saved. */
   private get problem(): string | undefined {
-    const { behindMs } = this.archiver;
-    if (behindMs > behindMsMax) return `the backup disk is ${Math.round(behindMs / 1_000)} s behind`;
+    const { behindMs, lagCause } = this.archiver;
+    if (behindMs > behindMsMax)
+      return `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
     if (this.saves) return this.failure?.text ?? this.logCheck.problem;
     // A snapshot needs more than the check tries, such as free space for the whole store.
     return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure?.text;

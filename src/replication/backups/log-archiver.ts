@@ -12,6 +12,8 @@ import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { ArchiveWriter, LogWriter } from "../../storage/backups/archive-writer.js";
 import type { EntryId, SegmentHead } from "../../storage/backups/segment-format.js";
+import { LagCause } from "./lag-cause.js";
+import { archiveLimits } from "./limits.js";
 import { type AppliedEntries, PendingLog, type TimePoint } from "./pending-log.js";
 import { QuorumChecks } from "./quorum-checks.js";
 
@@ -46,6 +48,8 @@ interface Position {
   last: EntryId;
   /** When the last write began, on the monotonic clock. */
   writtenMs: number;
+  /** After the last write, as many entries were waiting as it had. */
+  isBehind?: boolean;
   /** Undefined while it is being opened. */
   output?: LogWriter;
 }
@@ -67,12 +71,14 @@ export class LogArchiver {
   /** For the next time point. */
   private hash: HashResult | undefined;
   readonly quorum: QuorumChecks;
+  readonly lagCause: LagCause;
   /** A compaction that waits. */
   private awaited: { readonly index: Index; readonly resolve: () => void } | undefined;
   private readonly stopWrites: () => void;
 
   constructor(private readonly deps: LogArchiverDeps) {
-    this.pending = new PendingLog(deps.log);
+    this.lagCause = new LagCause(deps.clock);
+    this.pending = new PendingLog(deps.log, this.lagCause);
     const catchUp = async (): Promise<void> => {
       await deps.log.catchUp();
       // The new bound does not hold for these entries.
@@ -258,9 +264,13 @@ export class LogArchiver {
   private async encode(position: Position, last: Index): Promise<void> {
     const { pending } = this;
     while (pending.hasMore(last)) {
-      pending.encodeMore(position.last, last);
+      pending.encodeMore(
+        position.last,
+        last,
+        position.isBehind ? archiveLimits.catchUpChunkBytes : archiveLimits.chunkBytes,
+      );
       if ((pending.chunk?.sizeBytes ?? 0) >= this.deps.writer.pace.writeBytes) await this.store(position);
-      else if (pending.hasMore(last)) await nextTurn();
+      else if (pending.hasMore(last)) await this.lagCause.encoding(nextTurn());
     }
   }
 
@@ -268,7 +278,11 @@ export class LogArchiver {
     const { chunk } = this.pending;
     if (chunk !== undefined) {
       position.writtenMs = this.deps.clock.monotonicMs();
-      await position.output!.write(chunk);
+      const entryCount = chunk.last.index - position.last.index;
+      const isBehind = (): boolean => this.deps.log.applied - chunk.last.index >= Math.max(1, entryCount);
+      await this.lagCause.writing(() => position.output!.write(chunk, { isBehind: isBehind() }));
+      position.isBehind = isBehind();
+      if (!position.isBehind) this.lagCause.keptUp();
       position.last = chunk.last;
       this.archivedUntilMs = chunk.timeMs || this.archivedUntilMs;
     }

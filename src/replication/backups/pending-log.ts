@@ -7,6 +7,7 @@ import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Entry } from "../../core/raft/types.js";
 import type { LogChunk } from "../../storage/backups/archive-writer.js";
 import { type EntryId, encodeBatch, idOf } from "../../storage/backups/segment-format.js";
+import type { LagCause } from "./lag-cause.js";
 import { archiveLimits } from "./limits.js";
 
 export interface TimePoint {
@@ -36,7 +37,10 @@ export class PendingLog {
   /** The first of them, which `chunk` covers. */
   private encodedCount = 0;
 
-  constructor(private readonly log: AppliedEntries) {}
+  constructor(
+    private readonly log: AppliedEntries,
+    private readonly lagCause: Pick<LagCause, "text">,
+  ) {}
 
   get oldest(): TimePoint | undefined {
     return this.timePoints[0];
@@ -85,14 +89,14 @@ export class PendingLog {
   }
 
   /** Adds a step to `chunk`, with time points up to `lastIndex`. `stored`: the newest archived entry. Fails if the log has dropped an entry. */
-  encodeMore(stored: EntryId, lastIndex: Index): void {
+  encodeMore(stored: EntryId, lastIndex: Index, stepBytes: number = archiveLimits.chunkBytes): void {
     const before = this.chunk ?? { batches: [], last: stored, revision: 0, timeMs: 0, sizeBytes: 0 };
     const batches: Uint8Array[] = [];
     let complete: Pick<TimePoint, "revision" | "timeMs"> = before;
     let newest: Entry | undefined;
     let isRough = this.chunk?.isRough ?? false;
     let after = before.last.index;
-    for (let freeBytes: number = archiveLimits.chunkBytes; freeBytes > 0 && this.hasMore(lastIndex); ) {
+    for (let freeBytes = stepBytes; freeBytes > 0 && this.hasMore(lastIndex); ) {
       const timePoint = this.timePoints[this.encodedCount]!;
       const { index, revision, timeMs, isQuiet, hash } = timePoint;
       const earliestMs = index > after ? roughSince(timePoint, after) : undefined;
@@ -126,7 +130,7 @@ export class PendingLog {
     const entries = this.log.appliedEntries(after, last, bytesMax);
     if (entries !== undefined) return entries;
     // The archive is too slow, or this member has received a snapshot.
-    throw new Error(`the log after entry ${after} was dropped before it was archived`);
+    throw new Error(`the log after entry ${after} was dropped before it was archived${this.lagCause.text}`);
   }
 }
 

@@ -21,9 +21,14 @@ export interface LogChunk extends LogSummary {
   readonly batches: readonly Uint8Array[];
 }
 
+export interface Written {
+  /** The part of the write's time that went to compression and encryption. */
+  readonly codecMs: number;
+}
+
 export interface LogWriter {
-  /** Each chunk continues the one before. */
-  write(chunk: LogChunk): Promise<void>;
+  /** Each chunk continues the one before. `isBehind`: as many entries as it has are waiting after it. */
+  write(chunk: LogChunk, backlog: { readonly isBehind: boolean }): Promise<Written>;
   close(): Promise<void>;
 }
 

@@ -6,7 +6,7 @@ import { concatBytes } from "../../base/bytes.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { unfinishedEnding } from "../replace-file.js";
 import type { Archive } from "./archive.js";
-import type { ArchiveWriter, LogChunk, LogWriter, Pace } from "./archive-writer.js";
+import type { ArchiveWriter, LogChunk, LogWriter, Pace, Written } from "./archive-writer.js";
 import type { BackupDisk, GrowingFile } from "./backup-disk.js";
 import { backupName, segmentName, snapshotEnding } from "./backup-files.js";
 import { type EntryId, encodeSegmentStart } from "./segment-format.js";
@@ -66,16 +66,18 @@ class GrowingLog implements LogWriter {
     private readonly clock: Stopwatch,
   ) {}
 
-  async write({ batches, last, sizeBytes }: LogChunk): Promise<void> {
+  async write({ batches, last, sizeBytes }: LogChunk): Promise<Written> {
     if (this.sizeBytes >= segmentBytes) await this.close();
     this.file ??= await this.create(this.last);
     await this.file.writeFile(concatBytes(batches));
     this.sizeBytes += sizeBytes;
     this.last = last;
     const nowMs = this.clock.monotonicMs();
-    if (nowMs - this.syncedMs < syncMs) return;
-    await this.file.datasync();
-    this.syncedMs = nowMs;
+    if (nowMs - this.syncedMs >= syncMs) {
+      await this.file.datasync();
+      this.syncedMs = nowMs;
+    }
+    return { codecMs: 0 };
   }
 
   async close(): Promise<void> {

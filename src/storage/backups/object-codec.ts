@@ -1,4 +1,4 @@
-/** How objects are stored: compressed, and encrypted if there are recipients. Neither runs on the event loop. */
+/** How objects are stored: compressed, and encrypted if there are recipients. The event loop does neither, and computes at most a checksum. */
 
 import { pipeline } from "node:stream";
 import { DamageError } from "../../base/etcd/errors.js";
@@ -13,8 +13,8 @@ export interface ObjectCodec {
   readonly fingerprint: string;
   /** Of the names of what it encodes. */
   readonly ending: string;
-  /** May give chunks back to the pool of this codec. */
-  encode(content: Chunks): Chunks;
+  /** May give chunks back to the pool of this codec. Without compression, the result has the same format. */
+  encode(content: Chunks, options: { readonly isCompressed: boolean }): Chunks;
   /** By the ending of `path`. Errors: DamageError, BackupKeyError, and those of `stored`. */
   decode(stored: Chunks, path: string): Chunks;
 }
@@ -30,9 +30,11 @@ export function objectCodec(
   return {
     fingerprint: recipients?.fingerprint ?? "",
     ending: recipients === undefined ? ".gz" : ".gz.age",
-    async *encode(content) {
-      if (recipients === undefined) return yield* gzip(content);
-      yield* (await import("./encryption/codec.js")).encrypt(givingBack(content, pool), recipients);
+    async *encode(content, { isCompressed }) {
+      if (recipients === undefined) return yield* gzip(content, isCompressed);
+      yield* (await import("./encryption/codec.js")).encrypt(givingBack(content, pool), recipients, {
+        isCompressed,
+      });
     },
     async *decode(stored, path) {
       if (path.endsWith(".gz")) return yield* gunzip(stored, path);
@@ -51,7 +53,8 @@ async function* givingBack(chunks: Chunks, pool: BufferPool | undefined): Chunks
   }
 }
 
-async function* gzip(content: Chunks): Chunks {
+async function* gzip(content: Chunks, isCompressed: boolean): Chunks {
+  if (!isCompressed) return yield* (await import("./stored-gzip.js")).storedGzip(content);
   const { createGzip, constants } = await import("node:zlib");
   yield* pipeline(content, createGzip({ level: constants.Z_BEST_SPEED, chunkSize }), () => {});
 }

@@ -1,8 +1,10 @@
 /** Writes backups as immutable objects. A name has the random id of its series and a position, so no write needs a condition. */
 import { crc32c } from "../../base/crc32c.js";
+import type { Clock } from "../../core/ports/clock.js";
 import type { Archive } from "./archive.js";
 import type { ArchiveWriter, Pace } from "./archive-writer.js";
 import { backupName } from "./backup-files.js";
+import { CompressionChoice, type ObjectCost } from "./compression-choice.js";
 import { headObjectName, segmentObjectName, snapshotObjectName } from "./object-names.js";
 import { streamOf } from "./object-store.js";
 import { encodeSegmentStart } from "./segment-format.js";
@@ -16,16 +18,40 @@ const pace: Pace = {
   retryMs: 10_000,
 };
 
-export function objectWriter(archive: Archive): ArchiveWriter {
-  const { store, codec } = archive;
-  const put = async (
-    name: string,
-    content: AsyncIterable<Uint8Array>,
-    sizeBytes: number,
-  ): Promise<string> => {
-    await store.put(name + codec.ending, codec.encode(content), sizeBytes);
-    return archive.pathOf(name + codec.ending);
+type Stopwatch = Pick<Clock, "monotonicMs">;
+
+interface NewObject extends Pick<ObjectCost, "isCompressed" | "contentBytes"> {
+  /** Without the ending of the codec. */
+  readonly name: string;
+  readonly content: AsyncIterable<Uint8Array>;
+}
+
+async function put({ store, codec }: Archive, object: NewObject, clock: Stopwatch): Promise<ObjectCost> {
+  const { name, content, contentBytes, isCompressed } = object;
+  const startedMs = clock.monotonicMs();
+  let [codecMs, storedBytes] = [0, 0];
+  async function* measured(): AsyncGenerator<Uint8Array> {
+    let askedMs = clock.monotonicMs();
+    for await (const chunk of codec.encode(content, { isCompressed })) {
+      codecMs += clock.monotonicMs() - askedMs;
+      storedBytes += chunk.length;
+      yield chunk;
+      askedMs = clock.monotonicMs();
+    }
+  }
+  await store.put(name + codec.ending, measured(), contentBytes);
+  return {
+    isCompressed,
+    contentBytes,
+    storedBytes,
+    codecMs,
+    storeMs: clock.monotonicMs() - startedMs - codecMs,
   };
+}
+
+export function objectWriter(archive: Archive, clock: Stopwatch): ArchiveWriter {
+  const { store, codec } = archive;
+  const compression = new CompressionChoice();
   /** The backup whose head was stored last. */
   let opened: string | undefined;
   return {
@@ -38,7 +64,8 @@ export function objectWriter(archive: Archive): ArchiveWriter {
       // Nothing else would say whose snapshot it is, and each restore would have to ask.
       if (opened !== backup) throw new Error(`the log of ${backup} could not be started`);
       const name = snapshotObjectName(backup, { ...summary, fingerprint: codec.fingerprint });
-      return await put(name, content, summary.sizeBytes);
+      await put(archive, { name, content, contentBytes: summary.sizeBytes, isCompressed: true }, clock);
+      return archive.pathOf(name + codec.ending);
     },
     async openLog(backup, head, memberId) {
       let { previous } = head;
@@ -53,12 +80,17 @@ export function objectWriter(archive: Archive): ArchiveWriter {
       );
       opened = backup;
       return {
-        async write(chunk) {
+        async write(chunk, backlog) {
           const first = encodeSegmentStart({ ...head, previous });
           const sizeBytes = first.length + chunk.sizeBytes;
           const name = segmentObjectName(backup, { ...start(), summary: { ...chunk, sizeBytes } });
-          await put(name, streamOf([first, ...chunk.batches]), sizeBytes);
+          const isFull = chunk.sizeBytes >= pace.writeBytes;
+          const isCompressed = !isFull || compression.compresses(backlog);
+          const content = streamOf([first, ...chunk.batches]);
+          const cost = await put(archive, { name, content, contentBytes: sizeBytes, isCompressed }, clock);
+          if (isFull) compression.note(cost);
           previous = chunk.last;
+          return cost;
         },
         close: async () => {},
       };

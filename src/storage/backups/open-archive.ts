@@ -42,7 +42,7 @@ export function writerOf(archive: Archive, clock: Pick<Clock, "monotonicMs">): A
   const { disk, codec } = archive;
   return disk !== undefined && codec.fingerprint === ""
     ? fileWriter(archive, disk, clock)
-    : objectWriter(archive);
+    : objectWriter(archive, clock);
 }
 
 async function codecOf({ recipientsFile, identityFile }: KeyFiles, pool?: BufferPool): Promise<ObjectCodec> {

@@ -56,9 +56,12 @@ describe.each([false, true])("directory: %s", (isDirectory) => {
 });
 
 test("times that were joined while the archive was slow are rough", () => {
-  const pending = new PendingLog({
-    appliedEntries: (_after, index) => [{ index, term: 1, type: 0, data: new Uint8Array() }],
-  });
+  const pending = new PendingLog(
+    {
+      appliedEntries: (_after, index) => [{ index, term: 1, type: 0, data: new Uint8Array() }],
+    },
+    { text: "" },
+  );
   const last = archiveLimits.timePointsMax + 2;
   for (let index = 1; index <= last; index++) {
     const timeMs = index * 1_000;

@@ -1,13 +1,17 @@
-import { randomBytes } from "node:crypto";
+import { createCipheriv, hkdfSync, randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { inspect } from "node:util";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { Decrypter, Encrypter } from "age-encryption";
 import { afterAll, describe, expect, test } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
+import { openPayload, sealPayload } from "../../../src/storage/backups/encryption/age-payload.js";
 import { decrypt, encrypt } from "../../../src/storage/backups/encryption/codec.js";
 import { BackupKeyError } from "../../../src/storage/backups/encryption/key-error.js";
 import { readIdentities, readRecipients } from "../../../src/storage/backups/encryption/key-files.js";
+import { streamOf } from "../../../src/storage/backups/object-store.js";
 import { backupThread } from "../../../src/storage/backups/thread/backup-thread.js";
 import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { makeTempDir } from "../../support/temp-dir.js";
@@ -109,8 +113,10 @@ describe("the codec", () => {
   test("waits for a slow reader, and closes the input when the reader leaves", async () => {
     const { state, output } = endless();
     await output.next();
+    // A busy member passes no more than this window in a turn.
+    await expect.poll(() => state.readBytes).toBeGreaterThan(3_000_000);
     await seal(randomBytes(8_000_000));
-    expect(state.readBytes).toBeLessThan(4_000_000);
+    expect(state.readBytes).toBeLessThan(6_500_000);
     await output.return(undefined);
     await expect.poll(() => state.isClosed).toBe(true);
   });
@@ -121,6 +127,68 @@ describe("the codec", () => {
     await backupThread.stop();
     await expect(buffer(output)).rejects.toThrow("the backup thread has exited");
     expect(String(await open(await seal(Buffer.from("again"))))).toBe("again");
+  });
+});
+
+describe("the payload", () => {
+  const [chunkBytes, sealedChunkBytes] = [65_536, 65_552];
+  const [encrypter, decrypter] = [new Encrypter(), new Decrypter()];
+  encrypter.addRecipient(first.publicKey);
+  decrypter.addIdentity(first.privateKey);
+
+  /** A file as release 0.5 writes it, with the library alone. */
+  async function byLibrary(plain: Buffer) {
+    const file = Buffer.from(await encrypter.encrypt(plain));
+    const header = file.subarray(0, file.indexOf("\n", file.indexOf("\n--- ") + 1) + 1);
+    const [nonce, sealed] = [
+      file.subarray(header.length, header.length + 16),
+      file.subarray(header.length + 16),
+    ];
+    const fileKey = await decrypter.decryptHeader(header);
+    const opened = (...parts: Buffer[]) => buffer(openPayload(streamOf(parts), fileKey, nonce));
+    return { header, nonce, sealed, fileKey, opened };
+  }
+
+  test.each([0, 1, chunkBytes - 1, chunkBytes, chunkBytes + 1, 2 * chunkBytes])(
+    "of %i bytes is that of age's library, in both directions",
+    async (length) => {
+      const plain = randomBytes(length);
+      const { header, sealed, fileKey, opened } = await byLibrary(plain);
+      expect((await opened(sealed.subarray(0, 7), sealed.subarray(7))).equals(plain)).toBe(true);
+      const ours = await buffer(sealPayload(streamOf([plain.subarray(0, 7), plain.subarray(7)]), fileKey));
+      expect(plain.equals(await decrypter.decrypt(Buffer.concat([header, ours])))).toBe(true);
+    },
+  );
+
+  test("is refused if it is cut at a chunk, reordered, extended, or ends with an empty chunk", async () => {
+    const { sealed, nonce, fileKey, opened } = await byLibrary(randomBytes(3 * chunkBytes));
+    const chunk = (at: number) => sealed.subarray(at * sealedChunkBytes, (at + 1) * sealedChunkBytes);
+    for (const order of [[], [0], [0, 1], [0, 2], [1, 0, 2], [0, 1, 2, 2]])
+      await expect(opened(...order.map(chunk))).rejects.toThrow(/invalid tag|too short/);
+    const key = Buffer.from(hkdfSync("sha256", fileKey, nonce, "payload", 32));
+    const secondAndLast = Buffer.from("000000000000000000000101", "hex");
+    const empty = createCipheriv("chacha20-poly1305", key, secondAndLast, { authTagLength: 16 });
+    empty.final();
+    await expect(opened(chunk(0), empty.getAuthTag())).rejects.toThrow("too short");
+  });
+
+  test.each([0, 65_535, 65_536, 200_000])(
+    "is a gzip file of %i bytes without compression too",
+    async (length) => {
+      const text = Buffer.alloc(length, "text");
+      const file = await buffer(encrypt([text], recipients, { isCompressed: false }));
+      expect(file.length).toBeGreaterThan(length);
+      expect(gunzipSync(await decrypter.decrypt(file)).equals(text)).toBe(true);
+    },
+  );
+
+  test("has the header of the library, which may arrive in pieces and must be intact", async () => {
+    const text = Buffer.from("text");
+    const file = Buffer.from(await encrypter.encrypt(gzipSync(text)));
+    const pieces = [...file].map((byte) => Buffer.of(byte));
+    expect(await buffer(decrypt(pieces, await readIdentities(first.identityFile), "object"))).toEqual(text);
+    const withStanza = Buffer.from(file.toString("latin1").replace("\n--- ", "\n-> other\n\n--- "), "latin1");
+    await expect(open(withStanza)).rejects.toThrow("invalid header HMAC");
   });
 });
 

@@ -1,17 +1,22 @@
-/** gzip and age, in the backup thread. Only this file imports `age-encryption`. */
+/** gzip and age, in the backup thread. Only this file imports `age-encryption`, which handles the keys and the header. */
 import { pipeline, type Transform } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { ReadableStream } from "node:stream/web";
 import { constants, createGunzip, createGzip } from "node:zlib";
 import { bech32 } from "@scure/base";
 import { Decrypter, Encrypter } from "age-encryption";
+import { assert } from "../../../base/assert.js";
 import { DamageError } from "../../../base/etcd/errors.js";
+import { storedGzip } from "../stored-gzip.js";
 import type { AgeJob, KeyKind } from "../thread/jobs.js";
+import { openPayload, payloadNonceBytes, plainChunkBytes, sealPayload, tagBytes } from "./age-payload.js";
 import { BackupKeyError } from "./key-error.js";
 
 type Chunks = AsyncIterable<Uint8Array>;
 
-/** The size of age's own chunks. */
-const chunkSize = 64 * 1024;
+const chunkSize = plainChunkBytes;
+/** Enough for 20,000 recipients. A damaged file must not be read into memory in search of the header's end. */
+const headerBytesMax = 2 * 1024 * 1024;
 /** RFC 8410, section 7. */
 const x25519Pkcs8Prefix = Buffer.from("302e020100300506032b656e04220420", "hex");
 
@@ -21,7 +26,7 @@ let lastUsed: { readonly keys: string; readonly decrypter: Promise<Decrypter> } 
 export function runAgeJob(job: AgeJob, input: Chunks): AsyncIterable<unknown> {
   switch (job.kind) {
     case "encrypt":
-      return encrypt(input, job.keys);
+      return encrypt(input, job.keys, job.isCompressed);
     case "decrypt":
       return decrypt(input, job.keys);
     case "findUnusable":
@@ -29,9 +34,29 @@ export function runAgeJob(job: AgeJob, input: Chunks): AsyncIterable<unknown> {
   }
 }
 
-async function* encrypt(input: Chunks, recipients: readonly string[]): Chunks {
-  const compressed = through(input, createGzip({ level: constants.Z_BEST_SPEED, chunkSize }));
-  yield* await encrypterFor(recipients).encrypt(ReadableStream.from(compressed));
+async function* encrypt(input: Chunks, recipients: readonly string[], isCompressed: boolean): Chunks {
+  const { header, fileKey } = await newHeader(recipients);
+  yield header;
+  const level = constants.Z_BEST_SPEED;
+  yield* sealPayload(
+    isCompressed ? through(input, createGzip({ level, chunkSize })) : storedGzip(input),
+    fileKey,
+  );
+}
+
+/** The library makes a header only as part of a file, and shows the file key only to recipients. So one without a stanza takes it. */
+async function newHeader(recipients: readonly string[]) {
+  const encrypter = encrypterFor(recipients);
+  let fileKey: Uint8Array | undefined;
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      fileKey = key.slice();
+      return [];
+    },
+  });
+  const emptyFile = await buffer(await encrypter.encrypt(ReadableStream.from([])));
+  assert(fileKey !== undefined, "each recipient gets the file key");
+  return { header: emptyFile.subarray(0, -(payloadNonceBytes + tagBytes)), fileKey };
 }
 
 async function* decrypt(input: Chunks, identities: readonly string[]): Chunks {
@@ -39,10 +64,32 @@ async function* decrypt(input: Chunks, identities: readonly string[]): Chunks {
   if (lastUsed?.keys !== keys) lastUsed = { keys, decrypter: decrypterFor(identities) };
   const decrypter = await lastUsed.decrypter;
   try {
-    yield* through(await decrypter.decrypt(ReadableStream.from(input)), createGunzip({ chunkSize }));
+    const { header, nonce, sealed } = await splitFile(input);
+    const fileKey = await decrypter.decryptHeader(header);
+    yield* through(openPayload(sealed, fileKey, nonce), createGunzip({ chunkSize }));
   } catch (error) {
     throw error instanceof BackupKeyError ? error : new DamageError((error as Error).message);
   }
+}
+
+/** The header ends with the only line that begins with "--- ". The library checks all of it. */
+async function splitFile(input: Chunks) {
+  const chunks = input[Symbol.asyncIterator]();
+  for (let start = Buffer.alloc(0); start.length <= headerBytesMax; ) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+    const lastLine = start.indexOf("\n--- ");
+    const nonceAt = lastLine < 0 ? 0 : start.indexOf("\n", lastLine + 1) + 1;
+    const sealedAt = nonceAt + payloadNonceBytes;
+    if (nonceAt === 0 || start.length < sealedAt) continue;
+    async function* sealed(): Chunks {
+      yield start.subarray(sealedAt);
+      yield* { [Symbol.asyncIterator]: () => chunks };
+    }
+    return { header: start.subarray(0, nonceAt), nonce: start.subarray(nonceAt, sealedAt), sealed: sealed() };
+  }
+  throw new Error("it has no complete age header");
 }
 
 async function decrypterFor(identities: readonly string[]): Promise<Decrypter> {

@@ -11,10 +11,14 @@ import type { Identities, Recipients } from "./key-files.js";
 
 export const encryptedSuffix = ".gz.age";
 
-export function encrypt(input: Bytes, { publicKeys }: Recipients): AsyncGenerator<Uint8Array> {
+export function encrypt(
+  input: Bytes,
+  { publicKeys }: Recipients,
+  { isCompressed } = { isCompressed: true },
+): AsyncGenerator<Uint8Array> {
   assert(publicKeys.length > 0, "an encrypted object has a recipient");
   const toError = ({ message }: SentError): Error => new Error(`cannot encrypt: ${message}`);
-  return backupThread.run({ age: { kind: "encrypt", keys: publicKeys } }, { input, toError });
+  return backupThread.run({ age: { kind: "encrypt", keys: publicKeys, isCompressed } }, { input, toError });
 }
 
 /**

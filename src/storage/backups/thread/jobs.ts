@@ -5,7 +5,8 @@ import type { ListOptions } from "../object-store.js";
 export type KeyKind = "recipient" | "identity";
 
 export type AgeJob =
-  | { readonly kind: "encrypt" | "decrypt"; readonly keys: readonly string[] }
+  | { readonly kind: "encrypt"; readonly keys: readonly string[]; readonly isCompressed: boolean }
+  | { readonly kind: "decrypt"; readonly keys: readonly string[] }
   /** Yields the position of each key that cannot be used. */
   | { readonly kind: "findUnusable"; readonly keyKind: KeyKind; readonly keys: readonly string[] };
 

@@ -1,12 +1,14 @@
 /**
- * A stream between two threads, with back-pressure. The receiver acknowledges each item, and the sender stays at most a window ahead.
+ * A stream between two threads, with back-pressure. The receiver acknowledges groups of items, and the sender stays at most a window ahead.
  * Either side cancels by closing its port, which the exit of its thread does too.
  */
 import type { MessagePort } from "node:worker_threads";
 import { assert } from "../../../base/assert.js";
 
-/** Enough work for some turns of a busy member. */
-const windowItems = 8;
+/** At most a window passes in one turn of a member. Its 2 to 3 MiB are about what such a turn takes from an import. */
+const windowItems = 32;
+/** Each message may wake the other thread, which costs more than copying a chunk. */
+const groupItems = 8;
 /** Longer chunks are split. Below the size from which malloc maps new pages for each (bin/etcd). */
 const chunkBytesMax = 96 * 1024;
 
@@ -63,7 +65,8 @@ export async function sendStream(port: MessagePort, items: AsyncIterable<unknown
     for await (const whole of items) {
       for (const item of whole instanceof Uint8Array ? movable(whole) : [whole]) {
         post({ kind: "item", item }, item instanceof Uint8Array ? [item.buffer as ArrayBuffer] : []);
-        if (++sent >= windowItems) await acknowledgements.next({ holdsThread: false });
+        if (++sent >= windowItems && sent % groupItems === 0)
+          await acknowledgements.next({ holdsThread: false });
         if (acknowledgements.isClosed) return;
       }
     }
@@ -103,11 +106,11 @@ export function receiveStream<Item>(
   // A generator starts late, and would miss an early close.
   const frames = new Inbox<Frame<Item>>(port);
   return (async function* () {
-    for (;;) {
+    for (let count = 1; ; count++) {
       const frame = await frames.next({ holdsThread: true });
       if (frame?.kind === "end") return;
       if (frame?.kind !== "item") throw toError(frame?.error);
-      port.postMessage(true);
+      if (count % groupItems === 0) port.postMessage(true);
       if (frame.item instanceof Uint8Array) received.add(frame.item);
       yield frame.item;
     }
