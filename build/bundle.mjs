@@ -204,9 +204,11 @@ async function bundleEmbedded() {
 const inBrowsers = {
   name: "in browsers",
   setup({ onResolve }) {
-    onResolve({ filter: /\/base\/bytes\.js$/ }, () => ({
-      path: join(root, "dashboard/src/api/base-bytes.ts"),
-    }));
+    onResolve({ filter: /\/bytes\.js$/ }, ({ resolveDir, path }) =>
+      join(resolveDir, path) === join(root, "src/base/bytes.js")
+        ? { path: join(root, "dashboard/src/api/base-bytes.ts") }
+        : undefined,
+    );
   },
 };
 
