@@ -9,18 +9,15 @@ import { connect } from "../../src/client/index.js";
 import { nameResolutionMs } from "../../src/storage/backups/backup-files.js";
 import { commandsOf, onPlan, type PageCommand } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
-import { runToEnd, TestProcess } from "../support/processes/child-process.js";
+import { runToEnd, type TestProcess } from "../support/processes/child-process.js";
 import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
-import { logMessage } from "../support/processes/server-log.js";
 
 const page = "recover/backup.md";
 const hosts = [1, 2, 3];
-const ready = "ready to serve client requests";
 /** Each attempt starts a process. */
 const patiently = { interval: 500, timeout: patienceMs };
 
-/** Three members, and the scratch member. */
 let plan: ClusterPlan;
 const running: TestProcess[] = [];
 /** Examples on the page, and their values in this test. */
@@ -30,14 +27,11 @@ const inDirectory = (name: string): string => join(plan.directory.path, name);
 const connectToCluster = () => connect({ endpoints: [clientEndpoint(plan.members[0]!)] });
 
 beforeAll(async () => {
-  plan = await planCluster(4);
-  const scratch = plan.members[3]!;
+  plan = await planCluster(hosts.length);
   examples
     .set("backup.db", inDirectory("backup.db"))
     .set("/mnt/backups", inDirectory("backups"))
-    .set("/tmp/scratch", scratch.dataDir)
-    .set("127.0.0.1:3379", clientEndpoint(scratch))
-    .set("127.0.0.1:3380", `127.0.0.1:${scratch.peerPort}`);
+    .set("app.jsonl", inDirectory("app.jsonl"));
 });
 afterAll(async () => {
   await stopAll();
@@ -45,7 +39,7 @@ afterAll(async () => {
 });
 
 async function startCluster(): Promise<void> {
-  const members = plan.members.slice(0, hosts.length);
+  const { members } = plan;
   const extraArgs = ["--backup-dir", inDirectory("backups")];
   const started = members.map((member) => startMember(requireOurBinary(), member, { members, extraArgs }));
   running.push(...started.map(({ process }) => process));
@@ -62,12 +56,6 @@ async function type(commands: readonly PageCommand[]): Promise<string> {
     let text = typed;
     for (const [example, value] of examples) text = text.replaceAll(example, value);
     text = onPlan({ machine, text }, plan);
-    if (typed.startsWith("bin/etcd ")) {
-      const member = new TestProcess("bash", ["-c", `exec ${text}`]);
-      running.push(member);
-      await member.stderr.waitFor(ready, (line) => logMessage(line) === ready);
-      continue;
-    }
     const { code, stdout, stderr } = await runToEnd("bash", ["-c", text]);
     if (code !== 0) throw new Error(`${typed}\n${stdout}${stderr}`);
     output += stdout + stderr;
@@ -113,7 +101,7 @@ async function archived(flag: string): Promise<void> {
   await rm(probe, { recursive: true });
 }
 
-test("the page restores a snapshot, recovers a deleted key, and recovers a point in time", async () => {
+test("the page restores a snapshot, restores a prefix, and recovers a point in time", async () => {
   await startCluster();
   await using before = connectToCluster();
   await before.kv.put("app/config", "in the snapshot");
@@ -138,8 +126,10 @@ test("the page restores a snapshot, recovers a deleted key, and recovers a point
   const mistake = await client.kv.delete("app/config");
   await archived(`--to-revision ${mistake.header!.revision}`);
 
-  examples.set("--to-revision 1000", toRevision).set("2026-12-19T18:04:05Z", time);
-  expect(await type(commandsOf(page, "Recover keys without downtime"))).toContain("only in the log");
+  examples.set("2026-12-19T18:04:05Z", time);
+  expect(await type(commandsOf(page, "Restore a prefix"))).toContain("create app/config");
+  expect((await client.kv.get("app/config")).kvs[0]?.value.toString()).toBe("only in the log");
+  await client.kv.delete("app/config");
   await restore("Point-in-time recovery");
   await expectRestored("only in the log", mistake.header!.revision);
 });

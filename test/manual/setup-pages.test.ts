@@ -1,10 +1,11 @@
 /**
- * Types "Set it up" of docs/operate/systemd.md and docs/operate/compose.md without packages, systemd or Docker.
+ * Types "Set it up" and "Restore a prefix" of docs/operate/systemd.md and docs/operate/compose.md without packages, systemd or Docker.
  * test/packaging/long/production.check.ts types the whole pages with them.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { commandsOf } from "../support/manual/page-commands.js";
 import { MemoryBucket } from "../support/network/memory-bucket.js";
 import { freePortRow } from "../support/network/ports.js";
 import { patienceMs } from "../support/patience.js";
@@ -49,7 +50,7 @@ test.each(["systemd.md", "compose.md"])(
   },
 );
 
-test("the lines for systemd give an application its first write, and the admin a backup that the key opens", async () => {
+test("the lines for systemd give an application its first write, and the admin a backup that restores a prefix", async () => {
   using bucket = await MemoryBucket.start();
   const port = await freePortRow(3);
   const { type, directory } = await openShell(
@@ -73,6 +74,24 @@ test("the lines for systemd give an application its first write, and the admin a
   expect(await type(`mv cluster moved; cd moved; source admin.env; quorate user get app; ${verify}`)).toMatch(
     /Roles: app\nRESTORED TO/,
   );
+
+  const asAdmin = (script: string) => type(`cd moved; source admin.env; ${script}`);
+  const revision = /"Revision" : (\d+)/.exec(await asAdmin("quorate get app/greeting -w fields"))![1];
+  const archived = `quorate export app/ --from ${bucket.url}/quorate --backup-identity-file backup-key.txt --rev ${revision}`;
+  await expect.poll(() => asAdmin(`${archived} || true`), { interval: 2_000 }).toContain("hello");
+  const [systemd, compose, kubernetes] = ["systemd.md", "compose.md", "kubernetes.md"].map((page) =>
+    commandsOf(`operate/${page}`)
+      .flatMap(({ text }) => (text.includes("app.jsonl") ? [text] : []))
+      .join("\n")
+      .replace(/s3:\/\/\S+/, `${bucket.url}/quorate`)
+      .replace(/--to-time \S+/, `--to-revision ${revision}`),
+  );
+  expect(compose).toBe(systemd);
+  const inPod = `kubectl() { shift 4; "$@"; }; cp backup-key.txt key.txt; ${kubernetes}`;
+  for (const recipe of [systemd, inPod]) {
+    const output = await asAdmin(`quorate del app/ --prefix; ${recipe}; quorate get app/greeting`);
+    expect(output).toMatch(/create app\/greeting\n.*\n1 created.*\napp\/greeting\nhello/);
+  }
 });
 
 test("the lines for Compose write a project, and run its service `setup`", async () => {

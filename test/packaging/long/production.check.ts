@@ -81,6 +81,7 @@ async function typePage(
     const script = block!
       .replace("https://s3.example.com", `http://${bucketAddress}`)
       .replace(/quorate setup cluster .*/, `$&\necho '${patience}' | tee -a $(find cluster -name bucket.env)`)
+      .replace(/(quorate export .*)--to-time \S+/, "$1--to-revision 2")
       .replace("setup renew", "$& --force")
       .replace(force, force.exec(printed)?.[0] ?? "$&");
     // The commands of `ssh` run after their part of the block.
@@ -91,7 +92,10 @@ async function typePage(
           printed = stdout;
           return { code, lines: comparable(stdout) };
         };
-        if (shown === undefined) expect((await type()).code, `${part}${printed}`).toBe(0);
+        // The bucket gets the first write some seconds later.
+        if (part.includes("quorate export"))
+          await expect.poll(type, { message: part, interval: 2_000 }).toMatchObject({ code: 0 });
+        else if (shown === undefined) expect((await type()).code, `${part}${printed}`).toBe(0);
         else
           await expect
             .poll(type, { message: part, interval: 2_000 })
