@@ -10,7 +10,8 @@
  */
 import type { MemberId } from "../base/brand.js";
 import { limits } from "../base/limits.js";
-import type { ListedSessions, PeerAsker, SharedSession } from "../core/ports/peer-rpcs.js";
+import type { SharedSession } from "../core/auth/sessions.js";
+import type { ListedSessions, PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { Access, Cluster, Gate } from "./contract.js";
 import type { Driver } from "./driver.js";
 import type { Settings } from "./settings.js";

@@ -4,13 +4,20 @@
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
-import type { SharedSession } from "../ports/peer-rpcs.js";
 
 export interface Sessions {
   begin(token: string, user: string): void;
   /** The user was deleted or has a new password. */
   endOf(user: string): void;
   endAll(): void;
+}
+
+/** As another member gets it. */
+export interface SharedSession {
+  readonly token: string;
+  readonly user: string;
+  /** Since its last use; 0 while a stream holds it. */
+  readonly idleMs: number;
 }
 
 interface Session {

@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
+import type { SharedSession } from "../auth/sessions.js";
 import type { Vitals } from "../health/vitals.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
@@ -50,13 +51,6 @@ export interface PeerRpcs {
 export interface ListedSessions {
   readonly sessions: readonly SharedSession[];
   readonly authRevision: number;
-}
-
-export interface SharedSession {
-  readonly token: string;
-  readonly user: string;
-  /** Since its last use; 0 while a stream holds it. */
-  readonly idleMs: number;
 }
 
 interface Rpc<Request, Answer> {
