@@ -150,6 +150,16 @@ export function checkLeaseOptions(options: { readonly ttlSeconds?: unknown; read
     warn("ttl", 'quorate\'s sessions and services have no option "ttl", and ignore it: use "ttlSeconds"');
 }
 
+/** A put may get the options of a session, so their `ttlSeconds` must not make its key expire. Without a lease, it is probably a mistake. */
+export function checkPutOptions(options: {
+  readonly ttl?: unknown;
+  readonly lease?: unknown;
+  readonly ttlSeconds?: unknown;
+}): void {
+  if (options.ttlSeconds !== undefined && options.ttl === undefined && options.lease === undefined)
+    warn("ttlSeconds", 'quorate\'s put has no option "ttlSeconds", and ignores it: use "ttl"');
+}
+
 export function checkConnectOptions(options: ConnectOptions): void {
   const owner = "quorate's connect()";
   check(options, connectNames, owner);

@@ -34,7 +34,7 @@ function loseAnswer(): never {
   throw new QuorateClientError(GrpcCode.Unavailable, "lost", true, undefined);
 }
 
-test.each([{ ttl: 600 }, { ttlSeconds: 600n }, { ttl: 600, lease: 0 }])(
+test.each([{ ttl: 600 }, { ttl: 600n }, { ttl: 600, lease: 0 }])(
   "%o attaches the key to a new lease, which the response names",
   async (options) => {
     await client.kv.put("k", "old");
@@ -53,7 +53,7 @@ test("a put without a TTL has the protocol's response, and no lease", async () =
 
 test("bad options are refused before anything is sent", async () => {
   const bad = [0, -1, 0n, 1.5, Number.NaN, Infinity, "60s", true].map((ttl) => ({ ttl: ttl as number }));
-  const conflicts = [{ lease: 7n }, { ignoreLease: true }, { ttlSeconds: 6 }].map((one) => ({
+  const conflicts = [{ lease: 7n }, { ignoreLease: true }].map((one) => ({
     ...one,
     ttl: 5,
   }));
@@ -65,8 +65,7 @@ test("bad options are refused before anything is sent", async () => {
 });
 
 test("a transaction refuses a TTL", () => {
-  for (const options of [{ ttl: 5 }, { ttlSeconds: 5 }])
-    expect(() => put("k", "v", options as object)).toThrow("call leases.grant first");
+  expect(() => put("k", "v", { ttl: 5 } as object)).toThrow("call leases.grant first");
 });
 
 test("a put that is refused revokes its lease", async () => {

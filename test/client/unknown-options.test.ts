@@ -136,6 +136,16 @@ test("a session names its own option for the `ttl` of a put", async () => {
   expect(warnings).toEqual([expect.stringContaining('use "ttlSeconds"')]);
 });
 
+test("a put with the `ttlSeconds` of a session keeps its key, and names its own option unless it has a lease", async () => {
+  const shared = { ttlSeconds: 600, timeoutMs: 30_000 };
+  await using session = await openSession(client, shared);
+  await client.kv.put("shared", "v", { ...shared, lease: session.lease });
+  expect(warnings).toEqual([]);
+  await client.kv.put("shared", "v", shared);
+  expect((await client.kv.get("shared")).kvs[0]!.lease).toBe(0n);
+  expect(warnings).toEqual([expect.stringContaining('use "ttl"')]);
+});
+
 test("connect warns of its unknown options, also of nested ones", async () => {
   const mistakes = {
     user: "me",

@@ -12,7 +12,7 @@ import {
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
 import { GrpcCode, unsent } from "../errors.js";
-import { checkOptions } from "../unknown-options.js";
+import { checkOptions, checkPutOptions } from "../unknown-options.js";
 
 export interface GetOptions extends RangeOptions {
   /**
@@ -66,8 +66,6 @@ export interface TtlOptions {
    * InvalidArgument below 1, and together with `lease` or `ignoreLease`.
    */
   readonly ttl?: IntegerLike | undefined;
-  /** Same as `ttl`: the name in leases, sessions and services. */
-  readonly ttlSeconds?: IntegerLike | undefined;
 }
 
 export interface DeleteOptions extends RangeOptions {
@@ -134,8 +132,9 @@ export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions
 }
 
 /** As for `lease`, null means none. */
-export function hasTtl({ ttl, ttlSeconds }: PutOptions & TtlOptions): boolean {
-  return (ttl ?? ttlSeconds ?? undefined) !== undefined;
+export function hasTtl(options: PutOptions & TtlOptions): boolean {
+  checkPutOptions(options);
+  return (options.ttl ?? undefined) !== undefined;
 }
 
 export function deleteRequest(key: BytesLike, options: DeleteOptions): DeleteRangeRequest {

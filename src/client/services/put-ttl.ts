@@ -15,15 +15,13 @@ export interface PutResult extends PutResponse {
 }
 
 /** Errors: `QuorateClientError` InvalidArgument. */
-function checkedTtl({ ttl, ttlSeconds, lease, ignoreLease }: PutOptions & TtlOptions): IntegerLike {
+function checkedTtl({ ttl, lease, ignoreLease }: PutOptions & TtlOptions): IntegerLike {
   const refusal = (text: string) => unsent(GrpcCode.InvalidArgument, text);
-  const seconds = (ttl ?? ttlSeconds)!;
+  const seconds = ttl!;
   if (!(typeof seconds === "bigint" || Number.isSafeInteger(seconds)) || seconds <= 0) {
     const given = typeof seconds === "string" ? `the string "${seconds}"` : String(seconds);
     throw refusal(`ttl is a whole number of seconds above 0, and not ${given}`);
   }
-  if (Number(ttlSeconds ?? seconds) !== Number(seconds))
-    throw refusal("ttl and ttlSeconds are the same option, but have different values");
   if (BigInt(lease ?? 0) !== 0n || ignoreLease === true)
     throw refusal("ttl makes a lease: it cannot be set with lease or ignoreLease");
   return seconds;

@@ -20,7 +20,7 @@ export class LagCause {
       `${Math.round((100 * ms) / (this.encodingMs + storeMs))} % of the time`;
     return this.encodingMs > storeMs
       ? `: ${cpuBoundArchive}, which took ${percent(this.encodingMs)}`
-      : `: writes arrive faster than the backup disk or bucket stores them, which took ${percent(storeMs)}`;
+      : `: waiting for the backup disk or bucket took ${percent(storeMs)}`;
   }
 
   /** Counts the turn between two steps of encoding. It is long if requests keep the event loop busy. */

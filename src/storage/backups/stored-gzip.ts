@@ -2,6 +2,7 @@
  * A gzip file (RFC 1952) whose blocks are stored without compression (RFC 1951, section 3.2.4). zlib's level 0 gives the same, but sends each
  * chunk through the thread pool, and on a busy host those waits take longer than the work.
  */
+import { pipeline } from "node:stream";
 import zlib from "node:zlib";
 
 const blockBytesMax = 0xffff;
@@ -9,6 +10,8 @@ const blockBytesMax = 0xffff;
 const fileHeader = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 
 export async function* storedGzip(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  // Node.js 21 to 22.1 lack it.
+  if (zlib.crc32 === undefined) return yield* pipeline(content, zlib.createGzip({ level: 0 }), () => {});
   yield Uint8Array.from(fileHeader);
   let [checksum, sizeBytes] = [0, 0];
   for await (const chunk of content) {

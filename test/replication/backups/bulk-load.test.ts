@@ -79,7 +79,7 @@ test("an archive encodes larger steps only while it is behind", async () => {
 
 test.each([
   { costs: slowCpu, cause: cpuBoundArchive },
-  { costs: slowLink, cause: "writes arrive faster than the backup disk or bucket stores them" },
+  { costs: slowLink, cause: "waiting for the backup disk or bucket" },
 ])("a gap is blamed on what took the time: $cause", async ({ costs, cause }) => {
   const { cluster, write } = await loaded(costs, ({ log }) => {
     log.droppedIndex = log.applied;
