@@ -74,6 +74,7 @@ test.each([
   [" \r\n", "The input is empty"],
   ['key,value\n"a\nb",1\nc,"2"x', "Line 4: a cell does not end"],
   ["key,value\na,b,c", "Line 2: it has 3 cells"],
+  ["key,value\na,1\nb;2", "Line 3: it has one cell"],
   ["\nkey,value\n,\n,1", "Line 4: it has no key"],
   ["key,value,\na,b,c", "Line 2: it has 3 cells"],
   ['key,value\na,"b', "Line 2: a cell does not end"],

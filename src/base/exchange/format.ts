@@ -135,9 +135,11 @@ export function toRow({ key, value }: ExchangedPair): string {
 export function fromRow(cells: readonly string[]): ExchangedPair {
   if (cells.slice(2).some((cell) => cell.trim() !== ""))
     throw new FormatError(`it has ${cells.length} cells, not a key and a value`);
-  const key = cellBytes(cells[0] ?? "");
+  if (cells.length < 2)
+    throw new FormatError("it has one cell, not a key and a value. An empty value needs its separator too");
+  const key = cellBytes(cells[0]!);
   if (key.length === 0) throw new FormatError("it has no key");
-  return { key, value: cellBytes(cells[1] ?? ""), lease: 0n };
+  return { key, value: cellBytes(cells[1]!), lease: 0n };
 }
 
 function cellBytes(cell: string): Uint8Array {

@@ -1,6 +1,6 @@
 /** The cluster of an import: reads its keys as they were when the command started, and learns how much fits into a request. */
 import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
-import { get, type KeyValue, type QuorateClient } from "../../client/index.js";
+import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from "../../client/index.js";
 import { isTooLarge, isTooManyOperations } from "../failure.js";
 import { answerBytes, boundedPages, fewerKeys, firstKeys, isCompacted, retried } from "./calls.js";
 
@@ -42,9 +42,18 @@ export class Target {
   ) {}
 
   /** Errors: QuorateClientError. */
-  static async open(client: QuorateClient): Promise<Target> {
-    // An empty transaction needs no permission for any key.
-    return new Target(client, (await client.txn().commit()).header!.revision);
+  static async open(client: QuorateClient, prefix: string): Promise<Target> {
+    const { header } = await client.kv
+      .get(latin1ToBytes(prefix || "\0"), { countOnly: true })
+      .catch((error: unknown) => {
+        if (!isClientError(error, GrpcCode.PermissionDenied)) throw error;
+        // This needs no permission for any key. Without the nested transaction, etcd would answer from a member that may lag.
+        return client
+          .txn()
+          .then({ request: { $case: "requestTxn", value: { compare: [], success: [], failure: [] } } })
+          .commit();
+      });
+    return new Target(client, header!.revision);
   }
 
   /** Groups the items so that each group fits into a request. A large item is a group by itself. */

@@ -47,13 +47,17 @@ export class Writer {
     return this.fits(changes, () => (isDryRun ? this.probe(changes) : this.write(changes)));
   }
 
-  /**
-   * Finds what would stop several transactions halfway. Returns false if it cannot check the free space. Errors: CliFailure,
-   * QuorateClientError.
-   */
-  async checkSizes(): Promise<boolean> {
+  /** Finds a value that would stop several transactions halfway. Errors: CliFailure, QuorateClientError. */
+  async checkLargest(): Promise<void> {
     const largest = this.plan.largest!;
     if (!(await this.fits([largest], () => this.probe([largest])))) throw tooLarge(largest);
+  }
+
+  /**
+   * To be called first, because even a probe beyond the quota raises the alarm NOSPACE. Returns false if it cannot check. Errors:
+   * CliFailure, QuorateClientError.
+   */
+  async checkSpace(): Promise<boolean> {
     // Deletions are the way out of a full store.
     if (this.plan.size === this.plan.counts.delete) return true;
     const quota = new QuotaGuard(this.target.client);

@@ -11,6 +11,7 @@ test.each([
   [["--delete"], "--delete works only below a prefix"],
   [["--delete", "--prefix="], "--delete works only below a prefix"],
   [["--delete", "--prefix=a/", "--dest-prefix="], "--delete works only below a prefix"],
+  [["--delete", "--prefix=a/new/", "--dest-prefix=a/"], "would delete the keys of --prefix too"],
   [["--dest-prefix=b/"], "--dest-prefix needs --prefix"],
   [["a", "b"], "needs one file"],
 ])("%j is refused before it connects", async (words, message) => {
@@ -196,7 +197,7 @@ describe.each(servers)("at a member of %s with low limits", (name, start) => {
     expect(await site.stored()).toEqual(pairs);
   });
 
-  test.each([21_000, 3_000_000])("a value of %i bytes is found before the first write", async (bytes) => {
+  test.each([21_000, 1_000_000])("a value of %i bytes is found before the first write", async (bytes) => {
     const file = linesOf({ ...numbered(20), "app/z": "x".repeat(bytes) });
     const error = expect.stringContaining(`Line 21: app/z (${bytes} bytes) does not fit`);
     for (const flags of [[], ["--dry-run"]])
@@ -211,6 +212,16 @@ describe.each(servers)("at a member of %s with low limits", (name, start) => {
       expect([exitCode, error]).toEqual([1, expect.stringContaining("the store lacks space")]);
       expect(await site.stored()).toEqual({});
     });
+});
+
+describe("at a member with little space", () => {
+  const site = new Site(servers[0]![1], ["--quota-backend-bytes=1000000"]);
+
+  test("a dry run of one transaction raises no alarm", async () => {
+    const { error } = await site.import(linesOf({ "app/a": "x".repeat(1_100_000) }), "--dry-run");
+    expect(error).toContain("the store lacks space");
+    await site.fill({ "app/b": "1" });
+  });
 });
 
 describe("at a member with high limits", () => {

@@ -77,7 +77,13 @@ function selectionOf(flags: FlagValues): Selection {
   // A variable that a script has not set must not empty the store.
   if (flags.bool("delete") && destination === "")
     throw badArguments("--delete works only below a prefix that is not empty: name it with --prefix");
-  return { prefix: keyOf("prefix"), destination };
+  const prefix = keyOf("prefix");
+  // A repeat of "export | import" would find no keys, and delete all.
+  if (flags.bool("delete") && prefix !== destination && prefix.startsWith(destination))
+    throw badArguments(
+      "--delete would delete the keys of --prefix too, which is inside --dest-prefix: move them out of it first",
+    );
+  return { prefix, destination };
 }
 
 async function importKeys(
@@ -92,7 +98,7 @@ async function importKeys(
   const { flags, host } = context;
   const isDryRun = flags.bool("dry-run");
   // Before the input, which may take long: whatever somebody writes from now on is not overwritten.
-  const target = await Target.open((await context.session()).client());
+  const target = await Target.open((await context.session()).client(), selection.destination);
   const onRead = (bytes: number): void => report.showProgress("Reading", bytes, source.sizeBytes);
   const input = await readInput(source.parts, selection, { spool, onRead });
   if (flags.bool("delete")) checkComplete(input, selection.prefix, flags.bool("assume-complete"));
@@ -126,8 +132,10 @@ async function importKeys(
 
 /** True if the changes need several transactions. Otherwise they are written, except in a dry run. */
 async function needsBatches(writer: Writer, plan: Plan, report: ImportReport): Promise<boolean> {
+  const knowsSpace = await writer.checkSpace();
   if (await writer.writeAtOnce({ isDryRun: report.isDryRun })) return false;
-  if (!(await writer.checkSizes()))
+  await writer.checkLargest();
+  if (!knowsSpace)
     report.warn("Warning: this user may not see how full the store is, so its free space is not checked.");
   report.warn(
     `The ${plan.size} changes do not fit into one transaction, so clients can see a part of them. If the import is interrupted, run it again.`,
