@@ -5,7 +5,7 @@
  * The first level has all tests that start no process, because neither they nor their helpers import `node:child_process`. The
  * exceptions stand below. The choice depends on the sources alone, never on the host.
  */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /** These start processes, but only of Node.js and this repository, and are short. */
@@ -67,7 +67,8 @@ function isSlowOrStartsProcesses(test: string): boolean {
   const reached = new Set([test]);
   for (const module of reached) {
     if (module === "node:child_process" || slow.has(module)) return true;
-    if (existsSync(module)) for (const imported of importsOf(module)) reached.add(imported);
+    if (statSync(module, { throwIfNoEntry: false })?.isFile())
+      for (const imported of importsOf(module)) reached.add(imported);
   }
   return false;
 }
