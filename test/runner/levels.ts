@@ -5,7 +5,7 @@
  * The first level has all tests that start no process, because neither they nor their helpers import `node:child_process`. The
  * exceptions stand below. The choice depends on the sources alone, never on the host.
  */
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /** These start processes, but only of Node.js and this repository, and are short. */
@@ -55,7 +55,9 @@ const preparation = join(folder, "support/vitest/prepare-modules.ts");
 
 /** The modules that a file imports. Those of src/ are left out, because they start processes only if a test wants it. */
 function importsOf(file: string): readonly string[] {
-  const names = [...readFileSync(file, "utf8").matchAll(/(?:from|import)\s*\(?\s*"([^"]+)"/g)];
+  const names = [
+    ...readFileSync(file, "utf8").matchAll(/(?<![.\w])(?:from |import |import\(\s*)"([^"\n]+)"/g),
+  ];
   return names
     .map(([, name]) =>
       name!.startsWith(".") ? resolve(dirname(file), name!).replace(/\.js$/, ".ts") : name!,
@@ -67,8 +69,7 @@ function isSlowOrStartsProcesses(test: string): boolean {
   const reached = new Set([test]);
   for (const module of reached) {
     if (module === "node:child_process" || slow.has(module)) return true;
-    if (statSync(module, { throwIfNoEntry: false })?.isFile())
-      for (const imported of importsOf(module)) reached.add(imported);
+    if (existsSync(module)) for (const imported of importsOf(module)) reached.add(imported);
   }
   return false;
 }
