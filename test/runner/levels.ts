@@ -18,7 +18,6 @@ const firstWithProcesses = [
   "cluster-test/checkers/mix-checkers.test.ts",
   "embedded/server-flags.test.ts",
   "extensions/audit/audit.test.ts",
-  "first-level.test.ts",
   "http2/web-socket.test.ts",
   "net/api/json/gateway.test.ts",
   "net/api/service.test.ts",
@@ -31,13 +30,18 @@ const firstWithProcesses = [
 
 /** These start none, but take many seconds of CPU time each. A helper stands for all tests that import it. */
 const secondWithoutProcesses = [
+  "advice/complete.test.ts",
   "advice/members.ts",
+  "cli/setup/directory.test.ts",
   "client/live/live-backlog.test.ts",
   "client/live/live-failures.test.ts",
   "client/live/live-timeline.test.ts",
   "client/recipes/other-timeline.test.ts",
+  "diagnosis/certificates.test.ts",
   "embedded/large-values.test.ts",
+  "net/api/json/full-memory.test.ts",
   "regular-expressions.test.ts",
+  "replication/backups/bulk-load.test.ts",
   "replication/backups/objects.test.ts",
   "replication/backups/shared-directory.test.ts",
   "replication/standby/copied-backups.test.ts",
@@ -46,6 +50,7 @@ const secondWithoutProcesses = [
   "sim/overload/overload.test.ts",
   "sim/shrink.test.ts",
   "sim/sites/sites.test.ts",
+  "sim/stories/stories.test.ts",
 ];
 
 const folder = dirname(import.meta.dirname);
