@@ -1,16 +1,18 @@
 /**
- * `npm run bench -- --gate`: is this tree as fast as an earlier release, in the rows that users feel most? Takes 12 minutes. What looks
- * slower is measured again, because other work on the machine can hit one of two servers.
+ * `npm run bench -- --gate`: is this tree as fast as an earlier release, in the rows that users feel most? What looks slower is
+ * measured again on new clusters, because other work on the machine can hit one of two servers.
  */
 
 import { median } from "../test/support/statistics.js";
 import { type Metric, metrics } from "./report/metrics.js";
-import { type RowResult, type Samples, sides } from "./report/results.js";
+import type { RowResult, Samples } from "./report/results.js";
 import { type Row, rows } from "./suites/rows.js";
 import { steadyRows } from "./suites/steady-rows.js";
 
 /** Below this part of the other release's speed, the gate is closed. */
 export const speedMin = 0.95;
+
+const sides = ["ours", "etcd"] as const;
 
 const felt: readonly string[] = [
   ...["put-1m-1c", "put-1m-100c", "get-1m-100c", "put-3m-100c", "get-3m-100c"],
@@ -44,7 +46,7 @@ export function speedOf({ samples }: RowResult, metric: Metric): number | undefi
 }
 
 export const isSlower = (row: RowResult): boolean =>
-  judgedMetrics(row).some((metric) => (speedOf(row, metric) ?? 0) < speedMin);
+  row.leftOut === undefined && judgedMetrics(row).some((metric) => (speedOf(row, metric) ?? 0) < speedMin);
 
 /** All runs of a row that was measured twice. */
 export function joined(first: RowResult, second: RowResult): RowResult {

@@ -2,13 +2,13 @@
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { quorateVersion } from "../src/base/etcd/version.js";
-import { buildRelease, findCommit } from "../test/support/processes/old-release.js";
 import { machineFacts } from "../test/support/processes/proc.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
 import { gateRows, isSlower, joined, judgedMetrics, speedMin, speedOf } from "./gate.js";
 import { buildGenerator } from "./harness/generator.js";
 import type { Bench } from "./harness/measure.js";
 import { runMicro } from "./harness/micro.js";
+import { otherBuild } from "./harness/other-build.js";
 import { type Launches, plainLaunch } from "./harness/servers.js";
 import { type BenchOptions, parseOptions, usage } from "./options.js";
 import { measurePauses, pausesText } from "./profile/pauses.js";
@@ -53,13 +53,6 @@ function launchesOf(servers: Partial<Record<Side, ServerBinary>>): Launches {
   return Object.fromEntries(Object.entries(servers).map(([side, binary]) => [side, plainLaunch(binary)]));
 }
 
-/** Builds an older commit, unless the cache has it. */
-async function releaseOf(commit: string): Promise<ServerBinary> {
-  const found = findCommit(commit);
-  if ("missing" in found) throw new Error(found.missing);
-  return buildRelease(found.hash);
-}
-
 function resultPath(options: BenchOptions, kind: string): string {
   return options.out ?? join(resultsDirectory, `${kind}.tmp.json`);
 }
@@ -69,7 +62,8 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
   const chosen = rows.filter(
     (row) =>
       options.only.test(row.id) &&
-      (!options.warm || row.kind === "steady") &&
+      (!options.moderate || row.kind === "steady") &&
+      (!options.warm || (row.kind === "steady" && row.setup.ageing !== undefined)) &&
       // A large store takes minutes to write.
       ((row.kind !== "large" && row.kind !== "phase") || options.only.source !== /(?:)/.source) &&
       !(options.quick && row.kind !== "heavy" && "keys" in row && row.keys > 200_000),
@@ -77,7 +71,7 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
   if (chosen.length === 0) throw new Error(`no row matches ${options.only.source}`);
   const machine = await machineFacts(options.directory);
   const { cores } = machine;
-  if (options.against !== undefined) say(`columns called etcd are commit ${options.against}`);
+  if (options.against !== undefined) say(`columns called etcd are ${options.against}`);
   const result: TableResult = {
     ...{ kind: "table", startedAt: new Date().toISOString(), client: options.client, runs: options.runs },
     ...{ quick: options.quick, versions: versionsOf(servers), machine, rows: [] },
@@ -94,7 +88,7 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
     machine.loadAfter = loadavg()[0]!;
     await writeResult(path, result);
   }
-  console.log(`\n${machineLine(result)} Medians of ${options.runs} interleaved runs.\n`);
+  console.log(`\n${machineLine(result)} Runs of each row: ${options.runs}.\n`);
   for (const cells of tables(result.rows, cores)) console.log(`${plainTable(cells)}\n`);
   if (options.against === undefined)
     for (const line of missed(result.rows, cores)) console.log(`missed: ${line}`);
@@ -102,8 +96,9 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
 }
 
 async function runGate(bench: Bench, launches: Launches): Promise<void> {
-  const all = gateRows(bench.options.only);
+  const all = gateRows(bench.options.only).filter((row) => !bench.options.moderate || row.kind === "steady");
   const speeds = (row: RowResult): string =>
+    row.leftOut ??
     judgedMetrics(row)
       .map((metric) => `${metric} ${speedOf(row, metric)?.toFixed(2) ?? "-"}`)
       .join(", ");
@@ -123,7 +118,9 @@ async function runGate(bench: Bench, launches: Launches): Promise<void> {
     const again = second.find(({ id }) => id === row.id);
     return again === undefined ? row : joined(row, again);
   });
-  const lines = results.map((row) => [row.title, speeds(row), isSlower(row) ? "slower" : "ok"]);
+  const verdict = (row: RowResult) =>
+    row.leftOut !== undefined ? "left out" : isSlower(row) ? "slower" : "ok";
+  const lines = results.map((row) => [row.title, speeds(row), verdict(row)]);
   console.log(plainTable([["row", `speed of ${bench.options.against}`, `≥ ${speedMin}`], ...lines]));
   if (results.some(isSlower)) process.exitCode = 1;
 }
@@ -144,7 +141,7 @@ async function main(): Promise<void> {
   const say = (line: string): void =>
     console.error(`[${((performance.now() - startedMs) / 1000).toFixed(0)} s] ${line}`);
   const bench: Bench = { generator: await buildGenerator(), options, say };
-  const old = options.against === undefined ? undefined : await releaseOf(options.against);
+  const old = options.against === undefined ? undefined : await otherBuild(options.against);
   const servers = findServers(options, old);
   if (options.mode === "table") await runTable(bench, servers);
   if (options.mode === "gate") await runGate(bench, launchesOf(servers));

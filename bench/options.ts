@@ -22,7 +22,9 @@ export interface BenchOptions {
   readonly runs: number;
   /** Short runs and no row with a million keys: shows that everything works, not figures to publish. */
   readonly quick: boolean;
-  /** Only the rows of steady-rows.ts, on clusters that have run for ten minutes. */
+  /** Only the rows at a moderate load (suites/steady-suite.ts). */
+  readonly moderate: boolean;
+  /** Only those of them that have a load to age with, on clusters that have run for ten minutes. */
   readonly warm: boolean;
   /** Selects rows by their ids, or files of bench/micro by their names. */
   readonly only: RegExp;
@@ -31,7 +33,7 @@ export interface BenchOptions {
   readonly directory: string;
   /** Another `bin/etcd` of quorate to measure; undefined: that of this repository. */
   readonly server: string | undefined;
-  /** Measure beside this commit of the repository in place of etcd. */
+  /** Measure beside this commit of the repository, or this `bin/etcd`, in place of etcd. */
   readonly against: string | undefined;
   readonly out: string | undefined;
   readonly writeDocs: boolean;
@@ -40,19 +42,22 @@ export interface BenchOptions {
 export const usage = `npm run bench -- [options]
 
 The table of rows beside an etcd: the one in PATH, or that of the variable QUORATE_COMPAT_ETCD.
-  --runs N           interleaved runs of each row (5; 1 with --quick)
+  --runs N           interleaved runs of each row (5; 1 with --quick); at a moderate load, a run is ten turns of half a second
   --quick            short runs, nothing with a million keys
   --only PATTERN     rows whose id matches (a regular expression); --list shows the ids
-  --published        the rows of docs/reference/performance.md, in about 15 minutes with --runs 3
+  --published        the rows of docs/reference/performance.md, in about 25 minutes with --runs 3
+  --moderate         only the rows at a moderate load, in which the servers take turns; also with --published
   --warm             only the first rows, on clusters that have run for ten minutes; about 20 minutes with --runs 3
   --client NAME      grpc-go, or lean (HTTP/2 with nothing around it)
   --dir DIRECTORY    where the servers keep their data while they run (the system's temporary directory)
   --server FILE      our server, where it is not bin/etcd of this tree
   --against [COMMIT] beside an older commit of this repository in place of etcd; the last release if none is named
+  --against FILE     beside another build; bin/etcd shows how well two equal builds agree
   --out FILE         where the figures go as JSON (bench/results/<kind>.tmp.json)
-  --write-docs       put the figures of bench/results/table.json and warm.json into docs/reference/performance.md; alone: measure nothing
+  --write-docs       put the figures of table.json, moderate.json and warm.json in bench/results into docs/reference/performance.md and
+                     README.md; alone: measure nothing
 Instead of the table:
-  --gate             16 rows beside the last release or --against COMMIT, in about 12 minutes; status 1 if one is slower than 0.95;
+  --gate             19 rows beside the last release or --against, in about 15 minutes; status 1 if one is slower than 0.95;
                      --only selects among them
   --growth           how cost grows with clients, value size, keys and members
   --profile          where the CPU time of a put and of a get goes, by file
@@ -82,6 +87,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     options: {
       runs: { type: "string" },
       quick: { type: "boolean", default: false },
+      moderate: { type: "boolean", default: false },
       warm: { type: "boolean", default: false },
       only: { type: "string" },
       published: { type: "boolean", default: false },
@@ -119,6 +125,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),
     runs,
     quick: values.quick,
+    moderate: values.moderate,
     warm: values.warm,
     only: values.published ? publishedRows : new RegExp(values.only ?? positionals[0] ?? ""),
     client: values.client,

@@ -50,7 +50,7 @@ export interface Load {
   readonly streams: number;
   /** Watches on each stream. */
   readonly watches: number;
-  /** Requests a second of all clients, at equal distances; 0: as many as possible. */
+  /** Requests a second of all clients; 0: as many as possible. */
   readonly rate: number;
   /** Sent with each request; "": none. */
   readonly token: string;
@@ -91,8 +91,8 @@ function argsOf(endpoints: readonly string[], load: Load): readonly string[] {
 }
 
 /**
- * Calls `started` when all connections and streams are open and the measurement starts; `stop` ends a run of single requests early, or an
- * open loop. Throws if a request failed, because the figures would then be wrong.
+ * Calls `started` when all connections and streams are open and the measurement starts; `stop` ends a run of single requests early.
+ * Throws if a request failed, because the figures would then be wrong.
  */
 export async function runLoad(
   binary: string,
@@ -122,29 +122,64 @@ export async function runLoad(
 }
 
 const holdTimeoutMs = 60_000;
-const stopGraceMs = 5_000;
+const stopGraceMs = 30_000;
+
+export interface OpenLoad {
+  stop(): Promise<void>;
+}
+
+/** `line` resolves with the first line of the generator that starts with `start`. */
+function spawnGenerator(binary: string, args: readonly string[]) {
+  const started = new TestProcess(binary, args);
+  return {
+    started,
+    line: (start: string): Promise<string> =>
+      started.stdout
+        .waitFor(start, (line) => line.startsWith(start))
+        .catch(async (cause: unknown) => {
+          await started.exited;
+          throw new Error(`the load generator failed (${args.join(" ")}):\n${started.stderr.text}`, {
+            cause,
+          });
+        }),
+    stop: async (): Promise<void> => void (await started.stop(stopGraceMs)),
+  };
+}
 
 /** Resolves when the server holds all watches of `load`. They stay open until `stop`. */
 export async function startHolding(
   binary: string,
   endpoints: readonly string[],
   load: Load,
-): Promise<{ stop(): Promise<void> }> {
-  const args = argsOf(endpoints, load);
-  const started = new TestProcess(binary, args);
+): Promise<OpenLoad> {
+  const { started, line, stop } = spawnGenerator(binary, argsOf(endpoints, load));
   const timer = setTimeout(() => started.signal("SIGKILL"), holdTimeoutMs);
-  try {
-    await started.stdout.waitFor("ready", (line) => line === "ready");
-  } catch (error) {
-    throw new Error(`the load generator failed (${args.join(" ")}):\n${started.stderr.text}`, {
-      cause: error,
-    });
-  } finally {
-    clearTimeout(timer);
-  }
+  await line("ready").finally(() => clearTimeout(timer));
+  return { stop };
+}
+
+export interface LoadInTurns extends OpenLoad {
+  /** Sends the load for one turn, and returns its latencies in milliseconds. */
+  turn(): Promise<readonly number[]>;
+}
+
+/** Starts an open loop of load/steady.go. Resolves when it has sent `warmUpMs` of the load without pauses. */
+export async function startTurns(
+  binary: string,
+  endpoints: readonly string[],
+  load: Load,
+  { turnMs, warmUpMs }: { readonly turnMs: number; readonly warmUpMs: number },
+): Promise<LoadInTurns> {
+  const args = [...argsOf(endpoints, load), "-turn", `${turnMs}ms`, "-warm-up", `${warmUpMs}ms`];
+  const { started, line, stop } = spawnGenerator(binary, args);
+  await line("ready");
+  let turns = 0;
   return {
-    stop: async () => {
-      await started.stop(stopGraceMs);
+    stop,
+    async turn() {
+      const number = `${++turns} `;
+      started.signal("SIGUSR1");
+      return JSON.parse((await line(number)).slice(number.length)) as number[];
     },
   };
 }

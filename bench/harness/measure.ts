@@ -1,4 +1,4 @@
-/** Measures one run of a load, and runs loads on both servers in turns. */
+/** Measures one run of a load, and alternates such runs between the servers. */
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds, writtenBytes } from "../../test/support/processes/proc.js";
 import { percentile } from "../../test/support/statistics.js";

@@ -11,6 +11,7 @@ import type { ServerBinary } from "../../test/support/processes/server-binary.js
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import type { Side } from "../report/results.js";
 import { startProbe } from "./generator.js";
+import type { SlowDisk } from "./slow-disk.js";
 
 const leaderTimeoutMs = 20_000;
 const leaderPollMs = 50;
@@ -49,6 +50,8 @@ export interface Network {
 
 export interface ClusterSettings extends Network {
   readonly extraArgs?: readonly string[];
+  /** Holds the data directories. Absent: they are on the disk of `--dir`. */
+  readonly disk?: SlowDisk | undefined;
 }
 
 /** The cluster of one side of a comparison. */
@@ -68,9 +71,9 @@ export async function startBenchCluster(
   { binary, command, firstArgs }: Launch,
   options: ClusterSettings & { readonly members: number; readonly under: string },
 ): Promise<BenchCluster> {
-  const { security, linkDelayMs, extraArgs = [] } = options;
+  const { security, linkDelayMs, extraArgs = [], disk } = options;
   const directory = await makeTempDir(`bench-${side}`, options.under);
-  const processes = await ProcessCluster.start(binary, {
+  const processes = await ProcessCluster.launch(binary, {
     count: options.members,
     extraArgs,
     tls: security && tlsKinds[security],
@@ -78,16 +81,35 @@ export async function startBenchCluster(
     directory,
     environment: () => ({
       cwd: directory.path,
-      command: (_member, _path, args) => [command, ...firstArgs, ...args],
+      command: ({ dataDir }, _path, args) => {
+        const line = [command, ...firstArgs, ...args];
+        return disk?.commandOn(dataDir, line) ?? line;
+      },
     }),
   });
   try {
-    const endpoints = await leaderFirst(processes);
+    const endpoints = await (side === "floor" ? floorEndpoints : healthyEndpoints)(processes);
     return { side, binary, processes, endpoints, [Symbol.asyncDispose]: () => processes.destroy() };
   } catch (error) {
     await processes.destroy();
     throw error;
   }
+}
+
+async function healthyEndpoints(processes: ProcessCluster): Promise<readonly string[]> {
+  await processes.allHealthy();
+  return leaderFirst(processes);
+}
+
+/** The floor answers only puts, and its first member leads. */
+async function floorEndpoints({ members, endpoints }: ProcessCluster): Promise<readonly string[]> {
+  for (const { process } of members)
+    await process.stdout
+      .waitFor("a start", (line) => line === "ready")
+      .catch(() => {
+        throw new Error(`the floor did not start:\n${process.stderr.tail(20)}`);
+      });
+  return endpoints;
 }
 
 /** The sum over all members of a figure of test/support/processes/proc.ts. */

@@ -3,6 +3,7 @@ module quorate/bench/load
 go 1.26
 
 require (
+	github.com/hanwen/go-fuse/v2 v2.12.1
 	golang.org/x/net v0.55.0
 	golang.org/x/sys v0.45.0
 	google.golang.org/grpc v1.82.1

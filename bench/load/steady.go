@@ -2,12 +2,16 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/signal"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,53 +19,146 @@ import (
 )
 
 const (
-	// leadIn is how long the load runs before the clock starts, so that the cost of its setup is not measured.
-	leadIn = 2 * time.Second
-	// drainTimeout is how long events and renewals may still take after the last request.
-	drainTimeout = 10 * time.Second
+	// aftermath ends each turn. The members finish the work that follows their last answer, so that it counts for this turn.
+	aftermath = 20 * time.Millisecond
+	// turnTimeout bounds a turn with its answers, events and renewals.
+	turnTimeout = 30 * time.Second
+	// setUpTimeout bounds the setup and the warm-up.
+	setUpTimeout = 10 * time.Minute
 )
 
-// steadyJob is an open loop: each request is sent when it is due, however many are in flight. Only writes are timed. The job
-// runs until SIGTERM, and any failure ends the program.
+// steadyJob is an open loop that runs in turns: each request is sent when it is due, however many are in flight. Between two turns
+// the connections and watches stay open, and the clock of the load stands still.
+//
+// The job prints "ready". Each SIGUSR1 then starts a turn, after which it prints the turn's number and its latencies in milliseconds,
+// as JSON. SIGTERM ends the job, and any failure ends the program.
 type steadyJob struct {
-	o    options
-	plan *plan
-	// begin sets up the workload and starts its schedules.
-	begin   func(*steadyJob)
-	client  *grpcStreams
-	running sync.WaitGroup
+	o         options
+	plan      *plan
+	client    *grpcStreams
+	schedules []*schedule
+	// clock is how much of the load has been sent.
+	clock time.Duration
 	// owed counts the events and renewals that the servers have yet to send.
-	owed    atomic.Int64
-	results sync.Mutex
-	cleanUp func()
+	owed      atomic.Int64
+	results   sync.Mutex
+	latencies []float64
+	cleanUp   func()
 }
 
-func (j *steadyJob) prepare(client streamClient) error {
-	var ok bool
-	if j.client, ok = client.(*grpcStreams); !ok || j.o.rate == 0 {
-		return errors.New("this workload needs grpc-go and -rate")
+// schedule has one request at a random moment in each interval, so that two schedules do not always or never coincide. The moments
+// are the same for each server.
+type schedule struct {
+	interval time.Duration
+	send     func(number int)
+	random   *rand.Rand
+	number   int
+	due      time.Duration
+}
+
+func (s *schedule) advance() {
+	s.number++
+	s.due = time.Duration(s.number)*s.interval + time.Duration(s.random.Int64N(int64(s.interval)))
+}
+
+func (j *steadyJob) schedule(interval time.Duration, send func(number int)) {
+	random := rand.New(rand.NewPCG(uint64(len(j.schedules)), uint64(interval)))
+	s := &schedule{interval: interval, send: send, random: random, number: -1}
+	s.advance()
+	j.schedules = append(j.schedules, s)
+}
+
+func runInTurns(o options, p *plan) error {
+	if o.client != "grpc-go" || o.rate == 0 {
+		return errors.New("-turn needs grpc-go and -rate")
 	}
-	j.plan.stopOnSignal()
-	j.begin(j)
-	time.Sleep(leadIn)
+	client, err := newGrpcStreams(o, p.fail)
+	if err != nil {
+		return err
+	}
+	defer client.close()
+	timer, err := newFineTimer()
+	if err != nil {
+		return err
+	}
+	j := &steadyJob{o: o, plan: p, client: client, cleanUp: func() {}}
+	watchdog := time.AfterFunc(setUpTimeout, func() {
+		p.fail(fmt.Errorf("the servers do not answer in time, and owe %d events or renewals", j.owed.Load()))
+	})
+	begin, ok := steadyWorkloads[o.workload]
+	if !ok {
+		begin = beginRequests
+	}
+	begin(j)
+	j.play(o.warmUp, o.clients, func(time.Duration) {})
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGUSR1, syscall.SIGTERM)
+	watchdog.Stop()
+	fmt.Println("ready")
+	for number := 1; <-signals == syscall.SIGUSR1; number++ {
+		watchdog.Reset(turnTimeout)
+		j.latencies = []float64{}
+		began := time.Now()
+		j.play(o.turn, inFlightMax, func(due time.Duration) { j.check(timer.waitUntil(began.Add(due))) })
+		time.Sleep(aftermath)
+		watchdog.Stop()
+		latencies, _ := json.Marshal(j.latencies)
+		fmt.Printf("%d %s\n", number, latencies)
+	}
+	j.cleanUp()
 	return nil
 }
 
-func (j *steadyJob) measure(p *plan) error {
-	p.measuring.Store(true)
-	j.running.Wait()
-	for since := time.Now(); j.owed.Load() != 0; time.Sleep(10 * time.Millisecond) {
-		if time.Since(since) > drainTimeout {
-			return fmt.Errorf("%d events or renewals are missing", j.owed.Load())
+// inFlightMax is more than a turn of any row sends.
+const inFlightMax = 100_000
+
+// play sends the next span of the load, and returns when the servers owe nothing. waitUntil gets times from the start of the span.
+func (j *steadyJob) play(span time.Duration, inFlight int, waitUntil func(time.Duration)) {
+	var running sync.WaitGroup
+	slots := make(chan struct{}, inFlight)
+	for {
+		next := slices.MinFunc(j.schedules, func(a, b *schedule) int { return int(a.due - b.due) })
+		if next.due >= j.clock+span {
+			break
 		}
+		waitUntil(next.due - j.clock)
+		slots <- struct{}{}
+		number := next.number
+		running.Go(func() {
+			next.send(number)
+			<-slots
+		})
+		next.advance()
 	}
-	return nil
+	waitUntil(span)
+	j.clock += span
+	running.Wait()
+	for j.owed.Load() != 0 {
+		time.Sleep(time.Millisecond)
+	}
 }
 
-func (j *steadyJob) close() {
-	if j.cleanUp != nil {
-		j.cleanUp()
+// fineTimer waits on a timerfd, because time.Sleep wakes up to a millisecond late, and would send the requests of that time at once.
+type fineTimer struct {
+	descriptor int
+	file       *os.File
+}
+
+func newFineTimer() (fineTimer, error) {
+	descriptor, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK)
+	return fineTimer{descriptor, os.NewFile(uintptr(descriptor), "timer")}, err
+}
+
+func (t fineTimer) waitUntil(moment time.Time) error {
+	wait := time.Until(moment)
+	if wait <= 0 {
+		return nil
 	}
+	if err := unix.TimerfdSettime(t.descriptor, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(wait))}, nil); err != nil {
+		return err
+	}
+	_, err := t.file.Read(make([]byte, 8))
+	return err
 }
 
 func (j *steadyJob) check(err error) {
@@ -70,25 +167,10 @@ func (j *steadyJob) check(err error) {
 	}
 }
 
-// schedule calls send at a random moment in each interval, so that two schedules do not always or never coincide. It waits on
-// a timerfd, because time.Sleep wakes up to a millisecond late, which would count as latency.
-func (j *steadyJob) schedule(interval time.Duration, send func(number int, due time.Time)) {
-	descriptor, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK)
-	j.check(err)
-	timer := os.NewFile(uintptr(descriptor), "timer")
-	j.running.Go(func() {
-		defer timer.Close()
-		var expirations [8]byte
-		for number, slot := 0, time.Now(); !j.plan.stopped.Load(); number, slot = number+1, slot.Add(interval) {
-			due := slot.Add(rand.N(interval))
-			if wait := time.Until(due); wait > 0 {
-				j.check(unix.TimerfdSettime(descriptor, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(wait))}, nil))
-				_, err := timer.Read(expirations[:])
-				j.check(err)
-			}
-			j.running.Go(func() { send(number, due) })
-		}
-	})
+func (j *steadyJob) record(latency time.Duration) {
+	j.results.Lock()
+	defer j.results.Unlock()
+	j.latencies = append(j.latencies, float64(latency.Microseconds())/1000)
 }
 
 // call sends a request. Connection numbers wrap around.
@@ -98,30 +180,28 @@ func (j *steadyJob) call(connection int, method string, request []byte) (respons
 }
 
 // write is a call whose latency is recorded.
-func (j *steadyJob) write(connection int, method string, request []byte, due time.Time) []byte {
-	counts := j.plan.measuring.Load()
+func (j *steadyJob) write(connection int, method string, request []byte) []byte {
+	sent := time.Now()
 	response := j.call(connection, method, request)
-	if latency := time.Since(due); counts {
-		j.results.Lock()
-		defer j.results.Unlock()
-		j.plan.workers[0].requests++
-		j.plan.workers[0].latencies.add(latency)
-	}
+	j.record(time.Since(sent))
 	return response
 }
 
-// watch opens a stream, and returns when the server has created its watches.
-func (j *steadyJob) watch(connection int, creates ...[]byte) messageStream {
+// watch opens a stream, and returns when the server has created its watches. received gets each event, unless it is nil.
+func (j *steadyJob) watch(connection int, received func(event []byte), creates ...[]byte) messageStream {
 	var created sync.WaitGroup
 	created.Add(len(creates))
 	stream, err := j.client.open(connection, watchPath, func(message []byte) []byte {
-		visit(message, func(field protowire.Number, _ uint64, _ []byte) bool {
+		visit(message, func(field protowire.Number, _ uint64, content []byte) bool {
 			switch field {
 			case 3:
 				created.Done()
 			case 4:
 				j.plan.fail(errors.New("a watch was cancelled by the server"))
 			case 11:
+				if received != nil {
+					received(content)
+				}
 				j.owed.Add(-1)
 			}
 			return true

@@ -34,11 +34,8 @@ type streamJob interface {
 
 // newStreamJob returns nil for workloads of single requests.
 func newStreamJob(o options, p *plan) streamJob {
-	if begin, ok := steadyWorkloads[o.workload]; ok {
-		return &steadyJob{o: o, plan: p, begin: begin}
-	}
 	switch o.workload {
-	case "watch", "watch-all", "watch-latency", "watch-bursts", "hold-watches", "hold-resource", "hold-store":
+	case "watch", "watch-all", "hold-watches", "hold-resource", "hold-store":
 		return newWatchJob(o, p)
 	case "keep-alive":
 		return &keepAliveJob{o: o, plan: p}

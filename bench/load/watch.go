@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/signal"
 	"sync"
@@ -29,8 +27,6 @@ const (
 //
 //	watch         all watches have the same key; puts do not wait for events
 //	watch-all     all watches have the same key; the next put waits until all watches have the event
-//	watch-latency each watch has another key; puts are sent at a steady rate, one at a time
-//	watch-bursts  like watch-latency, but all clients put at the same time
 //	hold-watches  each watch has another key; there are no puts, and the program waits for SIGTERM
 //	hold-resource like hold-watches, but all watch the whole range of keys that compare-and-put writes
 //	hold-store    like hold-watches, but all watch the keys that put writes, and want the pair before each write
@@ -201,8 +197,6 @@ func (j *watchJob) measure(p *plan) error {
 		return j.putFreely(p)
 	case "watch-all":
 		return j.putInStep(p)
-	case "watch-latency", "watch-bursts":
-		return j.putSteadily(p)
 	default:
 		return hold()
 	}
@@ -228,30 +222,6 @@ func (j *watchJob) putFreely(p *plan) error {
 		}
 		return puts, nil
 	}, int64(j.o.streams*j.o.watches))
-}
-
-// putSteadily sends puts at equal distances, by the clients in turn. A slow put delays only the next put of the same client.
-func (j *watchJob) putSteadily(p *plan) error {
-	if j.o.rate == 0 {
-		return errors.New("this workload needs -rate")
-	}
-	distance := time.Second / time.Duration(j.o.rate)
-	return j.putByAll(func(client int, connection *grpc.ClientConn) (int64, error) {
-		random := rand.New(rand.NewPCG(uint64(client), 4711))
-		if j.o.workload == "watch-latency" {
-			time.Sleep(time.Duration(client) * distance)
-		}
-		ticker := time.NewTicker(time.Duration(j.o.clients) * distance)
-		defer ticker.Stop()
-		puts := int64(0)
-		for ; p.more(time.Now()); puts++ {
-			<-ticker.C
-			if err := j.put(connection, j.keyOf(random.IntN(j.o.streams*j.o.watches))); err != nil {
-				return puts, err
-			}
-		}
-		return puts, nil
-	}, 1)
 }
 
 // putByAll runs all clients and waits for the events of their puts.

@@ -1,24 +1,22 @@
-/** Writes the published figures of bench/results into docs/reference/performance.md, between the marks that stand there. */
+/** Writes the published figures of bench/results into the documents, between the marks that stand there. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
 import { rows } from "../suites/rows.js";
 import { type Metric, metrics } from "./metrics.js";
 import { type PublishedFigure, published } from "./published.js";
+import { readmeSections } from "./readme.js";
 import { type RowResult, readResult, resultsDirectory, type TableResult } from "./results.js";
-import { type Cell, figure, formatFigure, machineLine, markdownTable, rowRatio } from "./table.js";
-
-const documentPath = join(repositoryRoot, "docs/reference/performance.md");
-const missingText = "No figures are kept yet.";
+import { type Cell, figure, floorCell, formatFigure, machineLine, markdownTable, rowRatio } from "./table.js";
 
 /** The document with the text between the marks of `name` replaced. Throws if the marks are missing. */
-export function replaceSection(document: string, name: string, text: string): string {
+export function replaceSection(document: string, name: string, text: string, gap = "\n\n"): string {
   const begin = `<!-- bench:${name} -->`;
   const end = `<!-- /bench:${name} -->`;
   const from = document.indexOf(begin);
   const to = document.indexOf(end);
   if (from < 0 || to < from) throw new Error(`the document has no marks for ${name}`);
-  return `${document.slice(0, from + begin.length)}\n\n${text}\n\n${document.slice(to)}`;
+  return `${document.slice(0, from + begin.length)}${gap}${text}${gap}${document.slice(to)}`;
 }
 
 /** Metrics of which a row has several. */
@@ -31,12 +29,14 @@ const titled: ReadonlyMap<Metric, string> = new Map([
 
 function cellsOf(row: RowResult, { id, metric, limit }: PublishedFigure): readonly Cell[] {
   const title = rows.find((one) => one.id === id)?.title ?? row.title;
+  const name = titled.has(metric) ? `${title} (${titled.get(metric)})` : title;
+  if (row.leftOut !== undefined) return [name, "", "", "", "", `left out: ${row.leftOut}`];
   const { unit } = metrics[metric];
   const cell = (value: number | undefined): Cell => `${formatFigure(value)} ${unit}`;
   return [
-    titled.has(metric) ? `${title} (${titled.get(metric)})` : title,
+    name,
     ...[cell(figure(row, "ours", metric)), cell(figure(row, "etcd", metric))],
-    ...[formatFigure(rowRatio(row, metric)), limit],
+    ...[formatFigure(rowRatio(row, metric)), floorCell(row, metric), limit],
   ];
 }
 
@@ -48,18 +48,41 @@ export function tableText(result: TableResult): string {
     return row === undefined ? [] : [cellsOf(row, one)];
   });
   return [
-    `${machineLine(result)} Medians of ${result.runs} interleaved run${result.runs === 1 ? "" : "s"}.${noise}`,
-    markdownTable([["", "quorate", "etcd", "ratio", "limited by"], ...lines]),
+    `${machineLine(result)} ${result.runs} run${result.runs === 1 ? "" : "s"} of each row.${noise}`,
+    markdownTable([["", "quorate", "etcd", "ratio", "floor", "limited by"], ...lines]),
   ].join("\n\n");
 }
 
-async function keptText(name: string): Promise<string> {
-  const result = await readResult(join(resultsDirectory, name));
-  return result?.kind === "table" ? tableText(result) : missingText;
+/** Each row stays only in the newest result that has it. A result without rows is dropped. */
+export function newestRows(results: readonly TableResult[]): readonly TableResult[] {
+  const isOutdated = ({ startedAt }: TableResult, { id }: RowResult): boolean =>
+    results.some((other) => other.startedAt > startedAt && other.rows.some((row) => row.id === id));
+  return results
+    .map((result) => ({ ...result, rows: result.rows.filter((row) => !isOutdated(result, row)) }))
+    .filter((result) => result.rows.length > 0);
+}
+
+async function kept(...names: readonly string[]): Promise<readonly TableResult[]> {
+  const results = await Promise.all(names.map((name) => readResult(join(resultsDirectory, name))));
+  return newestRows(results.filter((result) => result?.kind === "table"));
+}
+
+/** The text that each document must have, by its path. */
+export async function currentDocs(): Promise<ReadonlyMap<string, string>> {
+  const [fresh, aged] = [await kept("moderate.json", "table.json"), await kept("warm.json")];
+  const tables = [...fresh.map(tableText), "### After ten minutes", ...aged.map(tableText)].join("\n\n");
+  const { speed, memory } = readmeSections(fresh, aged);
+  const reference = join(repositoryRoot, "docs/reference/performance.md");
+  const readme = join(repositoryRoot, "README.md");
+  return new Map([
+    [reference, replaceSection(await readFile(reference, "utf8"), "table", tables)],
+    [
+      readme,
+      replaceSection(replaceSection(await readFile(readme, "utf8"), "speed", speed), "memory", memory, ""),
+    ],
+  ]);
 }
 
 export async function writeDocs(): Promise<void> {
-  const document = await readFile(documentPath, "utf8");
-  const parts = [await keptText("table.json"), "### After ten minutes", await keptText("warm.json")];
-  await writeFile(documentPath, replaceSection(document, "table", parts.join("\n\n")));
+  for (const [path, text] of await currentDocs()) await writeFile(path, text);
 }

@@ -12,7 +12,8 @@ type Limit =
   | "runtime"
   | "start-up"
   | "thread"
-  | "wake-ups";
+  | "wake-ups"
+  | "warm-up";
 
 export interface PublishedFigure {
   /** Of the row (rows.ts). */
@@ -26,15 +27,18 @@ function figuresOf(id: string, limit: Limit, ...metrics: readonly Metric[]): rea
 }
 
 /**
- * The figures of the document, in its order. They come from one run (`--published`), which must be short enough to repeat for each
- * release: about 15 minutes. A second run (`--warm`) repeats the first rows.
+ * The figures of the document, in its order. Their run (`--published`) must be short enough to repeat for each release. A second
+ * run (`--warm`) repeats the first rows.
  */
 export const published: readonly PublishedFigure[] = [
   ...figuresOf("kubernetes-500n", "wake-ups", "cpu", "p50", "p99"),
   ...figuresOf("kubernetes-5000n", "cores", "cpu", "p50", "p99"),
   ...figuresOf("hosts-1000", "wake-ups", "cpu", "p50", "p99"),
   { id: "rest-3m", metric: "cpu", limit: "heartbeats" },
-  ...figuresOf("commit-tls-3m", "wake-ups", "p50", "p99"),
+  ...figuresOf("commit-tls-3m", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("commit-tls-3m-first", "warm-up", "cpu", "p50"),
+  ...figuresOf("commit-kubernetes", "wake-ups", "cpu", "p50"),
+  ...figuresOf("commit-cloud", "network", "cpu", "p50"),
   ...figuresOf("commit-tls-5m", "wake-ups", "p50", "p99"),
   { id: "put-tls-3m-100c", metric: "throughput", limit: "cores" },
   { id: "get-tls-3m-100c", metric: "throughput", limit: "cores" },

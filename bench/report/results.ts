@@ -5,8 +5,8 @@ import type { MachineFacts } from "../../test/support/processes/proc.js";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
 import type { Metric, Target } from "./metrics.js";
 
-export const sides = ["ours", "etcd"] as const;
-export type Side = (typeof sides)[number];
+/** "etcd" is an older quorate with `--against`. Only rows that it can serve have the floor (../floor/floor.ts). */
+export type Side = "ours" | "etcd" | "floor";
 
 /** The values of each metric, one for each run. */
 export type Samples = Partial<Record<Metric, number[]>>;
@@ -17,6 +17,8 @@ export interface RowResult {
   readonly targets: readonly Target[];
   /** A server that was not measured is missing. */
   readonly samples: Partial<Record<Side, Samples>>;
+  /** Why this host cannot measure the row. */
+  readonly leftOut?: string;
 }
 
 export function newResult({ id, title, targets }: Omit<RowResult, "samples">): RowResult {

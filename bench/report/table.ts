@@ -22,6 +22,12 @@ export function rowRatio(row: RowResult, metric: Metric): number | undefined {
   return ratio(figure(row, "ours", metric), figure(row, "etcd", metric));
 }
 
+/** The floor divided by etcd. Empty in a row without the floor. */
+export function floorCell(row: RowResult, metric: Metric): Cell {
+  if (row.samples.floor === undefined) return "";
+  return formatFigure(ratio(figure(row, "floor", metric), figure(row, "etcd", metric)));
+}
+
 /** The value that a target bounds. */
 export function targetValue(row: RowResult, { metric, absolute }: Target): number | undefined {
   return absolute === true ? figure(row, "ours", metric) : rowRatio(row, metric);
@@ -71,7 +77,7 @@ const loadHeader: readonly Cell[] = [
   ...["row", "ours /s", "etcd /s", "ratio", "p50 ms ours", "etcd", "p99 ms ours", "etcd"],
   ...["server CPU µs ours", "etcd", "ratio", "client CPU µs", "ceiling", "target"],
 ];
-const singleHeader: readonly Cell[] = ["row", "ours", "etcd", "ratio", "target"];
+const singleHeader: readonly Cell[] = ["row", "ours", "etcd", "ratio", "floor", "ratio", "target"];
 
 function loadCells(row: RowResult, cores: number): readonly Cell[] {
   const pair = (metric: Metric): readonly Cell[] => [
@@ -95,7 +101,8 @@ function singleCells(row: RowResult, metric: Metric, isOnly: boolean): readonly 
   const own = isOnly ? row.targets : row.targets.filter((target) => target.metric === metric);
   const targets = own.map((target) => verdict(row, target)).join(", ");
   const title = isOnly ? row.title : `${row.title} (${metricNames[metric]})`;
-  return [title, value("ours"), value("etcd"), formatFigure(rowRatio(row, metric)), targets];
+  const floor = [row.samples.floor === undefined ? "" : value("floor"), floorCell(row, metric)];
+  return [title, value("ours"), value("etcd"), formatFigure(rowRatio(row, metric)), ...floor, targets];
 }
 
 function isLoad(row: RowResult): boolean {
@@ -109,6 +116,8 @@ function metricsOf(row: RowResult): readonly Metric[] {
 }
 
 function singleLines(row: RowResult): readonly (readonly Cell[])[] {
+  if (row.leftOut !== undefined)
+    return [[row.title, ...singleHeader.slice(2).map(() => ""), `left out: ${row.leftOut}`]];
   const found = metricsOf(row);
   return found.map((metric) => singleCells(row, metric, found.length === 1));
 }

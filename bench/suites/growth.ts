@@ -43,7 +43,7 @@ class Lines {
   }
 }
 
-const names: Readonly<Record<Side, string>> = { ours: "quorate", etcd: "etcd" };
+const names: Readonly<Record<Side, string>> = { ours: "quorate", etcd: "etcd", floor: "floor" };
 
 /** Runs one load on both servers in turns, and gives the medians to `each`. */
 async function measureBoth(

@@ -2,13 +2,9 @@
 
 import type { Load } from "../harness/generator.js";
 import type { Target } from "../report/metrics.js";
-import { commitRows } from "./commit-rows.js";
 import type { LoadRow, RowBase } from "./row.js";
 
-/**
- * Some loads at the same time. The figures are those of the first. The others have a steady rate, equal for both servers. If the first has
- * one too, the CPU time is that of an average request of all loads.
- */
+/** Some loads at the same time. The first saturates the server, and gives the figures. The others have a steady rate. */
 export interface MixRow extends RowBase {
   readonly kind: "mix";
   readonly members: 1 | 3;
@@ -25,16 +21,7 @@ export interface LeaderlessRow extends RowBase {
   readonly signal: "SIGTERM" | "SIGKILL";
 }
 
-/** One client that sends few requests, as in most clusters. */
-export interface OrdinaryRow extends RowBase {
-  readonly kind: "ordinary";
-  readonly members: 1 | 3;
-  readonly workload: "put" | "get";
-  /** "new": in the first 15 seconds of load. "busy": warm, beside programs that use all CPUs. */
-  readonly state: "new" | "warm" | "busy";
-}
-
-export type ProductionRow = MixRow | LeaderlessRow | OrdinaryRow;
+export type ProductionRow = MixRow | LeaderlessRow;
 
 const notBehind: readonly Target[] = [
   { metric: "p50", bound: 1 },
@@ -42,7 +29,6 @@ const notBehind: readonly Target[] = [
 ];
 /** The same store as in the plain rows (rows.ts), so that the figures can be compared. */
 const common = { kind: "load", members: 1, valueBytes: 256, keys: 10_000, limit: 0 } as const;
-const newConnectionsPerSecond = 1_000;
 
 function secureRows(security: "tls" | "mutual-tls"): readonly LoadRow[] {
   const name = security === "tls" ? "TLS" : "mutual TLS";
@@ -50,7 +36,7 @@ function secureRows(security: "tls" | "mutual-tls"): readonly LoadRow[] {
     { clients: 100, connections: 10 },
     { clients: 1_000, connections: 100 },
   ] as const;
-  const requests = (["put", "get"] as const).flatMap((workload) =>
+  return (["put", "get"] as const).flatMap((workload) =>
     crowds.map(
       ({ clients, connections }): LoadRow => ({
         ...{ ...common, security, workload, clients, connections, requests: workload === "put" ? 40_000 : 0 },
@@ -60,14 +46,6 @@ function secureRows(security: "tls" | "mutual-tls"): readonly LoadRow[] {
       }),
     ),
   );
-  const connecting: LoadRow = {
-    ...{ ...common, security, workload: "get", clients: 100, connections: 1, requests: 0 },
-    ...{ reconnect: true, rate: newConnectionsPerSecond },
-    id: `connect-${security}`,
-    title: `get on a new connection with ${name}, ${newConnectionsPerSecond.toLocaleString("en")} a second`,
-    targets: notBehind,
-  };
-  return [...requests, connecting];
 }
 
 const secureClusterRows = (["put", "get"] as const).map(
@@ -128,29 +106,6 @@ const mixRows: readonly MixRow[] = [
     title: "compare-and-put of 2 KB objects beside lists, gets, watches and leases",
     targets: [{ metric: "throughput", bound: 1 }, ...notBehind],
   },
-  {
-    // A control plane with 200 nodes: three API servers, and most requests renew a lease of a node or change a pod.
-    ...{ ...objects, members: 3, watchers: 3 },
-    loads: [
-      { workload: "compare-and-put", clients: 30, connections: 3, rate: 180 },
-      { workload: "get", clients: 30, connections: 3, rate: 100 },
-      { workload: "grant-any", clients: 3, connections: 3, rate: 18 },
-      { ...list, rate: 2 },
-    ],
-    id: "kubernetes-300",
-    title: "300 requests a second of such a mix, 3 members",
-    targets: [{ metric: "serverCpu", bound: 0.5 }],
-  },
-  {
-    ...{ ...objects, watchers: 0 },
-    loads: [
-      { workload: "get", clients: 50, connections: 5, rate: 2_000 },
-      { ...list, rate: 50 },
-    ],
-    id: "get-beside-lists",
-    title: "2,000 gets a second beside 50 lists of 1 MB a second",
-    targets: notBehind,
-  },
 ];
 
 const leaderlessRows = (["SIGTERM", "SIGKILL"] as const).map(
@@ -161,33 +116,11 @@ const leaderlessRows = (["SIGTERM", "SIGKILL"] as const).map(
   }),
 );
 
-const states = { new: "first 15 s", warm: "warm", busy: "on a busy machine" } as const;
-
-const ordinaryRows = ([1, 3] as const).flatMap((members) =>
-  (["new", "warm", "busy"] as const).flatMap((state) =>
-    (["put", "get"] as const).map(
-      (workload): OrdinaryRow => ({
-        ...{ kind: "ordinary", members, workload, state },
-        id: `${workload}-ordinary-${members}m-${state}`,
-        title: `${workload}, 80 a second, ${members} member${members === 1 ? "" : "s"}, ${states[state]}`,
-        targets:
-          state === "new"
-            ? [{ metric: "p50", bound: 1.2 }]
-            : [
-                { metric: "p50", bound: 0.9 },
-                { metric: "p99", bound: 1 },
-              ],
-      }),
-    ),
-  ),
-);
-
 export const productionLoadRows: readonly LoadRow[] = [
   ...secureRows("tls"),
   ...secureRows("mutual-tls"),
   ...secureClusterRows,
   ...distantRows,
-  ...commitRows,
 ];
 
-export const productionRows: readonly ProductionRow[] = [...mixRows, ...leaderlessRows, ...ordinaryRows];
+export const productionRows: readonly ProductionRow[] = [...mixRows, ...leaderlessRows];

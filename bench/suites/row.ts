@@ -31,10 +31,6 @@ export interface LoadRow extends RowBase, Network {
   readonly keys: number;
   /** Keys in an answer, for pages. */
   readonly limit: number;
-  /** Requests a second; "half": half of what the slower server can do. Absent: as many as possible. */
-  readonly rate?: number | "half";
-  /** A new connection for each request. */
-  readonly reconnect?: true;
-  /** All clients ask one follower. Absent: the first connection goes to the leader, the next ones to the followers. */
-  readonly atFollower?: true;
+  /** Half of the requests a second that the slower server can do. Absent: as many as possible. */
+  readonly rate?: "half";
 }

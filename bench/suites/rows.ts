@@ -1,8 +1,10 @@
 /** The rows of the table, with their targets. */
 
 import type { Target } from "../report/metrics.js";
+import { commitRows } from "./commit-rows.js";
 import { type HeavyRow, heavyRows } from "./heavy-rows.js";
 import { type LargeRow, largeRows, type PhaseRow, phaseRows } from "./large-rows.js";
+import { ordinaryRows } from "./ordinary-rows.js";
 import { type ProductionRow, productionLoadRows, productionRows } from "./production-rows.js";
 import type { LoadRow, RowBase } from "./row.js";
 import { restRow, type SteadyRow, steadyRows } from "./steady-rows.js";
@@ -254,6 +256,8 @@ const operationRows: readonly OperationRow[] = [
 export const rows: readonly Row[] = [
   ...steadyRows,
   restRow(1),
+  ...commitRows,
+  ...ordinaryRows,
   ...loadRows(),
   ...tokenRows,
   ...productionLoadRows,

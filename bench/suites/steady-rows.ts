@@ -1,4 +1,4 @@
-/** The first rows: clusters as most people run them, with TLS and far from saturation, or at rest. */
+/** What a row at a moderate load has, and the first rows: clusters as most people run them, with TLS or at rest. */
 
 import type { Load } from "../harness/generator.js";
 import type { Network } from "../harness/servers.js";
@@ -8,87 +8,120 @@ import type { FillPlan, RowBase } from "./row.js";
 /** With `--warm`, the rows that have the same setup share a cluster. */
 export interface Setup extends Network {
   readonly members: number;
-  /** The load while the cluster ages. It is light, because all clusters share the host. */
-  readonly ageing: Work;
+  /** The time of each sync. Absent: that of the host's disk. */
+  readonly syncMs?: number;
+  /** The load while the cluster ages. It is light, because all clusters share the host. Absent: `--warm` leaves the rows out. */
+  readonly ageing?: Work;
 }
 
 export interface Work {
   /** Keys that are written first. */
   readonly store: readonly FillPlan[];
-  /** One of load/steady_workloads.go. Absent: the cluster is at rest. */
-  readonly load?: Partial<Load>;
+  /**
+   * Open loops that run at the same time. The latencies are those of the first. `clients` is the number of requests in flight during
+   * the warm-up. Without a load, the cluster is at rest.
+   */
+  readonly loads: readonly (Partial<Load> & Pick<Load, "rate">)[];
+  /** Streams that watch all keys of `compare-and-put`. */
+  readonly watchers?: number;
 }
 
 export interface SteadyRow extends RowBase, Work {
   readonly kind: "steady";
   readonly setup: Setup;
+  /** "cold": in the cluster's first two minutes. "warm": after a warm-up. `firstMs`: each run is the first load of a new cluster. */
+  readonly state: "cold" | "warm" | { readonly firstMs: number };
+  /** Programs that compete for the CPUs. */
+  readonly busyLoops?: number;
 }
 
 const pods = { keys: 8_000, valueBytes: 10_000 } as const;
 const commitsPerSecond = 50;
+const commitKeys = 200;
+const firstWrites = 400;
+const objects = { keys: commitKeys, valueBytes: 5_000 } as const;
 
 function kubernetes(nodes: number, rate: number): Work {
   return {
     store: [pods, { from: pods.keys, keys: pods.keys + nodes, valueBytes: 450 }],
-    load: { workload: "kubernetes", connections: 3, ...pods, nodes, rate },
+    loads: [{ workload: "kubernetes", connections: 3, ...pods, nodes, rate }],
   };
 }
 
-function commits(members: number): Work {
-  return { store: [], load: { workload: "commits", connections: members, rate: commitsPerSecond } };
+function commits(members: number, clients = 1): Work {
+  return {
+    store: [],
+    loads: [{ workload: "put", connections: members, keys: commitKeys, rate: commitsPerSecond, clients }],
+  };
 }
 
-function atMost(bound: number, ...metrics: readonly Metric[]): readonly Target[] {
+export function atMost(bound: number, ...metrics: readonly Metric[]): readonly Target[] {
   return metrics.map((metric) => ({ metric, bound }));
 }
 
 const smallKubernetes = kubernetes(500, 30);
-const hosts: Work = { store: [], load: { workload: "hosts", connections: 1_000, rate: 20 } };
-const three: Setup = {
-  members: 3,
-  security: "mutual-tls",
-  ageing: smallKubernetes,
-};
+const hosts: Work = { store: [], loads: [{ workload: "hosts", connections: 1_000, rate: 20 }] };
+const secure: Setup = { members: 3, security: "mutual-tls" };
+const three: Setup = { ...secure, ageing: smallKubernetes };
 const five: Setup = { members: 5, security: "mutual-tls", ageing: commits(5) };
 
 export function restRow(members: number): SteadyRow {
   return {
-    ...{ kind: "steady", setup: { members, ageing: { store: [] } }, store: [{ keys: 10_000 }] },
+    ...{ kind: "steady", state: "cold", setup: { members, ageing: { store: [], loads: [] } } },
+    ...{ store: [{ keys: 10_000 }], loads: [] },
     id: `rest-${members}m`,
     title: `at rest, ${members} member${members === 1 ? "" : "s"} without TLS`,
     targets: atMost(1, "cpu"),
   };
 }
 
-function commitRow(setup: Setup): SteadyRow {
+function commitRow(setup: Setup, targets: readonly Target[]): SteadyRow {
   return {
-    ...{ kind: "steady", setup, ...commits(setup.members) },
+    ...{ kind: "steady", state: "warm", setup, targets, ...commits(setup.members) },
     id: `commit-tls-${setup.members}m`,
     title: `commit latency, ${commitsPerSecond} puts/s, ${setup.members} members with TLS`,
-    targets: atMost(0.9, "p50", "p99"),
   };
 }
 
 export const steadyRows: readonly SteadyRow[] = [
   {
-    ...{ kind: "steady", setup: three, ...smallKubernetes },
+    ...{ kind: "steady", state: "cold", setup: three, ...smallKubernetes },
     id: "kubernetes-500n",
     title: "Kubernetes, 500 nodes, 30 pod updates/s, 3 members with TLS",
     targets: atMost(0.9, "cpu", "p50", "p99"),
   },
   {
-    ...{ kind: "steady", setup: three, ...kubernetes(5_000, 300) },
+    ...{ kind: "steady", state: "cold", setup: three, ...kubernetes(5_000, 300) },
     id: "kubernetes-5000n",
     title: "Kubernetes, 5,000 nodes, 300 pod updates/s, 3 members with TLS",
     targets: atMost(0.7, "cpu", "p50", "p99"),
   },
   {
-    ...{ kind: "steady", setup: three, ...hosts },
+    ...{ kind: "steady", state: "cold", setup: three, ...hosts },
     id: "hosts-1000",
     title: "1,000 hosts with leases, 3 members with TLS",
     targets: atMost(0.9, "cpu", "p50", "p99"),
   },
   restRow(3),
-  commitRow(three),
-  commitRow(five),
+  commitRow(three, [...atMost(1, "p50"), ...atMost(0.9, "cpu")]),
+  {
+    ...commitRow(secure, atMost(1.6, "p50", "cpu")),
+    state: { firstMs: (1_000 * firstWrites) / commitsPerSecond },
+    id: "commit-tls-3m-first",
+    title: `the first ${firstWrites} writes, ${commitsPerSecond} puts/s, 3 members with TLS`,
+  },
+  {
+    ...{ kind: "steady", state: "warm", setup: secure, store: [objects] },
+    loads: [{ workload: "updates", connections: 3, ...objects, rate: 80 }],
+    id: "commit-kubernetes",
+    title: "writes like those of Kubernetes, 80/s of 5 KB, 3 members with TLS",
+    targets: atMost(1.1, "p50", "cpu"),
+  },
+  {
+    ...{ kind: "steady", state: "warm", setup: { ...secure, linkDelayMs: 1, syncMs: 1 }, ...commits(3, 6) },
+    id: "commit-cloud",
+    title: `${commitsPerSecond} puts/s, 3 members with TLS, 1 ms between them, syncs of 1 ms`,
+    targets: [...atMost(1, "p50"), ...atMost(0.9, "cpu")],
+  },
+  commitRow(five, atMost(0.9, "p50", "p99")),
 ];

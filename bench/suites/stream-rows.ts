@@ -6,7 +6,7 @@ import type { RowBase } from "./row.js";
 /** Events or keep-alives on open streams. */
 export interface StreamRow extends RowBase {
   readonly kind: "stream";
-  readonly workload: "watch" | "watch-all" | "watch-latency" | "watch-bursts" | "keep-alive";
+  readonly workload: "watch" | "watch-all" | "keep-alive";
   /** Clients that put, or that keep a lease alive. */
   readonly clients: number;
   /** Connections of the streams. The clients that put have others. */
@@ -15,8 +15,6 @@ export interface StreamRow extends RowBase {
   readonly watches: number;
   /** Number of puts; 0: the run ends by time. */
   readonly requests: number;
-  /** Puts a second at equal distances; 0: as fast as possible. */
-  readonly rate: number;
 }
 
 /** Memory of one idle watch or lease. Watches are on 100 streams, each with its own key. */
@@ -30,15 +28,11 @@ function atLeast(bound: number): Target {
   return { metric: "throughput", bound };
 }
 
-const common = { kind: "stream", connections: 10, streams: 10, watches: 100, rate: 0 } as const;
-const latencyTargets: readonly Target[] = [
-  { metric: "p50", bound: 0.7 },
-  { metric: "p99", bound: 0.7 },
-];
+const common = { kind: "stream", connections: 10, streams: 10, watches: 100 } as const;
 
 /**
  * `watch` and `watch-all` watch one key. With `watch-all` the next put waits until all watches have the event, and the latency
- * is that of the last one. The latency rows have 100 watches of a key each.
+ * is that of the last one.
  */
 export const streamRows: readonly StreamRow[] = [
   {
@@ -52,26 +46,6 @@ export const streamRows: readonly StreamRow[] = [
     id: "watch-key-10k",
     title: "events to 10,000 watches of one key, one put at a time",
     targets: [atLeast(1), { metric: "p50", bound: 1 }],
-  },
-  ...(
-    [
-      [500, 4],
-      [2_000, 16],
-      [5_000, 32],
-    ] as const
-  ).map(
-    ([rate, clients]): StreamRow => ({
-      ...{ ...common, workload: "watch-latency", watches: 10, requests: 0, rate, clients },
-      id: `watch-latency-${rate}`,
-      title: `put to event, ${rate.toLocaleString("en")} puts a second`,
-      targets: latencyTargets,
-    }),
-  ),
-  {
-    ...{ ...common, workload: "watch-bursts", clients: 4, watches: 10, requests: 0, rate: 500 },
-    id: "watch-bursts",
-    title: "put to event, 500 puts a second in bursts of four",
-    targets: [],
   },
   {
     ...{ ...common, workload: "keep-alive", clients: 100, watches: 0, requests: 0 },

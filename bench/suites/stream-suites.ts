@@ -18,12 +18,6 @@ import { newResult, type RowResult } from "../report/results.js";
 import type { HoldRow, StreamRow } from "./stream-rows.js";
 
 const durationMs = { full: 3_000, quick: 700 } as const;
-/**
- * At a low rate V8 needs this time to compile the code of a member. etcd is warmed for the same time. The measured time is
- * longer too, so that the slowest hundredth has more than a few puts.
- */
-const steadyWarmMs = { full: 40_000, quick: 2_000 } as const;
-const steadyMs = { full: 6_000, quick: 700 } as const;
 const putsMsMax = 60_000;
 const quickShare = 10;
 /** Wait before memory is measured: an idle member returns memory to the system up to nine seconds after its last request. */
@@ -38,17 +32,15 @@ const grantsPerSecondMin = 500;
 
 export async function measureStreamRow(bench: Bench, clusters: Clusters, row: StreamRow): Promise<RowResult> {
   const { quick } = bench.options;
-  const { workload, clients, connections, streams, watches, rate } = row;
+  const { workload, clients, connections, streams, watches } = row;
   const result = newResult(row);
   const size = quick ? "quick" : "full";
-  const measuredMs = rate === 0 ? durationMs[size] : steadyMs[size];
   const full = loadOf(bench.options, {
-    ...{ workload, clients, connections, streams, watches, rate },
+    ...{ workload, clients, connections, streams, watches },
     requests: quick ? Math.ceil(row.requests / quickShare) : row.requests,
-    durationMs: row.requests > 0 ? putsMsMax : measuredMs,
+    durationMs: row.requests > 0 ? putsMsMax : durationMs[size],
   });
-  const warming = rate === 0 ? full : { ...full, durationMs: steadyWarmMs[size] };
-  await measureInTurns(bench, clusters, { warming, full }, result);
+  await measureInTurns(bench, clusters, { warming: full, full }, result);
   return result;
 }
 

@@ -27,7 +27,7 @@ import type { ProductionRow } from "./production-rows.js";
 import { measureProductionRow } from "./production-suites.js";
 import type { LoadRow } from "./row.js";
 import type { OperationRow, Row, StoreRow, TokenRow } from "./rows.js";
-import { measureColdRows, measureWarmRows } from "./steady-suite.js";
+import { measureAgedRows, measureSteadyRows } from "./steady-suite.js";
 import type { StreamRow } from "./stream-rows.js";
 import { measureHoldRow, measureStreamRow } from "./stream-suites.js";
 import { measureTokens } from "./token-suite.js";
@@ -55,7 +55,7 @@ export async function measureRows(
   finished: (row: RowResult) => void,
 ): Promise<void> {
   const steady = rows.filter((row) => row.kind === "steady");
-  await (bench.options.warm ? measureWarmRows : measureColdRows)(bench, launches, steady, finished);
+  await (bench.options.warm ? measureAgedRows : measureSteadyRows)(bench, launches, steady, finished);
   // Rows that need the same store share it.
   const groups = new Map<string, LoadRow[]>();
   for (const row of rows) {
@@ -97,7 +97,7 @@ export async function measureRows(
 }
 
 function isProductionRow(row: Row): row is ProductionRow {
-  return ["mix", "leaderless", "ordinary"].includes(row.kind);
+  return ["mix", "leaderless"].includes(row.kind);
 }
 
 /** Rows on a store of many keys. */
@@ -131,11 +131,9 @@ async function measureLoads(
 async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): Promise<RowResult> {
   const { quick } = bench.options;
   const result = newResult(row);
-  const { rate = 0, reconnect = false, atFollower = false } = row;
-  // The lean client cannot send at a steady rate.
-  const client = rate === 0 ? bench.options.client : "grpc-go";
   const full = loadOf(bench.options, {
-    ...{ client, reconnect, atFollower, rate: rate === "half" ? 0 : rate },
+    // The lean client cannot send at a steady rate.
+    client: row.rate === undefined ? bench.options.client : "grpc-go",
     ...{ workload: row.workload, clients: row.clients, connections: row.connections, limit: row.limit },
     ...{ keys: row.keys, valueBytes: row.valueBytes },
     requests: quick ? Math.min(row.requests, quickRequests) : row.requests,
@@ -147,7 +145,7 @@ async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): P
   await measureWarm(
     bench,
     clusters,
-    rate === "half" ? { ...full, rate: Math.floor(perSecond / 2) } : full,
+    row.rate === "half" ? { ...full, rate: Math.floor(perSecond / 2) } : full,
     result,
   );
   return result;

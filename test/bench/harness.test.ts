@@ -129,8 +129,8 @@ describe("the gate", () => {
   });
 
   test("--only selects among its rows, and a typo does not open it", () => {
-    expect(gateRows(/(?:)/)).toHaveLength(16);
-    expect(gateRows(/^commit/).map(({ id }) => id)).toEqual(["commit-tls-3m", "commit-tls-5m"]);
+    expect(gateRows(/(?:)/)).toHaveLength(19);
+    expect(gateRows(/^commit-tls-.m$/).map(({ id }) => id)).toEqual(["commit-tls-3m", "commit-tls-5m"]);
     expect(() => gateRows(/comit/)).toThrow("no row of the gate");
   });
 
@@ -143,6 +143,11 @@ describe("the gate", () => {
   ])("judges a fixed rate by CPU time and by p50: %j", (ours, slower) => {
     const samples = { ours, etcd: { cpu: [10], p50: [10], p99: [10] } };
     expect(isSlower({ id: "hosts", title: "hosts", targets: [], samples })).toBe(slower);
+  });
+
+  test("stays open for a row that this host cannot measure", () => {
+    const row = { id: "commit-cloud", title: "cloud", targets: [], samples: {} };
+    expect([isSlower(row), isSlower({ ...row, leftOut: "no FUSE" })]).toEqual([true, false]);
   });
 
   test("is closed for a row that is slower, also after it was measured again", () => {

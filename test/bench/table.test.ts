@@ -1,9 +1,11 @@
 /** The table is what people read of a benchmark: a miss must be called a miss, and what was not measured left empty. */
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parseOptions } from "../../bench/options.js";
-import { replaceSection, tableText } from "../../bench/report/docs.js";
+import { currentDocs, newestRows, replaceSection, tableText } from "../../bench/report/docs.js";
 import type { Target } from "../../bench/report/metrics.js";
 import { published } from "../../bench/report/published.js";
+import { readmeSections } from "../../bench/report/readme.js";
 import type { RowResult, TableResult } from "../../bench/report/results.js";
 import {
   ceiling,
@@ -34,6 +36,17 @@ const restart: RowResult = {
   title: "restart",
   targets: [{ metric: "restart", bound: 0.5 }],
   samples: { ours: { restart: [500] } },
+};
+const commit: RowResult = {
+  ...{ id: "commit-tls-3m", title: "commit", targets: [] },
+  samples: { ours: { p50: [3], cpu: [9] }, etcd: { p50: [2], cpu: [10] }, floor: { p50: [1], cpu: [4] } },
+};
+const leftOut: RowResult = {
+  id: "commit-cloud",
+  title: "cloud",
+  targets: [],
+  samples: {},
+  leftOut: "no FUSE",
 };
 
 describe("figures", () => {
@@ -88,7 +101,7 @@ describe("tables", () => {
     const [loads, singles] = tables([restart, put], 2);
     expect(loads!.map((line) => line[0])).toEqual(["row", "put"]);
     expect(loads![1]!.slice(1, 4)).toEqual(["20,000", "8,000", "2.5"]);
-    expect(singles![1]).toEqual(["restart", "500 ms", "– ms", "–", "time – (≤ 0.5)"]);
+    expect(singles![1]).toEqual(["restart", "500 ms", "– ms", "–", "", "", "time – (≤ 0.5)"]);
   });
 
   test("a row with one figure has the unit of that figure", () => {
@@ -97,12 +110,28 @@ describe("tables", () => {
       targets: [{ metric: "perItem", bound: 1 }],
       samples: { ours: { perItem: [500] }, etcd: { perItem: [1_000] } },
     };
-    const cells = ["memory of a watch", "500 B", "1,000 B", "0.5", "memory of one 0.5 (≤ 1 ok)"];
+    const cells = ["memory of a watch", "500 B", "1,000 B", "0.5", "", "", "memory of one 0.5 (≤ 1 ok)"];
     expect(tables([held], 2)[0]![1]).toEqual(cells);
   });
 
+  test("the floor has its own ratio to etcd", () => {
+    expect(tables([commit], 2)[0]![1]).toEqual([
+      "commit (latency)",
+      "3 ms",
+      "2 ms",
+      "1.5",
+      "1 ms",
+      "0.5",
+      "",
+    ]);
+  });
+
+  test("a row that is left out says why", () => {
+    expect(tables([leftOut], 2)[0]![1]!.at(-1)).toBe("left out: no FUSE");
+  });
+
   test("every line has as many cells as its header", () => {
-    for (const cells of tables([restart, put], 2))
+    for (const cells of tables([restart, put, commit, leftOut], 2))
       for (const line of cells) expect(line).toHaveLength(cells[0]!.length);
   });
 
@@ -175,7 +204,8 @@ describe("the document", () => {
       const only = row!.kind in single ? single[row!.kind as keyof typeof single] : undefined;
       if (row!.kind === "operation")
         expect(row!.operation === "defrag" ? ["longest"] : ["duration", "peak"]).toContain(metric);
-      else if (row!.kind === "steady") expect(row!.targets.map((target) => target.metric)).toContain(metric);
+      else if (row!.kind === "steady")
+        expect(row!.loads.length === 0 ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
       else if (only === undefined) expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);
       else expect(metric).toBe(only);
     }
@@ -193,9 +223,41 @@ describe("the document", () => {
       expect(text).toContain(fact);
     const lines = text.split("\n").filter((line) => line.startsWith("| put"));
     expect(lines).toEqual([
-      "| put 256 B, 1 member, 100 clients | 20,000 /s | 8,000 /s | 2.5 | thread |",
-      "| put 256 B, 1 member, 100 clients (CPU time per request) | 40 µs | 100 µs | 0.4 | thread |",
+      "| put 256 B, 1 member, 100 clients | 20,000 /s | 8,000 /s | 2.5 |  | thread |",
+      "| put 256 B, 1 member, 100 clients (CPU time per request) | 40 µs | 100 µs | 0.4 |  | thread |",
     ]);
+  });
+
+  test("shows the floor, and why a row is left out", () => {
+    const text = tableText({ ...measured, rows: [commit, leftOut] });
+    expect(text).toContain("(p50) | 3 ms | 2 ms | 1.5 | 0.5 | wake-ups |");
+    expect(text).toContain("| left out: no FUSE |");
+  });
+
+  test("takes each row from the newest run that has it", () => {
+    const whole = { ...measured, rows: [commit, put] };
+    const idsAfter = (startedAt: string) =>
+      newestRows([{ ...measured, startedAt, rows: [commit] }, whole]).map((one) =>
+        one.rows.map(({ id }) => id),
+      );
+    expect(idsAfter("2026-02-01")).toEqual([[commit.id], [put.id]]);
+    expect(idsAfter("2026-01-01")).toEqual([[commit.id, put.id]]);
+  });
+
+  test("the README states the cost of a commit when its three rows are measured", () => {
+    const more = (id: string, p50: number, cpu: number): RowResult => ({
+      ...{ ...commit, id },
+      samples: { ...commit.samples, ours: { p50: [p50], cpu: [cpu] } },
+    });
+    const three = [commit, more("commit-tls-3m-first", 4, 17), more("commit-kubernetes", 2.2, 12)];
+    const ratios = (found: RowResult[]) =>
+      readmeSections([{ ...measured, rows: found }], []).speed.match(/\b\d\.\d\d\b/g);
+    expect(ratios(three)).toEqual(["1.50", "0.90", "2.00", "1.70", "1.10", "1.20"]);
+    expect(ratios(three.slice(1))).toBeNull();
+  });
+
+  test("and the README have the figures of bench/results: npm run bench -- --write-docs", async () => {
+    for (const [path, text] of await currentDocs()) expect(readFileSync(path, "utf8")).toBe(text);
   });
 
   test("--published selects the rows of the document and no others", () => {
@@ -233,7 +295,7 @@ describe("rows", () => {
         else if (row.kind === "operation") expect([row.operation, metric]).toEqual(["defrag", "longest"]);
         else if (row.kind === "leaderless") expect(metric).toBe("leaderless");
         else if (row.kind === "steady")
-          expect(row.load === undefined ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
+          expect(row.loads.length === 0 ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
         else if (row.kind === "heavy") expect(["longestGet", "longestKeepAlive"]).toContain(metric);
         else if (metric === "written") expect(row).toMatchObject({ kind: "load", workload: "put" });
         else expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);

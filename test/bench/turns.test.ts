@@ -1,0 +1,107 @@
+/** The comparison in turns. If it were unfair, the gate would pass a slower server, or refuse an equal one. */
+import { describe, expect, test } from "vitest";
+import { floorLaunch } from "../../bench/floor/launch.js";
+import { buildGenerator, startTurns } from "../../bench/harness/generator.js";
+import { loadOf } from "../../bench/harness/measure.js";
+import { startBenchCluster } from "../../bench/harness/servers.js";
+import { mountSlowDisk } from "../../bench/harness/slow-disk.js";
+import { type Contender, takeTurns } from "../../bench/harness/turns.js";
+import { parseOptions } from "../../bench/options.js";
+import { rows } from "../../bench/suites/rows.js";
+import { hasFloor } from "../../bench/suites/steady-suite.js";
+import { makeTempDir } from "../support/temp-dir.js";
+import { longTest } from "../support/vitest/long-test.js";
+
+/** Servers on one host. `slowness` is the host's, by the number of the turn. A server also uses CPU time during the turns of others. */
+function host(costs: readonly number[], slowness: (turn: number) => number = () => 1) {
+  const order: number[] = [];
+  const used = costs.map(() => 0);
+  let isBusy = false;
+  const contenders = costs.map(
+    (cost, at): Contender => ({
+      cpuSeconds: () => used[at]!,
+      async turn() {
+        expect(isBusy).toBe(false);
+        isBusy = true;
+        const took = cost * slowness(order.push(at) - 1);
+        await Promise.resolve();
+        for (const other of used.keys()) used[other]! += other === at ? took / 8 : 1;
+        isBusy = false;
+        return [took, took, 3 * took];
+      },
+    }),
+  );
+  return { contenders, order };
+}
+
+describe("turns", () => {
+  test("a server's figures are those of its own turns", async () => {
+    expect(await takeTurns(host([1, 2]).contenders, 4)).toEqual([
+      { cpu: 25, p50: 1, p99: 3 },
+      { cpu: 50, p50: 2, p99: 6 },
+    ]);
+  });
+
+  test("each server has one turn in each round, in an order that changes", async () => {
+    const { contenders, order } = host([1, 1, 1]);
+    await takeTurns(contenders, 300);
+    const rounds = Array.from({ length: 300 }, (_, round) => order.slice(3 * round, 3 * round + 3).join(""));
+    expect([...new Set(rounds)].sort()).toEqual(["012", "021", "102", "120", "201", "210"]);
+  });
+
+  test("equal servers agree within 3 % on a host that becomes three times slower", async () => {
+    const [one, other] = await takeTurns(host([1, 1], (turn) => 1 + turn / 60).contenders, 60);
+    for (const metric of ["cpu", "p50"] as const)
+      expect(Math.abs(one![metric] / other![metric] - 1)).toBeLessThan(0.03);
+  });
+});
+
+describe("the floor", () => {
+  test("stands in the rows of replicated puts", () => {
+    const ids = rows.filter((row) => row.kind === "steady" && hasFloor(row)).map(({ id }) => id);
+    expect(ids).toEqual(expect.arrayContaining(["commit-tls-3m", "commit-tls-3m-first", "commit-cloud"]));
+    for (const id of ["commit-kubernetes", "commit-2ms-event", "get-ordinary-3m-warm", "rest-3m"])
+      expect(ids).not.toContain(id);
+  });
+
+  test("answers a put at each member, but only when a majority has it", async () => {
+    const directory = await makeTempDir("floor");
+    await using _ = { [Symbol.asyncDispose]: directory.remove };
+    const settings = { members: 3, security: "mutual-tls", under: directory.path } as const;
+    await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
+    const { processes } = cluster;
+    for (const at of processes.plans.keys()) {
+      await using client = processes.connectTo(at);
+      expect((await client.kv.put("key", "value")).header?.revision).toBe(1n);
+    }
+    await using client = processes.connectTo(0);
+    await processes.kill(2);
+    await client.kv.put("key", "with two members");
+    await processes.kill(1);
+    await expect(client.kv.put("key", "alone", { timeoutMs: 200 })).rejects.toThrow();
+  });
+});
+
+test("a host without a slow disk gives the reason", async () => {
+  const directory = await makeTempDir("disk");
+  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  expect(await mountSlowDisk("false", directory.path, 1)).toEqual({
+    missing: expect.stringContaining("FUSE"),
+  });
+});
+
+longTest("the generator sends each turn's share of the rate, and counts none of the warm-up", async () => {
+  const directory = await makeTempDir("turns");
+  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  const settings = { members: 3, under: directory.path };
+  await using cluster = await startBenchCluster("floor", await floorLaunch(directory.path), settings);
+  const load = loadOf(parseOptions([], directory.path), { connections: 3, rate: 50 });
+  const turns = await startTurns(await buildGenerator(), cluster.endpoints, load, {
+    turnMs: 200,
+    warmUpMs: 1_000,
+  });
+  await using _turns = { [Symbol.asyncDispose]: turns.stop };
+  for (let done = 0; done < 2; done++) expect(await turns.turn()).toHaveLength(10);
+  await cluster.processes.killAll();
+  await expect(turns.turn()).rejects.toThrow("the load generator failed");
+});
