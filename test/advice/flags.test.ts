@@ -23,11 +23,6 @@ function withValues(flags: readonly string[], ...values: readonly string[]): rea
   return flags.map((flag, at) => `${flag}=${values[at]}`);
 }
 
-/** The tests' certificates last two days, so `why` first notes that nothing has renewed them yet. */
-function withoutRenewalNotes(text: string): string {
-  return text.replace(/^.* has not been renewed since .*\n.*\n/gm, "");
-}
-
 test("the advice for production ends with its flags", async () => {
   const { member, path } = await single();
   const { ca, server } = await writeTlsFiles(path(""));
@@ -40,9 +35,7 @@ test("the advice for production ends with its flags", async () => {
     ...withValues(backups.flags, path("backups")),
     ...withValues(tls.flags, url, url, server.cert, server.key),
   );
-  await expect
-    .poll(() => whyAt(url, `--cacert=${ca}`).then(withoutRenewalNotes))
-    .toMatch(/^A peer port serves without TLS/);
+  await expect.poll(() => whyAt(url, `--cacert=${ca}`)).toMatch(/^A peer port serves without TLS/);
 });
 
 test.each(cases([0], [1]))("a peer port that admits clients is closed in way %d", async (way) => {
@@ -57,7 +50,7 @@ test.each(cases([0], [1]))("a peer port that admits clients is closed in way %d"
     ...["--client-cert-auth", "--peer-client-cert-auth"],
   ];
   const login = [`--cacert=${ca}`, `--cert=${client.cert}`, `--key=${client.key}`];
-  const why = () => whyAt(url!, ...login).then(withoutRenewalNotes);
+  const why = () => whyAt(url!, ...login);
   await member.start(...flags);
   const [ownCa, allowedCn] = (await advised(why, "Use peer TLS with a --peer-trusted-ca-file")).flags;
   const ownFiles = [`--peer-cert-file=${stranger.server.cert}`, `--peer-key-file=${stranger.server.key}`];

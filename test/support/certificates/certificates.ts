@@ -75,6 +75,8 @@ export interface Authority {
 
 const execLater = promisify(execFile);
 const dayMs = 86_400_000;
+/** So long that `why` says nothing about a renewal. */
+const lifeDays = 365;
 
 /** YYYYMMDDhhmmssZ */
 function opensslTime(ms: number): string {
@@ -91,7 +93,7 @@ export function makeAuthority(issued?: KeyPair): Authority {
     execFileSync("openssl", args, { stdio: "ignore" });
   };
   if (issued === undefined) {
-    const own = ["-keyout", at("ca.key"), "-out", at("ca.crt"), "-subj", "/CN=ca", "-days", "2"];
+    const own = ["-keyout", at("ca.key"), "-out", at("ca.crt"), "-subj", "/CN=ca", "-days", `${lifeDays}`];
     openssl("req", "-x509", ...newKey, ...own);
   } else {
     writeFileSync(at("ca.key"), issued.key);
@@ -136,11 +138,11 @@ export function makeAuthority(issued?: KeyPair): Authority {
   const readIssued = (): KeyPair => ({ cert: readFileSync(crt), key: readFileSync(key) });
   return {
     ca: readFileSync(at("ca.crt")),
-    issue(name, extension, days = 2, renewed) {
+    issue(name, extension, days = lifeDays, renewed) {
       for (const call of issuing(name, extension, days, renewed)) openssl(...call);
       return readIssued();
     },
-    async issueLater(name, extension, days = 2) {
+    async issueLater(name, extension, days = lifeDays) {
       for (const call of issuing(name, extension, days)) await execLater("openssl", call);
       return readIssued();
     },
