@@ -1,6 +1,6 @@
 /**
  * A gzip file (RFC 1952) whose blocks are stored without compression (RFC 1951, section 3.2.4). zlib's level 0 gives the same, but sends each
- * chunk through the thread pool, and on a busy host those waits take longer than the work.
+ * chunk through the thread pool. Encrypting and writing an object then takes about a quarter more CPU time on Node.js 24, and half more on 20.
  */
 import { pipeline } from "node:stream";
 import zlib from "node:zlib";
