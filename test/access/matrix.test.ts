@@ -161,7 +161,12 @@ test("the same claims count from a member, so the others are not refused for the
 });
 
 test("every route has a verdict", () => {
-  const options = { log: silentLogger, refreshMetrics: () => {}, refusal: () => undefined };
+  const options = {
+    log: silentLogger,
+    prepareMetrics: async () => {},
+    refreshMetrics: () => {},
+    refusal: () => undefined,
+  };
   const registered = [
     ...clientEndpoints(deployment.servers.healthy.member, new MetricRegistry(), options).keys(),
     ...[...deployment.probe.routes.values()].flat(),

@@ -11,7 +11,7 @@ import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { type AccessOptions, withAccessControl } from "./access-control.js";
 import { debugVarsEndpoint } from "./debug-vars.js";
-import { type Endpoint, healthEndpoints, isProbe } from "./health.js";
+import { type Endpoint, healthEndpoints } from "./health.js";
 import { metricsEndpoint } from "./metrics.js";
 import { withPathTarget, withPlainPath } from "./request-target.js";
 
@@ -37,8 +37,8 @@ export function createHttpHandler(
 ): HttpHandler {
   const { log, gateway } = options;
   const serve = router(
-    new Map([...options.endpoints, ...clientEndpoints(member, registry, options)]),
-    options,
+    new Map([...allInOrder(options.endpoints), ...clientEndpoints(member, registry, options)]),
+    log,
   );
   const handler: HttpHandler = (request, response) => {
     const { url = "" } = request;
@@ -54,13 +54,16 @@ export function createHttpHandler(
 export function createMetricsHandler(
   member: Member,
   registry: MetricRegistry,
-  options: Pick<HttpOptions, "log" | "endpoints" | "prepareMetrics" | "refreshMetrics" | "refusal">,
+  options: MonitoringOptions & Pick<HttpOptions, "endpoints">,
 ): HttpHandler {
-  const endpoints = new Map([...options.endpoints, ...monitoringEndpoints(member, registry, options)]);
-  return withPathTarget(withPlainPath(router(endpoints, options)));
+  const endpoints = new Map([
+    ...allInOrder(options.endpoints),
+    ...monitoringEndpoints(member, registry, options),
+  ]);
+  return withPathTarget(withPlainPath(router(endpoints, options.log)));
 }
 
-type MonitoringOptions = Pick<HttpOptions, "log" | "refreshMetrics" | "refusal">;
+type MonitoringOptions = Pick<HttpOptions, "log" | "prepareMetrics" | "refreshMetrics" | "refusal">;
 
 /** Those of a member without extensions, by path. */
 export function clientEndpoints(
@@ -70,33 +73,39 @@ export function clientEndpoints(
 ): ReadonlyMap<string, Endpoint> {
   return new Map<string, Endpoint>([
     ...monitoringEndpoints(member, registry, options),
-    ["/version", async (request, response) => versionEndpoint(member, request, response)],
-    ["/debug/vars", async (request, response) => debugVarsEndpoint(member, request, response)],
+    ["/version", inOrder(async (request, response) => versionEndpoint(member, request, response))],
+    ["/debug/vars", inOrder(async (request, response) => debugVarsEndpoint(member, request, response))],
   ]);
 }
 
 function monitoringEndpoints(
   member: Member,
   registry: MetricRegistry,
-  { log, refreshMetrics, refusal }: MonitoringOptions,
+  { log, prepareMetrics, refreshMetrics, refusal }: MonitoringOptions,
 ): ReadonlyMap<string, Endpoint> {
+  const metrics = inOrder(async (request, response) => {
+    refreshMetrics();
+    await metricsEndpoint(member, registry, request, response);
+  });
   return new Map([
     ...healthEndpoints({ member, registry, log, refusal }),
-    [
-      "/metrics",
-      async (request, response) => {
-        refreshMetrics();
-        await metricsEndpoint(member, registry, request, response);
-      },
-    ],
+    ["/metrics", (...asked) => prepareMetrics().then(() => metrics(...asked))],
   ]);
 }
 
 /** All pages but those of probes share the time of a turn (loop/README.md). */
-function router(
-  endpoints: ReadonlyMap<string, Endpoint>,
-  { log, prepareMetrics }: Pick<HttpOptions, "log" | "prepareMetrics">,
-): HttpHandler {
+function inOrder(endpoint: Endpoint): Endpoint {
+  return async (request, response, query) =>
+    processLoop.begin({ peer: formatRemoteAddress(request.socket) }, () =>
+      response.destroyed ? undefined : endpoint(request, response, query),
+    );
+}
+
+function allInOrder(endpoints: ReadonlyMap<string, Endpoint>): readonly (readonly [string, Endpoint])[] {
+  return [...endpoints].map(([path, endpoint]) => [path, inOrder(endpoint)]);
+}
+
+function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHandler {
   return (request, response) => {
     const { path, query } = targetOf(request);
     const endpoint = endpoints.get(path);
@@ -104,12 +113,7 @@ function router(
       respondNotFound(response);
       return;
     }
-    const serve = async (): Promise<void> =>
-      response.destroyed ? undefined : endpoint(request, response, query);
-    const begin = () =>
-      isProbe(path) ? serve() : processLoop.begin({ peer: formatRemoteAddress(request.socket) }, serve);
-    const served = path === "/metrics" ? prepareMetrics().then(begin) : begin();
-    served.catch((error: unknown) => {
+    endpoint(request, response, query).catch((error: unknown) => {
       log.error("api/http", "request failed", { path, error });
       if (!response.headersSent) respondError(response, 500, "Internal Server Error");
     });

@@ -134,11 +134,6 @@ export function healthEndpoints(deps: HealthDeps): ReadonlyMap<string, Endpoint>
   return endpoints.set(`/readyz/${notDegraded}`, checksEndpoint(deps, "readyz", anyDegradation));
 }
 
-/** True for the paths of `healthEndpoints`. */
-export function isProbe(path: string): boolean {
-  return /^\/(?:health$|livez|readyz)/.test(path);
-}
-
 function healthEndpoint({ member, registry, log, refusal }: HealthDeps): Endpoint {
   const passed = registry.counter("etcd_server_health_success");
   const failed = registry.counter("etcd_server_health_failures");

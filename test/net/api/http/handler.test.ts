@@ -122,7 +122,7 @@ test("in a turn without time, pages wait and probes do not", async () => {
   const handler = createHttpHandler(fakeMember(state), registry, {
     ...options,
     endpoints,
-    prepareMetrics: async () => {},
+    prepareMetrics: async () => void served.push("prepared"),
     refreshMetrics,
     refusal,
   });
@@ -133,10 +133,14 @@ test("in a turn without time, pages wait and probes do not", async () => {
     });
     const before = served.length;
     handler(incoming, response);
-    atOnce.push(...served.slice(before));
+    atOnce.push(...served.slice(before), ...(response.headersSent ? [incoming.url!] : []));
   });
-  for (const path of ["/metrics", "/of-an-extension", "/readyz/takes_writes"]) await call(path);
-  expect([served, atOnce]).toEqual([["metrics", "extension", "probe"], ["probe"]]);
+  for (const path of ["/metrics", "/of-an-extension", "/version", "/debug/vars", "/readyz/takes_writes"])
+    await call(path);
+  expect([served, atOnce]).toEqual([
+    ["prepared", "metrics", "extension", "probe"],
+    ["prepared", "probe"],
+  ]);
 });
 
 describe("/health, as a load balancer sees it", () => {
