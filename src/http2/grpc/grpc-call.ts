@@ -27,7 +27,7 @@ import {
   StatusCode,
 } from "../rpc.js";
 import { cancelledStatus, ServedCall } from "../served-call.js";
-import type { ConnectionIdentity } from "../tls/connection-identity.js";
+import { type ConnectionIdentity, requesterName } from "../tls/connection-identity.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
 import { messagePrefix, messagePrefixBytes } from "./grpc-framing.js";
@@ -98,11 +98,8 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   }
 
   get certificateCommonName(): string | undefined {
-    const { certificate, commonName } = this.session.identity;
-    // Only a browser names an origin. It shows its certificate for any page, and none of ours uses gRPC.
-    return certificate === undefined || this.metadata("origin") !== undefined
-      ? undefined
-      : (commonName ?? "");
+    // None of our pages uses gRPC.
+    return requesterName(this.session.identity, this.metadata("origin"));
   }
 
   get account(): MemoryAccount {

@@ -21,6 +21,18 @@ export function connectionIdentity(socket: object): ConnectionIdentity {
   return identities.get(socket) ?? unidentified;
 }
 
+/**
+ * The name by which a request may act: "" if the certificate has none, and undefined if no certificate counts. Only a browser names an
+ * `origin`, and it shows its certificate for any page. So the certificate then counts only for a page of our own.
+ */
+export function requesterName(
+  { certificate, commonName = "" }: ConnectionIdentity,
+  origin: string | undefined,
+  isOwnPage?: (origin: string) => boolean,
+): string | undefined {
+  return certificate !== undefined && (origin === undefined || isOwnPage?.(origin)) ? commonName : undefined;
+}
+
 /** Only for server-tls.ts, before anything is read from `socket`. */
 export function recordVerifiedCertificate(socket: object, certificate: X509Certificate): void {
   assert(!identities.has(socket), "a connection is identified once");

@@ -101,7 +101,7 @@ async function answer(
   const [, method, endpoint] =
     peerRoutes.find(([known]) => (known.endsWith("/") ? path.startsWith(known) : path === known)) ?? [];
   if (endpoint === undefined) throw new HttpRefusal(404, "404 page not found");
-  // Only a browser names an origin. It shows its certificate for any page, and this port may trust the clients' CA.
+  // Reaching this port is the permission, so it is not enough to ignore a browser's certificate, as `requesterName` does.
   if (request.headers.origin !== undefined) throw new HttpRefusal(400, "the peer port serves no website");
   if (request.method !== method) {
     response.setHeader("Allow", method!);

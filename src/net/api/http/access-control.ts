@@ -17,7 +17,7 @@ import { shell } from "../../../base/text/printed-text.js";
 import { protocolToken, respondError, targetOf } from "../../../http2/http/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { isValidForHost } from "../../../http2/tls/certificate-name.js";
-import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
+import { connectionIdentity, requesterName } from "../../../http2/tls/connection-identity.js";
 
 export interface AccessOptions {
   /** "*" allows every origin. */
@@ -52,8 +52,8 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
       return;
     }
     const { origin } = request.headers;
-    const { certificate, commonName } = connectionIdentity(request.socket);
-    const hasCertificate = certificate !== undefined;
+    const identity = connectionIdentity(request.socket);
+    const hasCertificate = identity.certificate !== undefined;
     const isGuarded = hasPages || hasCertificate;
     const members = isGuarded && origin !== undefined ? options.memberOrigins().flatMap(spellingsOf) : [];
     const allowed = isGuarded ? new Set([...members, ...namedOrigins]) : origins;
@@ -72,8 +72,8 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
       response.end();
       return;
     }
-    if (commonName && !isRefused && (origin === undefined || isOwnPage(request, origin, members)))
-      request.certificateName = commonName;
+    const name = requesterName(identity, origin, (page) => isOwnPage(request, page, members));
+    if (name && !isRefused) request.certificateName = name;
     next(request, response);
   };
 }
