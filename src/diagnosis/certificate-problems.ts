@@ -91,7 +91,7 @@ function grouped<Item>(items: readonly Item[], keyOf: (item: Item) => string): r
   return [...new Set(items.map(keyOf))].map((key) => items.filter((item) => keyOf(item) === key));
 }
 
-function dayOf(atMs: number): string {
+export function dayOf(atMs: number): string {
   return new Date(atMs).toISOString().slice(0, 10);
 }
 

@@ -1,6 +1,8 @@
 /** What the commands of `quorate setup` print: what to copy where, what to keep safe, and how to connect. */
+
 import { basename } from "node:path";
 import { shell } from "../../base/text/printed-text.js";
+import { dayOf } from "../../diagnosis/certificate-problems.js";
 import { serviceOf } from "./app-rights.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
@@ -17,10 +19,6 @@ function installCommand(draft: Draft, host: Host): string {
   // scp would take a path with an early colon for that of another host.
   const from = draft.pathOf(folder).replace(/^(?=-|[^/]*:)/, "./");
   return shell`scp -r ${from} ${`root@${bracketed(host.address)}:`} && ssh root@${host.address} sh ${basename(folder)}/install`;
-}
-
-function dayOf(draft: Draft, path: string): string {
-  return new Date(expiryMs(draft, path)).toISOString().slice(0, 10);
 }
 
 function setupCommand(draft: Draft, plan: Plan, words: string): string {
@@ -46,7 +44,7 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
       `${draft.pathOf("ca.crt")}, as a CA`,
       `${draft.pathOf(rootPair)}.p12, as your certificate; its password is in root.p12-password`,
     ]) +
-    section(`The certificates expire on ${dayOf(draft, rootPair)}. Before that, run:`, [
+    section(`The certificates expire on ${dayOf(expiryMs(draft, rootPair))}. Before that, run:`, [
       setupCommand(draft, plan, "renew"),
     ]) +
     section("Keep a copy of the directory in a safe place, and give nobody else these files:", [
@@ -78,7 +76,7 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     section(`Give the application the folder ${folder}. It connects without a password, by gRPC or JSON:`, [
       `endpoints    ${endpointsOf(plan).join()}`,
       "CA           ca.crt",
-      `certificate  client.crt, which expires on ${dayOf(draft, `apps/${name}/client`)}`,
+      `certificate  client.crt, which expires on ${dayOf(expiryMs(draft, `apps/${name}/client`))}`,
       "key          client.key",
     ]) +
     section("Try it:", [
@@ -91,7 +89,9 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
 export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[]): string {
   // The folders have copies of the CAs' certificates.
   const issued = changed.filter((path) => path.endsWith(".crt") && !/\/(?:peer-)?ca\.crt$/.test(path));
-  const dates = issued.map((path) => `${dayOf(draft, path.replace(/\.crt$/, ""))}  ${draft.pathOf(path)}`);
+  const dates = issued.map(
+    (path) => `${dayOf(expiryMs(draft, path.replace(/\.crt$/, "")))}  ${draft.pathOf(path)}`,
+  );
   // These steps do not depend on the changes, because the run before may have been interrupted.
   const apps = draft.list("apps").map((name) => draft.pathOf(`apps/${name}`));
   return (
