@@ -1,4 +1,5 @@
 /** Numbers as people read them. */
+import { digits } from "../../src/base/text/age-text.js";
 
 export function bytesText(bytes: number): string {
   const units = ["B", "KB", "MB", "GB", "TB"];
@@ -12,13 +13,6 @@ export function secondsText(exact: number): string {
   if (seconds < 60) return `${seconds} s`;
   if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
   return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
-}
-
-/** In one unit: 40 s, 40 min, 1.5 h, 3 days. */
-export function ageText(seconds: number): string {
-  if (seconds < 60) return `${Math.round(seconds)} s`;
-  if (seconds < 3_600) return `${Math.round(seconds / 60)} min`;
-  return seconds < 2 * 86_400 ? `${digits(seconds / 3_600)} h` : `${digits(seconds / 86_400)} days`;
 }
 
 /** 0.42 ms, 4.2 ms, 42 ms, 4.2 s. */
@@ -42,11 +36,4 @@ export function clockText(atMs: number, { seconds }: { readonly seconds: boolean
     hourCycle: "h23",
     ...(seconds && { second: "2-digit" }),
   });
-}
-
-/** Whole numbers from 10 on, and two digits below. */
-function digits(value: number): string {
-  return value >= 9.95
-    ? Math.round(value).toLocaleString("en")
-    : value.toLocaleString("en", { maximumSignificantDigits: 2 });
 }

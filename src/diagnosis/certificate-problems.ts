@@ -1,4 +1,5 @@
 /** Certificates that end soon. Each member says when its own are due (server/tls/expiry.ts), by its own clock. */
+import { ageText } from "../base/text/age-text.js";
 import type { OwnCertificate } from "../gen/quorate.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 
@@ -98,18 +99,6 @@ export function dayOf(atMs: number): string {
 /** "expires in 12 days (2027-01-14 09:30 UTC)" */
 export function endText({ endMs, leftMs }: { readonly endMs: number; readonly leftMs: number }): string {
   const time = `${new Date(endMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
-  return leftMs < 0
-    ? `expired ${spanText(-leftMs)} ago (${time})`
-    : `expires in ${spanText(leftMs)} (${time})`;
-}
-
-const units = [
-  ["days", 86_400_000],
-  ["hours", 3_600_000],
-  ["minutes", 60_000],
-] as const;
-
-function spanText(ms: number): string {
-  const [unit, unitMs] = units.find(([, size]) => ms >= 2 * size) ?? ["seconds", 1_000];
-  return `${Math.floor(ms / unitMs)} ${unit}`;
+  const span = ageText(Math.abs(leftMs) / 1_000);
+  return leftMs < 0 ? `expired ${span} ago (${time})` : `expires in ${span} (${time})`;
 }

@@ -5,7 +5,7 @@ import { advised, whyAt } from "../support/manual/advice.js";
 import { SetupCluster, untilReady } from "../support/processes/setup-cluster.js";
 
 test("the command that why names renews the certificates of a running member, and those of root", async () => {
-  await using cluster = await daysAgo(354.5, () => SetupCluster.write({ addresses: ["127.0.0.1"] }));
+  await using cluster = await daysAgo(354.75, () => SetupCluster.write({ addresses: ["127.0.0.1"] }));
   await untilReady(cluster.startMember(cluster.hosts[0]!));
   const { ca, cert, key } = cluster.root;
   const why = () => whyAt(cluster.endpoints[0]!, `--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`);

@@ -125,11 +125,11 @@ test("every user sees the member's certificate, and only root those of the users
     // On a busy host, an answer can come too late for `why`.
     await expect
       .poll(async () => (said = await whyAt(server.endpoint, ...flags)))
-      .toMatch(/m1.crt of m1 expires in 5 days .*\n.*quorate setup renew/);
+      .toMatch(/m1.crt of m1 expires in 5.5 days .*\n.*quorate setup renew/);
     return said;
   };
   const [toRoot, toOther] = [await saidTo("root"), await saidTo("other")];
-  expect(toRoot).toContain("The certificate of the user app at 127.0.0.1 expires in 5 days");
+  expect(toRoot).toContain("The certificate of the user app at 127.0.0.1 expires in 5.5 days");
   expect(toOther).not.toContain("user app");
 });
 
@@ -157,7 +157,7 @@ test("why says which certificate has expired: its own, that of one member, or th
       .poll(() => whyAt(b.endpoint, ...flags))
       .toMatch(/member's certificate or its CA has expired.*setup renew/),
     whyAt(a.endpoint, ...lateFlags).then((said) =>
-      expect(said).toMatch(/client certificate of this command expired 2 days ago.*setup renew/),
+      expect(said).toMatch(/client certificate of this command expired 2.5 days ago.*setup renew/),
     ),
   ]);
 });

@@ -1,8 +1,9 @@
 import { useState } from "preact/hooks";
+import { ageText } from "../../../src/base/text/age-text.js";
 import { Code, GatewayError } from "../api/gateway.js";
 import { useLiveEntries } from "../api/live-entries.js";
 import { usePolled } from "../api/polled.js";
-import { ageText, secondsText } from "../numbers.js";
+import { secondsText } from "../numbers.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded } from "../parts/states.js";
 import { Table } from "../parts/table.js";

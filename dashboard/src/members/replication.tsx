@@ -1,7 +1,9 @@
 /** The cluster's role among several sites, and the age of a standby's data. A cluster without another site shows nothing. */
+
+import { ageText } from "../../../src/base/text/age-text.js";
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
-import { ageText, durationText } from "../numbers.js";
+import { durationText } from "../numbers.js";
 
 interface JsonReplication {
   readonly member_role?: string;

@@ -1,8 +1,9 @@
+import { ageText } from "../../../src/base/text/age-text.js";
 import { shownKey } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { addressOf, useKeyInAddress } from "../keys/key-address.js";
 import type { KeyEntry } from "../keys/key-list.js";
-import { ageText, bytesText, countText, keysText } from "../numbers.js";
+import { bytesText, countText, keysText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";

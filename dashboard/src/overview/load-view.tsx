@@ -1,9 +1,10 @@
 /** The charts of the first screen. */
 import { useMemo, useState } from "preact/hooks";
+import { ageText } from "../../../src/base/text/age-text.js";
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { isSilent } from "../../../src/diagnosis/link-problems.js";
 import type { Polled } from "../api/polled.js";
-import { ageText, bytesText, countText, durationText } from "../numbers.js";
+import { bytesText, countText, durationText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Empty, Loaded, Meter, Notice } from "../parts/states.js";
 import type { History, Sample } from "./load-sample.js";

@@ -18,7 +18,7 @@ import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js"
 import { type Group, heldSinceMs, keysOf, type Pair, readGroup, readGroups } from "./rules/group.js";
 import { machineKey } from "./rules/quorum.js";
 import { airlockFolder, airlockPrefix, groupOfKey, RebootDataError } from "./rules/semaphore.js";
-import { ageText, changeSlots, overdueHolders } from "./rules/slots.js";
+import { changeSlots, overdueHolders, roundedDuration } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
 /**
@@ -112,7 +112,7 @@ export class RebootUpkeep {
         const slot = `${group.name} ${machine} ${sinceMs}`;
         overdue.add(slot);
         if (this.reported.has(slot)) continue;
-        const age = ageText(clock.nowMs() - sinceMs);
+        const age = roundedDuration(clock.nowMs() - sinceMs);
         logger.warn(source, "a machine did not come back from its reboot", {
           group: group.name,
           machine,

@@ -105,7 +105,7 @@ test("a connection that outlives its short-lived certificate raises nothing, unl
 test("a new certificate for a day has a note until its first renewal", async () => {
   const { views, state, problems } = member([leaf(root, [0, 1])]);
   expect(await problems()).toEqual([]);
-  expect(firstRenewalNotes(await views())[0]?.text).toMatch(/tls.crt of m1 expires in 23 hours/);
+  expect(firstRenewalNotes(await views())[0]?.text).toMatch(/tls.crt of m1 expires in 24 h/);
   state.chain = [leaf(root, [0, 1])];
   expect(firstRenewalNotes(await views())).toEqual([]);
 });
@@ -114,6 +114,6 @@ test("members with the same file share a problem, and those that report nothing 
   const [view] = await member([leaf(root, [-365, -3.5])]).views();
   const problems = expiredProblems([view!, { name: "etcd" }, { ...view, name: "m2" }]);
   expect(problems.map(({ text }) => text)).toEqual([
-    expect.stringMatching(/tls.crt of m1, m2 expired 3 days ago/),
+    expect.stringMatching(/tls.crt of m1, m2 expired 3.5 days ago/),
   ]);
 });

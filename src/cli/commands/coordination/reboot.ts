@@ -23,9 +23,9 @@ import {
   withoutHolder,
 } from "../../../extensions/reboots/rules/semaphore.js";
 import {
-  ageText,
   type Plan,
   returnSlot,
+  roundedDuration,
   type Surroundings,
   takeSlot,
 } from "../../../extensions/reboots/rules/slots.js";
@@ -221,7 +221,7 @@ function rowsOf({ name, kind, slots, free, machines }: GroupStatus, nowMs: numbe
   const start = [kind === "fleetlock" ? name : `locksmith ${name}`.trimEnd(), `${free} of ${slots}`];
   if (machines.length === 0) return [[...start, "-", "-", "-", "-", ""]];
   return machines.map(({ machine, state, sinceMs, reason }) => {
-    const times = sinceMs === undefined ? ["-", "-"] : [isoTime(sinceMs), ageText(nowMs - sinceMs)];
+    const times = sinceMs === undefined ? ["-", "-"] : [isoTime(sinceMs), roundedDuration(nowMs - sinceMs)];
     const why = reason === "" ? "gets a slot when it asks again" : (reason ?? "");
     return [...start, machine, state, ...times, why];
   });

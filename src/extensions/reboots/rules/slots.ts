@@ -121,7 +121,7 @@ export function refusalOf(group: Group, id: string, around: Surroundings): Refus
   if (pauseMs > 0)
     return {
       reason: "pause",
-      text: `a machine has just come back, and the pause lasts ${ageText(pauseMs)} more`,
+      text: `a machine has just come back, and the pause lasts ${roundedDuration(pauseMs)} more`,
     };
   if (!isOpen(settings.windows, settings.timeZone, nowMs)) {
     const text = `machines reboot only at these times: ${settings.windows.join(", ")} (${settings.timeZone})`;
@@ -142,7 +142,8 @@ export function currentWaiters({ waiters }: Group, nowMs: number): readonly Wait
   return waiters.filter(({ askedMs }) => nowMs - askedMs < forgottenMs);
 }
 
-export function ageText(ms: number): string {
+/** In Go's format, as the flags take it: "1h2m3s". */
+export function roundedDuration(ms: number): string {
   return formatDurationMs(Math.max(0, Math.round(ms / 1_000)) * 1_000);
 }
 
@@ -169,7 +170,7 @@ function fullText(group: Group, id: string, nowMs: number): string {
   if (slots === 0) return "the group has no slots";
   const shown = holders.slice(0, rebootLimits.namesShown).map((holder) => {
     const heldMs = heldSinceMs(group, holder);
-    return heldMs === undefined ? holder : `${holder} (for ${ageText(nowMs - heldMs)})`;
+    return heldMs === undefined ? holder : `${holder} (for ${roundedDuration(nowMs - heldMs)})`;
   });
   const more = holders.length > shown.length ? ` and ${holders.length - shown.length} more` : "";
   const others = currentWaiters(group, nowMs).filter((waiter) => waiter.id !== id).length;
