@@ -9,6 +9,7 @@
 import { bytesToLatin1 } from "../../base/bytes.js";
 import type { Identity } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { hostOf } from "../../loop/client.js";
 import { loadLimits } from "./limits.js";
 
 export interface BusyName {
@@ -46,7 +47,7 @@ export class BusyNames {
 
   /** `peer`: "host:port" of the client. */
   count(key: Uint8Array | undefined, identity: Identity, peer: string): void {
-    this.addresses.count(peer.slice(0, peer.lastIndexOf(":")));
+    this.addresses.count(hostOf({ peer }));
     if (key !== undefined) this.prefixes.count(prefixOf(key));
     if (identity.kind === "user") this.users.count(identity.name);
   }

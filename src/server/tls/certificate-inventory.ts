@@ -1,4 +1,5 @@
 /** The certificates and CAs that a member has loaded, and those of its connected clients: for `quorate why` and for the metrics. */
+
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
@@ -7,6 +8,7 @@ import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { CertificateReport, ClientCertificate, OwnCertificate } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
+import { hostOf } from "../../loop/client.js";
 import type { CertificateFile, CertificateSource } from "./certificate-files.js";
 import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
 
@@ -52,7 +54,7 @@ export class CertificateInventory {
     const client = {
       chain: sentChain(certificate).map(dated),
       user: commonNameOf(certificate) ?? "",
-      address: formatRemoteAddress(socket).replace(/:\d+$/, ""),
+      address: hostOf({ peer: formatRemoteAddress(socket) }),
       sinceMs: this.deps.nowMs(),
     };
     this.clients.add(client);

@@ -2,9 +2,11 @@
  * Tells how long a redirected call has been coming back, because its client has no better endpoint: it has the same connection, method
  * and bytes, and less time left. A loop of equal calls without deadlines of their own looks the same, so the result is no proof.
  */
+
 import { crc32c } from "../../../base/crc32c.js";
 import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
+import { hostOf } from "../../../loop/client.js";
 import type { RoutedCall } from "./policy.js";
 
 /** A client that retries backs off. An equal call after a shorter or longer pause is a new one, ms. */
@@ -113,5 +115,5 @@ export function isUntraceable({ opensConnection, timeoutMs }: RoutedCall["call"]
 /** nginx gives each attempt a connection of its own, and all its clients one host. There only the deadline tells their calls apart. */
 function senderOf({ peer, opensConnection, timeoutMs }: RoutedCall["call"], nowMs: number): string {
   if (opensConnection !== true || timeoutMs === undefined) return peer;
-  return `${peer.replace(/:\d+$/, "")} ${Math.round((nowMs + timeoutMs) / comesBackMsMax)}`;
+  return `${hostOf({ peer })} ${Math.round((nowMs + timeoutMs) / comesBackMsMax)}`;
 }
