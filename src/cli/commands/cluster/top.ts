@@ -1,9 +1,11 @@
 /** `top`: shows how the cluster does, as the first screen of the dashboard. */
 
+import { readCertificates } from "../../../base/certificates/pem.js";
+import { chainError } from "../../../base/certificates/tls-error.js";
 import { durationFlag, switchFlag } from "../../../base/go/flags.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
-import { firstRenewalNotes } from "../../../diagnosis/certificate-problems.js";
+import { endText, firstRenewalNotes, renewalAdvice } from "../../../diagnosis/certificate-problems.js";
 import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
 import type { Problem } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
@@ -12,7 +14,6 @@ import { problemsOf } from "../../../diagnosis/problems.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";
-import { expiryFailure } from "../../top/expiry-failure.js";
 import { plainTable, problemText } from "../../top/plain-table.js";
 import { showTop } from "../../top/show.js";
 import { waitingProblems } from "../../top/waiting-problems.js";
@@ -99,7 +100,7 @@ async function diagnose(
     first = await reader.read(signal);
   } catch (error) {
     const problems = await waitingProblems(session, session.endpoints, { timeoutMs: measuredMs, signal });
-    if (problems.length === 0) throw expiryFailure(error, session) ?? error;
+    if (problems.length === 0) throw withExpiry(error, session);
     return { problems, members: [] };
   }
   const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));
@@ -112,6 +113,21 @@ async function diagnose(
   signal.throwIfAborted();
   const view = await reader.read(signal);
   return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
+}
+
+/** Adds to `error` that a certificate has expired, if one has. A member does not tell a client why it refuses its certificate. */
+function withExpiry(error: unknown, { tls }: Session): unknown {
+  const said = failureText(error);
+  const own =
+    tls?.certPem === undefined ? [] : readCertificates({ name: "cert", bytes: Buffer.from(tls.certPem) });
+  const endMs = Math.min(...own.map(({ validTo }) => Date.parse(validTo)));
+  const leftMs = endMs - Date.now();
+  const reasons = leftMs < 0 ? [`The client certificate of this command ${endText({ endMs, leftMs })}`] : [];
+  if (said.includes(chainError("CERT_HAS_EXPIRED").message))
+    reasons.push("The member's certificate or its CA has expired, unless the clock of this host is wrong");
+  if (reasons.length === 0) return error;
+  const exitCode = error instanceof CliFailure ? error.exitCode : ExitCode.Error;
+  return new CliFailure(exitCode, [said, ...reasons, renewalAdvice].join(". "));
 }
 
 function escaped({ text, advice }: Problem): Problem {
