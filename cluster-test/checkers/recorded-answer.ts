@@ -1,7 +1,9 @@
 /** Converts the answers of a raw watch stream to the form that watch-checker.ts reads. Values stay whole. */
+import { bytesToLatin1 } from "../../src/base/bytes.js";
 import type { WatchResponse } from "../../src/gen/etcdserver.js";
-import { Event_EventType, type KeyValue } from "../../src/gen/kv.js";
-import type { RecordedAnswer, RecordedPair } from "./watch-checker.js";
+import { Event_EventType } from "../../src/gen/kv.js";
+import { recordedPair } from "./recorded.js";
+import type { RecordedAnswer } from "./watch-checker.js";
 
 export function recordedAnswer(answer: WatchResponse): RecordedAnswer {
   const { header, created, canceled, compactRevision, fragment, events } = answer;
@@ -13,18 +15,8 @@ export function recordedAnswer(answer: WatchResponse): RecordedAnswer {
     fragment,
     events: events.map(({ type, kv, prevKv }) => ({
       kind: type === Event_EventType.DELETE ? "delete" : "put",
-      pair: recordedPair(kv!),
-      previous: prevKv === undefined ? undefined : recordedPair(prevKv),
+      pair: recordedPair(kv!, bytesToLatin1),
+      previous: prevKv === undefined ? undefined : recordedPair(prevKv, bytesToLatin1),
     })),
-  };
-}
-
-function recordedPair(pair: KeyValue): RecordedPair {
-  return {
-    key: Buffer.from(pair.key).toString("latin1"),
-    value: Buffer.from(pair.value).toString("latin1"),
-    createRevision: Number(pair.createRevision),
-    modRevision: Number(pair.modRevision),
-    version: Number(pair.version),
   };
 }

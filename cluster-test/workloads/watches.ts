@@ -158,7 +158,7 @@ export class Watches implements Workload {
     }
     const { header, kvs } = await client.kv.get(this.prefix, { prefix: true, timeoutMs: finalReadMs });
     const last = Number(header!.revision);
-    const pairs = new Map(kvs.map(recordedPair).map((pair) => [pair.key, pair]));
+    const pairs = new Map(kvs.map((kv) => recordedPair(kv)).map((pair) => [pair.key, pair]));
     for (const group of this.left.splice(0)) this.settle(group, pairs);
     this.events.sort((one, other) => one.pair.modRevision - other.pair.modRevision);
     const late = await this.complete(last);

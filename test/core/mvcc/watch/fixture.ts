@@ -1,5 +1,6 @@
 /** A store with a watch hub, and clients that record their answers and read as fast as the test lets them. */
 
+import { recordedAnswer } from "../../../../cluster-test/checkers/recorded-answer.js";
 import type {
   RecordedAnswer,
   RecordedEvent,
@@ -18,7 +19,6 @@ import { WatchHub } from "../../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchStream } from "../../../../src/core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../../../src/gen/etcdserver.js";
-import { Event_EventType, type KeyValue } from "../../../../src/gen/kv.js";
 import { MemoryLeases, MemoryLog, sliceOf } from "../../../support/fakes/mvcc.js";
 import { StoreAtOnce } from "../../../support/fakes/store-at-once.js";
 import { testMemory } from "../../../support/fakes/test-memory.js";
@@ -84,15 +84,7 @@ export class FakeClient implements WatchOutlet {
     const events = given instanceof LongEvents ? this.readAll(given) : given;
     this.eventBytes.push(events.parts);
     const bytes = concatBytes([encodeWatchEvents({ ...header, revision }, watch.id, events, false)].flat());
-    const decoded = WatchResponse.decode(bytes);
-    return this.record(watch.id, {
-      revision: Number(decoded.header!.revision),
-      events: decoded.events.map((event) => ({
-        kind: event.type === Event_EventType.DELETE ? "delete" : "put",
-        pair: recordedPair(event.kv!),
-        previous: event.prevKv === undefined ? undefined : recordedPair(event.prevKv),
-      })),
-    });
+    return this.record(watch.id, recordedAnswer(WatchResponse.decode(bytes)));
   }
 
   private readAll(long: LongEvents): EncodedEvents {
@@ -151,16 +143,6 @@ export function watchCreate(
     ...rest,
     key: latin1ToBytes(key),
     rangeEnd: latin1ToBytes(rangeEnd),
-  };
-}
-
-function recordedPair(pair: KeyValue): RecordedPair {
-  return {
-    key: bytesToLatin1(pair.key),
-    value: bytesToLatin1(pair.value),
-    createRevision: Number(pair.createRevision),
-    modRevision: Number(pair.modRevision),
-    version: Number(pair.version),
   };
 }
 
