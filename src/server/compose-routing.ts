@@ -89,7 +89,6 @@ export function openRouting(
     clock,
     forwarder,
   });
-  gate.onChange(() => degraded.joined());
   const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingPolicy(health);
   return {

@@ -14,10 +14,10 @@ import { Waits } from "./waits.js";
 
 export interface DegradedDeps {
   readonly health: Health;
-  readonly gate: Pick<Gate, "admits">;
+  readonly gate: Pick<Gate, "admits" | "onChange">;
   /** True if this member refuses calls for a reason of its own, which its clients must read. */
   readonly refusesCalls: () => boolean;
-  /** True until a new member is in its own member list, and one that awaits its promotion has caught up. Call `joined` afterwards. */
+  /** True until a new member is in its own member list, and one that awaits its promotion has caught up. Its gate then opens. */
   readonly isJoining?: () => boolean;
   readonly clock: Clock;
   /** Its endpoints are member ids in decimal. */
@@ -43,6 +43,10 @@ export class DegradedPolicy implements RoutingPolicy {
     this.retries = new Retries(deps.clock);
     this.waits = new Waits(deps.clock);
     this.stopListening = deps.health.onChange(() => this.update());
+    deps.gate.onChange(() => {
+      // Only a joining member is active without a fault.
+      if (this.isActive && this.fault === undefined) this.update();
+    });
     this.update();
   }
 
@@ -98,10 +102,6 @@ export class DegradedPolicy implements RoutingPolicy {
 
   onChange(listener: () => void): void {
     this.listener = listener;
-  }
-
-  joined(): void {
-    if (this.isActive && this.fault === undefined) this.update();
   }
 
   close(): void {

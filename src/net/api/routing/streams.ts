@@ -18,7 +18,7 @@ export interface ResumableTaker<Request> extends RequestTaker<Request> {
 /** A member sends this first on a forwarded stream. Until then the other one sends no request, so a refusal loses nothing. */
 export const accepted = emptyBytes;
 
-/** This request asks the target to end a forwarded watch stream, because only it knows the progress. Members of 0.2 ignore it. */
+/** This request asks the target to end a forwarded watch stream, because only it knows the progress. */
 const endWatches = emptyBytes;
 
 export interface StreamEnds<Request> {

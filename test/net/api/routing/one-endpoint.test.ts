@@ -44,7 +44,7 @@ function cutOff({ isBehindNginx = false, hasLeader = "", isJoining = false } = {
     { requestTimeoutMs: 7_000 },
     {
       health,
-      gate: { admits: () => true },
+      gate: { admits: () => true, onChange: () => {} },
       refusesCalls: () => false,
       isJoining: () => isJoining,
       clock,
