@@ -30,6 +30,7 @@ import {
   type Retention,
 } from "./cluster-backups.js";
 import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
+import { CpuBoundError } from "./lag-cause.js";
 import { archiveLimits } from "./limits.js";
 import { LogArchiver } from "./log-archiver.js";
 import { LogCheck } from "./log-check.js";
@@ -91,7 +92,7 @@ export class Backups implements MemberBackups {
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
   /** The times of failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
-  private failure: { readonly text: string; readonly atMs: number } | undefined;
+  private failure: { readonly text: string; readonly isCpuBound: boolean; readonly atMs: number } | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
   /** The log is archived until then, as another member has last reported. At first, when this member became responsible. */
@@ -167,8 +168,9 @@ export class Backups implements MemberBackups {
     return {
       ageSeconds: secondsSinceNewest(times, nowMs),
       logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
-      problem: problem ?? this.access.problem,
-      hasFailed: problem !== undefined,
+      problem: problem?.text ?? this.access.problem,
+      hasFailed: problem?.text !== undefined,
+      isCpuBound: problem?.isCpuBound === true,
     };
   }
 
@@ -192,13 +194,13 @@ export class Backups implements MemberBackups {
   }
 
   /** What has gone wrong while this member saved. */
-  private get problem(): string | undefined {
+  private get problem(): { readonly text: string | undefined; readonly isCpuBound?: boolean } | undefined {
     const { behindMs, lagCause } = this.archiver;
-    if (behindMs > behindMsMax)
-      return `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
-    if (this.saves) return this.failure?.text ?? this.logCheck.problem;
+    const text = `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
+    if (behindMs > behindMsMax) return { text, isCpuBound: lagCause.isCpuBound };
+    if (this.saves) return this.failure ?? { text: this.logCheck.problem };
     // A snapshot needs more than the check tries, such as free space for the whole store.
-    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure?.text;
+    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure;
   }
 
   private get history(): History {
@@ -383,7 +385,7 @@ export class Backups implements MemberBackups {
     const text = error instanceof Error ? error.message : String(error);
     const isKnown = this.failure?.text === text && atMs - this.failure.atMs < retryMs;
     if (isKnown) return;
-    this.failure = { text, atMs };
+    this.failure = { text, isCpuBound: error instanceof CpuBoundError, atMs };
     this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.deps.archive.location });
   }
 }

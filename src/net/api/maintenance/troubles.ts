@@ -29,6 +29,7 @@ function sentenceOf(kind: TroubleKind): string {
     case "overload":
       return "overloaded";
     case "backup":
+    case "backupCpu":
       return `backup failed: ${kind.value}`;
     case "rival":
       return `split brain: ${kind.value.endpoints.join(",")} accepts writes too`;
