@@ -161,7 +161,7 @@ async function openAll(
 
   const tokens = instances.reduce(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
-    tokensOf(member, new SharedSessions(config.member, member)),
+    tokensOf(member, new SharedSessions(config.member, { ...context, member })),
   );
   const { router, redirectCalls } = opened.add(
     openRouting(config, member, { ...common, ...dialers, tokens }),

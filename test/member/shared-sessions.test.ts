@@ -1,9 +1,13 @@
 /** Sessions that a member takes from another one. If this fails, a member that lags brings back the token of an old password. */
+
 import { expect, test, vi } from "vitest";
+import { nextTurn } from "../../src/base/async/next-turn.js";
 import { utf8Bytes } from "../../src/base/bytes.js";
+import { storeError } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
+import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { SessionTable } from "../../src/core/auth/sessions.js";
-import type { PeerAsker } from "../../src/core/ports/peer-rpcs.js";
+import type { ListedSessions, PeerAsker } from "../../src/core/ports/peer-rpcs.js";
 import {
   SharedSessions,
   type SharedSessionsDeps,
@@ -20,32 +24,84 @@ function withUsers(): TestAccess {
   return access;
 }
 
+/** Starts member 1 beside 2 and 3. `tickAt` resolves when the answers that are ready have been taken. */
+function start(own: TestAccess, answer: (id: bigint, which: "held" | "all") => Promise<ListedSessions>) {
+  type Member = SharedSessionsDeps["member"];
+  const onTick = vi.fn<Member["parts"]["driver"]["onTick"]>();
+  const warn = vi.fn<Logger["warn"]>();
+  const copies: bigint[] = [];
+  const ask = (id: bigint, _rpc: string, which: "held" | "all") => {
+    if (which === "all") copies.push(id);
+    return answer(id, which);
+  };
+  let nowMs = 0;
+  const member = {
+    memberId: 1n,
+    access: own,
+    cluster: { members: () => [{ id: 1n }, { id: 2n }, { id: 3n }] } as unknown as Member["cluster"],
+    gate: { admits: () => true },
+    parts: { peers: { ask } as PeerAsker, driver: { onTick } },
+  };
+  const shared = new SharedSessions(
+    { sessionTtlMs: 3_000, requestTimeoutMs: 1_000 },
+    { member, clock: { monotonicMs: () => nowMs }, logger: { ...silentLogger, warn } },
+  );
+  const tickAt = (atMs: number): Promise<void> => {
+    nowMs = atMs;
+    onTick.mock.calls[0]![0](atMs);
+    return nextTurn();
+  };
+  const tokens = () => [...own.sessions.list("all")].map(({ token }) => token);
+  const warned = () => warn.mock.calls.map(([, , fields]) => fields?.["remote-peer-id"]);
+  return { shared, tickAt, tokens, warned, copies };
+}
+
 /** Starts a member beside a frozen one and `other`. Resolves with its tokens when it has heard the first useful answer. */
 async function copied(
   own: TestAccess,
   other: TestAccess,
   frozen: Promise<never>,
 ): Promise<readonly string[]> {
-  const ask = async (id: bigint) => (id === 2n ? frozen : sessionsToShare("all", other));
-  const onTick = vi.fn<SharedSessionsDeps["parts"]["driver"]["onTick"]>();
-  const shared = new SharedSessions(
-    { sessionTtlMs: 1_000, requestTimeoutMs: 1_000 },
-    {
-      memberId: 1n,
-      access: own,
-      cluster: {
-        members: () => [{ id: 1n }, { id: 2n }, { id: 3n }],
-      } as unknown as SharedSessionsDeps["cluster"],
-      gate: { admits: () => true },
-      parts: { peers: { ask } as PeerAsker, driver: { onTick } },
-    },
+  const { shared, tickAt, tokens } = start(own, async (id) =>
+    id === 2n ? frozen : sessionsToShare("all", other),
   );
-  onTick.mock.calls[0]![0](0);
+  void tickAt(0);
   expect(own.sessions.wasEmptied).toBe(false);
   await shared.lookUp("token");
   expect(shared.lookUp("unknown")).toBeUndefined();
-  return [...own.sessions.list("all")].map(({ token }) => token);
+  return tokens();
 }
+
+test("a copy that has failed is logged once and repeated, and no client waits for the repetition", async () => {
+  const other = withUsers();
+  other.auth.logIn("root", "token");
+  let isDown = true;
+  const { shared, tickAt, tokens, warned, copies } = start(withUsers(), async (id, which) => {
+    if (id === 2n && isDown) throw new Error("no connection");
+    return sessionsToShare(which, id === 2n ? other : withUsers());
+  });
+  for (const atMs of [0, 500, 1_000]) await tickAt(atMs);
+  expect([tokens(), warned(), copies]).toEqual([[], ["2"], [2n, 3n, 2n]]);
+  isDown = false;
+  const repeated = tickAt(2_000);
+  expect(shared.lookUp("unknown")).toBeUndefined();
+  await repeated;
+  expect(tokens()).toEqual(["token"]);
+  isDown = true;
+  await tickAt(3_000);
+  expect(warned()).toEqual(["2", "2"]);
+});
+
+test("a copy is repeated only while tokens last, and not at etcd", async () => {
+  const { tickAt, warned, copies } = start(withUsers(), (id) =>
+    Promise.reject(id === 2n ? new Error("no connection") : storeError("NotCapable")),
+  );
+  for (let atMs = 0; atMs < 10_000; atMs += 1_000) await tickAt(atMs);
+  expect([warned(), copies]).toEqual([
+    ["2", "3"],
+    [2n, 3n, 2n, 2n],
+  ]);
+});
 
 test("a member that starts takes the sessions of another, and waits for no frozen one", async () => {
   const other = withUsers();
