@@ -25,7 +25,14 @@ export function expiredProblems(members: readonly Reporting[]): readonly Problem
 
 export function expiringProblems(members: readonly Reporting[]): readonly Problem[] {
   const due = ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs >= 0);
-  return [...dueProblems(due), ...clientProblems(members)];
+  return [...dueProblems(due), ...clientProblems(members), ...members.flatMap(unreadableProblems)];
+}
+
+function unreadableProblems(member: Reporting): readonly Problem[] {
+  return (member.certificates?.unreadable ?? []).map((reason) => ({
+    text: `${shownName(member)} cannot read a certificate file, so its expiry is unknown: ${reason}`,
+    advice: "Repair the file or its permissions. The member reads it again without a restart",
+  }));
 }
 
 /** A new certificate for one day is no problem if a program renews it. Until one has, nobody knows. */

@@ -241,6 +241,8 @@ export interface CertificateReport {
   clients: ClientCertificate[];
   /** How many of them the list leaves out. */
   moreClients: number;
+  /** For each file that is missing in `own`, because the member has never been able to read it: its path and the reason. */
+  unreadable: string[];
 }
 
 export interface OwnCertificate {
@@ -2443,7 +2445,7 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
 };
 
 function createBaseCertificateReport(): CertificateReport {
-  return { nowMs: 0, own: [], clients: [], moreClients: 0 };
+  return { nowMs: 0, own: [], clients: [], moreClients: 0, unreadable: [] };
 }
 
 export const CertificateReport: MessageFns<CertificateReport> = {
@@ -2459,6 +2461,9 @@ export const CertificateReport: MessageFns<CertificateReport> = {
     }
     if (message.moreClients !== 0) {
       writer.uint32(32).uint32(message.moreClients);
+    }
+    for (const v of message.unreadable) {
+      writer.uint32(42).string(v!);
     }
     return writer;
   },
@@ -2506,6 +2511,14 @@ export const CertificateReport: MessageFns<CertificateReport> = {
             }
 
             message.moreClients = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.unreadable.push(reader.string());
             continue;
           }
         }

@@ -35,7 +35,7 @@ interface JsonLoad {
 
 interface JsonCertificates {
   readonly now_ms: number;
-  readonly own: readonly {
+  readonly own?: readonly {
     readonly file: string;
     readonly subject?: string;
     readonly is_ca?: boolean;
@@ -50,6 +50,7 @@ interface JsonCertificates {
     readonly end_ms: number;
   }[];
   readonly more_clients?: number;
+  readonly unreadable?: readonly string[];
 }
 
 export interface MemberWork {
@@ -101,9 +102,10 @@ export function busiestCallers(works: readonly (MemberWork | undefined)[]): read
 
 function certificatesOf({
   now_ms,
-  own,
+  own = [],
   clients = [],
   more_clients = 0,
+  unreadable = [],
 }: JsonCertificates): CertificateReport {
   return {
     nowMs: now_ms,
@@ -118,6 +120,7 @@ function certificatesOf({
     })),
     clients: clients.map(({ user = "", address = "", end_ms: endMs }) => ({ user, address, endMs })),
     moreClients: more_clients,
+    unreadable: [...unreadable],
   };
 }
 

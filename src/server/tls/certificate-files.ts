@@ -14,20 +14,14 @@ export interface CertificateFile {
   readonly certificates: readonly X509Certificate[];
 }
 
-/** The files as the next connection would use them: the earlier ones, while the new ones cannot be used. Never rejects. */
+/** The files as the next connection would use them: the earlier ones, while the new ones cannot be used. Rejects if there are no earlier ones. */
 export type CertificateSource = () => Promise<readonly CertificateFile[]>;
 
 export function sourceOf(
   watched: WatchedFiles<{ readonly files: readonly CertificateFile[] }>,
 ): CertificateSource {
-  // The user of the files reports that they cannot be read.
-  return () =>
-    watched
-      .latest(() => {})
-      .then(
-        ({ files }) => files,
-        () => [],
-      );
+  // The user of the files logs that it keeps the earlier ones.
+  return async () => (await watched.latest(() => {})).files;
 }
 
 /** For a CA bundle that a library reads. */

@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import type { CertificateReport, ClientCertificate, OwnCertificate } from "../../gen/quorate.js";
+import type { CertificateReport, ClientCertificate } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hostOf } from "../../loop/client.js";
@@ -42,10 +42,12 @@ export class CertificateInventory {
   /** Whatever loads a certificate adds itself here. */
   add(source: CertificateSource): void {
     this.sources.push(source);
-    void source().then((files) => {
+    const noteFirst = (files: readonly CertificateFile[]): void => {
       for (const file of files)
         if (!this.first.has(nameOf(file))) this.first.set(nameOf(file), contentOf(file));
-    });
+    };
+    // Each report has the failure, for as long as it lasts.
+    source().then(noteFirst, () => {});
   }
 
   /** Counts a client's verified certificate until its connection closes. */
@@ -63,16 +65,16 @@ export class CertificateInventory {
 
   /** Undefined without TLS. Only root may see the clients. */
   async report({ withClients }: { readonly withClients: boolean }): Promise<CertificateReport | undefined> {
-    const own = await this.own();
-    if (own.length === 0) return undefined;
+    const { own, unreadable } = await this.own();
+    if (own.length + unreadable.length === 0) return undefined;
     const nowMs = this.deps.nowMs();
     const due = withClients ? this.dueClients(nowMs) : [];
     const clients = due.slice(0, listedClients);
-    return { nowMs, own, clients, moreClients: due.length - clients.length };
+    return { nowMs, own, clients, moreClients: due.length - clients.length, unreadable };
   }
 
   private async showMetrics(): Promise<void> {
-    const own = await this.own();
+    const { own } = await this.own();
     const { registry } = this.deps;
     registry.forget("quorate_certificate_expiration_timestamp_seconds");
     registry.forget("quorate_certificate_renewal_due_timestamp_seconds");
@@ -86,12 +88,16 @@ export class CertificateInventory {
     }
   }
 
-  private async readOwn(): Promise<OwnCertificate[]> {
-    const loaded = (await Promise.all(this.sources.map((source) => source()))).flat();
+  private async readOwn(): Promise<Pick<CertificateReport, "own" | "unreadable">> {
+    const results = await Promise.allSettled(this.sources.map((source) => source()));
+    const loaded = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+    const unreadable = results.flatMap((one) =>
+      one.status === "rejected" ? (one.reason as Error).message : [],
+    );
     // Several listeners load the same file.
     const files = new Map(loaded.map((file) => [`${nameOf(file)} ${contentOf(file)}`, file]));
     const chains = [...this.clients].map(({ chain }) => chain).sort((a, b) => a[0]!.startMs - b[0]!.startMs);
-    return judge([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
+    const own = judge([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
       file: file.path,
       subject: certificate.subject.replaceAll("\n", ", "),
       isCa,
@@ -101,6 +107,7 @@ export class CertificateInventory {
       awaitsFirstRenewal:
         isNeeded && livesWithinNotice(certificate) && this.first.get(nameOf(file)) === contentOf(file),
     }));
+    return { own, unreadable };
   }
 
   /** One for each user at each address, by its newest connection: the older ones keep a certificate that has been renewed since. */
