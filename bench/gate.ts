@@ -48,6 +48,23 @@ export function speedOf({ samples }: RowResult, metric: Metric): number | undefi
 export const isSlower = (row: RowResult): boolean =>
   row.leftOut === undefined && judgedMetrics(row).some((metric) => (speedOf(row, metric) ?? 0) < speedMin);
 
+/**
+ * Measures the rows, and again those that look slower. Two clusters of one build can differ by a fifth, and a row at a moderate load has
+ * one sample for each pair of clusters. So it needs three samples, of which the median ignores one.
+ */
+export async function measureUntilSure(
+  all: readonly Row[],
+  measure: (chosen: readonly Row[]) => Promise<readonly RowResult[]>,
+): Promise<readonly RowResult[]> {
+  const results = new Map((await measure(all)).map((result) => [result.id, result]));
+  const doubtful = all.filter(({ id }) => isSlower(results.get(id)!));
+  for (const chosen of [doubtful, doubtful.filter(({ kind }) => kind === "steady")]) {
+    if (chosen.length === 0) continue;
+    for (const again of await measure(chosen)) results.set(again.id, joined(results.get(again.id)!, again));
+  }
+  return [...results.values()];
+}
+
 /** All runs of a row that was measured twice. */
 export function joined(first: RowResult, second: RowResult): RowResult {
   const samples = sides.map((side) => [side, joinedSamples(first.samples[side], second.samples[side])]);

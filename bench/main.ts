@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { quorateVersion } from "../src/base/etcd/version.js";
 import { machineFacts } from "../test/support/processes/proc.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
-import { gateRows, isSlower, joined, judgedMetrics, speedMin, speedOf } from "./gate.js";
+import { gateRows, isSlower, judgedMetrics, measureUntilSure, speedMin, speedOf } from "./gate.js";
 import { buildGenerator } from "./harness/generator.js";
 import type { Bench } from "./harness/measure.js";
 import { runMicro } from "./harness/micro.js";
@@ -25,7 +25,7 @@ import {
 import { machineLine, missed, plainTable, plotTable, tables } from "./report/table.js";
 import { measureBackups } from "./suites/backups.js";
 import { measureGrowth } from "./suites/growth.js";
-import { rows } from "./suites/rows.js";
+import { type Row, rows } from "./suites/rows.js";
 import { measureRows } from "./suites/suites.js";
 
 function findServers(
@@ -102,7 +102,7 @@ async function runGate(bench: Bench, launches: Launches): Promise<void> {
     judgedMetrics(row)
       .map((metric) => `${metric} ${speedOf(row, metric)?.toFixed(2) ?? "-"}`)
       .join(", ");
-  const measure = async (chosen: typeof all): Promise<readonly RowResult[]> => {
+  const measure = async (chosen: readonly Row[]): Promise<readonly RowResult[]> => {
     const results: RowResult[] = [];
     await measureRows(bench, launches, chosen, (row) => {
       results.push(row);
@@ -110,14 +110,7 @@ async function runGate(bench: Bench, launches: Launches): Promise<void> {
     });
     return results;
   };
-  const first = await measure(all);
-  const doubtful = first.filter(isSlower).map(({ id }) => id);
-  if (doubtful.length > 0) bench.say("again, what looks slower");
-  const second = doubtful.length === 0 ? [] : await measure(all.filter(({ id }) => doubtful.includes(id)));
-  const results = first.map((row) => {
-    const again = second.find(({ id }) => id === row.id);
-    return again === undefined ? row : joined(row, again);
-  });
+  const results = await measureUntilSure(all, measure);
   const verdict = (row: RowResult) =>
     row.leftOut !== undefined ? "left out" : isSlower(row) ? "slower" : "ok";
   const lines = results.map((row) => [row.title, speeds(row), verdict(row)]);

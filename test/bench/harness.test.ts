@@ -1,7 +1,7 @@
 /** Parts of the benchmark that can be wrong without anybody noticing. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { gateRows, isSlower, joined } from "../../bench/gate.js";
+import { gateRows, isSlower, joined, measureUntilSure } from "../../bench/gate.js";
 import { parseOptions } from "../../bench/options.js";
 import { type CpuProfile, placeOf, roomOf, summariseProfile } from "../../bench/profile/profile-summary.js";
 import type { RowResult } from "../../bench/report/results.js";
@@ -143,6 +143,18 @@ describe("the gate", () => {
   ])("judges a fixed rate by CPU time and by p50: %j", (ours, slower) => {
     const samples = { ours, etcd: { cpu: [10], p50: [10], p99: [10] } };
     expect(isSlower({ id: "hosts", title: "hosts", targets: [], samples })).toBe(slower);
+  });
+
+  test.each([
+    [[1], false],
+    [[1.2, 1, 1], false],
+    [[1.2, 1, 1.1], true],
+  ])("one unlucky cluster does not close it: p50 of %j", async (ratios, slower) => {
+    const left = [...ratios];
+    const [result] = await measureUntilSure(gateRows(/^commit-tls-3m$/), async (chosen) =>
+      chosen.map(({ id }) => ({ ...rowOf([left.shift()!], [1], "p50"), id })),
+    );
+    expect([isSlower(result!), left]).toEqual([slower, []]);
   });
 
   test("stays open for a row that this host cannot measure", () => {
