@@ -7,6 +7,7 @@ import { nextTurn } from "../../base/async/next-turn.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity, type QueuedCall } from "../../core/admission/queue.js";
+import { RecentDelay } from "../../core/admission/recent-delay.js";
 import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import { clientOf } from "../../loop/client.js";
 import type { PartContext } from "../context.js";
@@ -51,9 +52,7 @@ interface List extends QueuedCall<List> {
 }
 
 class ClientLists implements Capacity<List> {
-  /** The shorter time of the last two lists. */
-  takesMs = 0;
-  private lastMs = 0;
+  private readonly delay = new RecentDelay();
   private running = 0;
   private readonly queue: AdmissionQueue<List>;
 
@@ -62,6 +61,10 @@ class ClientLists implements Capacity<List> {
       refused: ({ caller, reject }) => reject(deps.overload.refusal(caller)),
       waited: (durationMs) => deps.overload.waited(durationMs),
     });
+  }
+
+  get takesMs(): number {
+    return this.delay.ms;
   }
 
   room(): "any" | "none" {
@@ -88,8 +91,7 @@ class ClientLists implements Capacity<List> {
     const startedMs = clock.monotonicMs();
     const end = (): void => {
       const nowMs = clock.monotonicMs();
-      this.takesMs = Math.min(this.lastMs, nowMs - startedMs);
-      this.lastMs = nowMs - startedMs;
+      this.delay.note(startedMs, nowMs);
       this.running--;
       this.queue.advance(nowMs);
       if (this.running === 0) ended();

@@ -7,6 +7,7 @@
  */
 import { admissionFigures } from "../../core/admission/figures.js";
 import type { Capacity } from "../../core/admission/queue.js";
+import { RecentDelay } from "../../core/admission/recent-delay.js";
 import { firstWindow, nextWindow } from "../../core/admission/window.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
@@ -16,7 +17,9 @@ export class WritesInFlight implements Capacity<Proposal> {
   private count = 0;
   private bytes = 0;
   private window = firstWindow();
-  private round = roundFrom(0);
+  private readonly delay = new RecentDelay();
+  /** The last write that was applied in this turn, and when the window was last sized and restarted. */
+  private readonly sampling = { newest: undefined as Proposal | undefined, sizedMs: 0, restartedMs: 0 };
   private startedMs = 0;
   private needsProbe = false;
   /** When a write was last applied, and when that one was admitted. */
@@ -30,7 +33,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   ) {}
 
   get takesMs(): number {
-    return this.window.delayMs;
+    return this.delay.ms;
   }
 
   room({ bytes, caller }: Proposal, isUrgent: boolean): "any" | "light" | "none" {
@@ -38,8 +41,9 @@ export class WritesInFlight implements Capacity<Proposal> {
     if (this.count > 0 && this.bytes + bytes > this.deps.memory.shares.proposedBytesMax) return "none";
     // The member's own writes are few, or have their own window.
     const isExempt = !this.options.admissionControl || caller.identity.kind === "server";
-    const costMax = Math.max(this.window.cost, isUrgent ? admissionFigures.urgentCostMin : 0);
-    return isExempt || this.cost < costMax ? "any" : "light";
+    return isExempt || this.cost < Math.max(this.window.cost, isUrgent ? admissionFigures.urgentCostMin : 0)
+      ? "any"
+      : "light";
   }
 
   start(proposal: Proposal, nowMs: number): number {
@@ -50,7 +54,8 @@ export class WritesInFlight implements Capacity<Proposal> {
     proposal.isInFlight = true;
     this.count++;
     this.bytes += proposal.bytes;
-    this.round.peakCost = Math.max(this.round.peakCost, this.cost);
+    proposal.flightCost = this.cost;
+    proposal.flightCount = this.count;
     this.propose(proposal);
     return proposal.bytes + admissionFigures.writeCost;
   }
@@ -78,30 +83,28 @@ export class WritesInFlight implements Capacity<Proposal> {
     this.bytes -= proposal.bytes;
   }
 
-  noteApplied({ admittedMs, admittedAt, bytes }: Proposal, nowMs: number): void {
-    const { round } = this;
+  noteApplied(proposal: Proposal, nowMs: number): void {
     this.applied.atMs = nowMs;
-    this.applied.admittedMs = admittedMs;
-    if (admittedMs < round.startedMs) return;
-    round.count++;
-    round.entries += this.deps.core.applied - admittedAt;
-    round.cost += bytes + admissionFigures.writeCost;
-    round.totalMs += nowMs - admittedMs;
+    this.applied.admittedMs = proposal.admittedMs;
+    if (proposal.admittedMs >= this.sampling.restartedMs) this.sampling.newest = proposal;
   }
 
-  /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
+  /** To be called after the answers of a turn. */
   adjust(nowMs: number): void {
-    const { count, cost, totalMs, peakCost, entries, startedMs } = this.round;
-    if (count === 0 || 2 * cost < peakCost) return;
+    const { sampling } = this;
+    if (sampling.newest === undefined) return;
+    const { admittedMs, admittedAt, flightCost, flightCount } = sampling.newest;
+    sampling.newest = undefined;
     // A window that holds nobody up is in no hurry.
-    if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
+    if (2 * flightCost < this.window.cost && nowMs - sampling.sizedMs < admissionFigures.queueMs) return;
     const { core, quorumDiskMs } = this.deps;
-    this.round = roundFrom(nowMs);
+    sampling.sizedMs = nowMs;
+    this.delay.note(admittedMs, nowMs);
     this.window = nextWindow(this.window, {
-      delayMs: totalMs / count,
-      peakCost,
-      meanCost: cost / count,
-      clusterWrites: entries / count,
+      delayMs: nowMs - admittedMs,
+      ownCost: flightCost,
+      ownWrites: flightCount,
+      clusterWrites: core.applied - admittedAt,
       diskMs: quorumDiskMs(nowMs),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });
@@ -110,14 +113,10 @@ export class WritesInFlight implements Capacity<Proposal> {
   /** A new leader is at another distance, and the wait for its election says nothing about the load. */
   restart(nowMs: number): void {
     this.window = { ...firstWindow(), cost: this.window.cost };
-    this.round = roundFrom(nowMs);
+    this.sampling.restartedMs = nowMs;
   }
 
   private get cost(): number {
     return this.bytes + this.count * admissionFigures.writeCost;
   }
-}
-
-function roundFrom(startedMs: number) {
-  return { startedMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
 }
