@@ -2,10 +2,9 @@
 import { freezeMs, sharedInterval, sharedIntervalMs } from "../base/async/shared-interval.js";
 import type { LoopSource } from "./port.js";
 
-/** Each is a part of one core, over `sharedIntervalMs`. */
 export interface Sample {
+  /** The CPU time as a part of one core, over `sharedIntervalMs`. */
   readonly cpuPart: number;
-  readonly cpuWaitPart: number;
 }
 
 export class Samples {
@@ -13,8 +12,8 @@ export class Samples {
   private stopTimer: (() => void) | undefined;
   private sampledMs = 0;
   private caughtUpMs = 0;
-  /** The totals at the last sample, while anybody reads them. */
-  private before: { readonly cpuMs: number; readonly cpuWaitMs: number } | undefined;
+  /** The CPU time at the last sample, while anybody reads it. */
+  private cpuMs: number | undefined;
 
   constructor(private readonly source: LoopSource) {}
 
@@ -28,33 +27,26 @@ export class Samples {
   watch(read?: (sample: Sample) => void): () => void {
     const reader = { read };
     this.readers.add(reader);
-    if (read !== undefined) this.before = this.totals();
+    if (read !== undefined) this.cpuMs = this.source.cpuMs();
     if (this.stopTimer === undefined) this.sampledMs = this.source.nowMs();
     this.stopTimer ??= sharedInterval(sharedIntervalMs, () => this.take());
     return () => {
       this.readers.delete(reader);
       if (this.readers.size > 0) return;
       this.stopTimer?.();
-      this.stopTimer = this.before = undefined;
+      this.stopTimer = this.cpuMs = undefined;
     };
   }
 
   private take(): void {
-    const { before } = this;
+    const { cpuMs: beforeMs } = this;
     const nowMs = this.source.nowMs();
     const gapMs = nowMs - this.sampledMs;
     if (gapMs > freezeMs) this.caughtUpMs = Math.max(this.caughtUpMs, nowMs + gapMs);
     this.sampledMs = nowMs;
-    if (before === undefined) return;
-    this.before = this.totals();
-    const sample = {
-      cpuPart: (this.before.cpuMs - before.cpuMs) / sharedIntervalMs,
-      cpuWaitPart: (this.before.cpuWaitMs - before.cpuWaitMs) / sharedIntervalMs,
-    };
+    if (beforeMs === undefined) return;
+    this.cpuMs = this.source.cpuMs();
+    const sample = { cpuPart: (this.cpuMs - beforeMs) / sharedIntervalMs };
     for (const { read } of this.readers) read?.(sample);
-  }
-
-  private totals() {
-    return { cpuMs: this.source.cpuMs(), cpuWaitMs: this.source.cpuWaitMs() };
   }
 }

@@ -3,12 +3,11 @@
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
-import { setOptimization } from "../base/runtime/early-optimizer.js";
+import { optimizeEarly } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { exactEnvironment } from "../base/text/argument-bytes.js";
 import { shownArguments } from "../base/text/shown-arguments.js";
-import { processLoop } from "../loop/process-loop.js";
 import { DataGuard } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import type { RunningServer } from "./compose.js";
@@ -25,7 +24,6 @@ import { urlTexts, usesTls } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { type LogWriter, openLogWriter } from "./log/log-writer.js";
 import { findDefaultHost } from "./network/default-host.js";
-import { startEarlyOptimization } from "./process/early-optimization.js";
 import { startIdleCollector } from "./process/idle-collector.js";
 import { nodeClock } from "./process/node-clock.js";
 import { raisePriority } from "./process/priority.js";
@@ -98,7 +96,6 @@ async function runMember(
     const host = processHost(life, log, memory);
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);
-    startEarlyOptimization(setOptimization, processLoop.samples);
     letHeapDouble();
     letThreadsSizeYoungGeneration();
     let restart: Restart | undefined;
@@ -106,6 +103,7 @@ async function runMember(
       logStart(log, config, prepareDataDir(config.dataDir, log) === "member");
       server = await startMember(withAutoTls(config, log), host, log, restart);
       life.serve(server);
+      optimizeEarly();
       restart = await serveUntilEnd(server, config, life, log);
       server = undefined;
     } while (restart !== undefined);

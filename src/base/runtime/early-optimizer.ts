@@ -1,25 +1,17 @@
 /**
- * Gain: a member is fast after some hundred requests. V8 optimises a function when it has run for a while, which takes an hour at a
- * few requests a second. With three members and 80 requests a second, a put took 2.4 ms ten seconds after the start, and took 1.8 ms
- * with earlier optimisation (medians of two runs; etcd: 1.6 ms).
+ * Gain: a member is fast after some dozen requests. V8 optimises a function when it has run for a while, which takes an hour at a few
+ * requests a second. Only the quick compiler, Maglev, begins earlier. TurboFan would take more CPU time than its code saves at such a load.
  *
- * Undocumented: V8 reads these thresholds each time that it starts to count for a function, so they can change while a program runs.
- * As arguments of Node.js they would also apply to the start, and V8 would reject the code cache of the bundle.
+ * Undocumented: V8 reads this threshold each time that it starts to count for a function, so it can change while a program runs.
+ * As an argument of Node.js it would also apply to the start, and V8 would reject the code cache of the bundle.
  */
 import { setFlagsFromString } from "node:v8";
 
-/** "early": V8 optimises functions that have run some hundred times. "usual": as in any program. */
-export type Thresholds = "usual" | "early";
+/** V8's default is 400. */
+const maglevCalls = 30;
 
-/** V8 11 counts the bytes of code that ran, later releases the calls. */
-const flags: Readonly<Record<string, Readonly<Record<Thresholds, number>>>> =
-  Number.parseInt(process.versions.v8, 10) < 12
-    ? { "interrupt-budget": { usual: 67_584, early: 5_000 } }
-    : {
-        "invocation-count-for-maglev": { usual: 400, early: 30 },
-        "invocation-count-for-turbofan": { usual: 3_000, early: 220 },
-      };
-
-export function setOptimization(thresholds: Thresholds): void {
-  for (const [name, values] of Object.entries(flags)) setFlagsFromString(`--${name}=${values[thresholds]}`);
+/** Has no effect before Node.js 24, where Maglev is off. */
+export function optimizeEarly(): void {
+  if (Number.parseInt(process.versions.v8, 10) >= 12)
+    setFlagsFromString(`--invocation-count-for-maglev=${maglevCalls}`);
 }
