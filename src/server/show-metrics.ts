@@ -42,9 +42,9 @@ export function walObserver(registry: MetricRegistry, syncTimes: SyncTimes): Wal
   let bytesWritten = 0;
   written.follow(() => bytesWritten);
   return {
-    wrote(bytes: number, durationMs: number): void {
+    wrote(bytes, durationMs): void {
       bytesWritten += bytes;
-      writes.observe(durationMs / 1_000);
+      if (durationMs !== undefined) writes.observe(durationMs / 1_000);
     },
     syncing(startedMs: number): void {
       syncTimes.beganMs = startedMs;

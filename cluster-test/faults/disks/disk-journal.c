@@ -124,18 +124,34 @@ ssize_t writev(int fd, const struct iovec *parts, int count) {
   return real(fd, parts, count);
 }
 
+static void delay_sync(void) {
+  if (*control == 'l') usleep(LATE_MICROSECONDS);
+  while (control[1] == '1') usleep(STALL_POLL_MICROSECONDS);
+}
+
+/* With O_DSYNC, a write is also a sync, but only of its own bytes. */
+static ssize_t end_write(int fd, off_t at, ssize_t written) {
+  struct stat file;
+  if (written <= 0 || !is_tracked(fd) || !(fcntl(fd, F_GETFL) & O_DSYNC)) return written;
+  if (fails(fd, 's')) return -1;
+  if (fstat(fd, &file) != 0) abort();
+  delay_sync();
+  note((struct note){'D', 0, file.st_ino, at, written}, NULL);
+  return written;
+}
+
 ssize_t pwrite64(int fd, const void *bytes, size_t length, off64_t at) {
   REAL(pwrite64);
   if (fails(fd, 'w')) return -1;
   note_overwrite(fd, at, length);
-  return real(fd, bytes, length, at);
+  return end_write(fd, at, real(fd, bytes, length, at));
 }
 
 ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at) {
   REAL(pwritev64);
   if (fails(fd, 'w')) return -1;
   note_overwrite(fd, at, sum(parts, count));
-  return real(fd, parts, count, at);
+  return end_write(fd, at, real(fd, parts, count, at));
 }
 
 /* LevelDB only appends with these. */
@@ -165,8 +181,7 @@ static int sync_with(int (*real)(int), int fd) {
   if (!is_tracked(fd)) return real(fd);
   if (fails(fd, 's')) return -1;
   if (fstat(fd, &file) != 0 || fstat(journal, &notes) != 0) abort();
-  if (*control == 'l') usleep(LATE_MICROSECONDS);
-  while (control[1] == '1') usleep(STALL_POLL_MICROSECONDS);
+  delay_sync();
   int result = real(fd);
   /* What was noted while the sync went on may not be part of it. */
   if (result == 0) note((struct note){'S', 0, file.st_ino, file.st_size, notes.st_size}, NULL);

@@ -4,6 +4,7 @@
  *
  * - What was there when a sync began is durable. Of later writes, any sector can be lost, and a longer file can have any
  *   size between the old and the new one.
+ * - A write with O_DSYNC is durable when it returns. It says nothing of earlier writes.
  * - Changes of names in a directory reach the disk in their order. A sync of the directory, or of a file that was created
  *   in it, makes all earlier ones durable.
  */
@@ -114,6 +115,11 @@ function statesOf(
     if (kind === "W") {
       const old = payload.length > 0 ? payload : Buffer.alloc(second);
       state.overwrites = [...state.overwrites, { at, offset: first, old }];
+    }
+    if (kind === "D") {
+      const own = state.overwrites.findLast(({ offset }) => offset === first);
+      state.durableBytes = Math.max(state.durableBytes, first + second);
+      state.overwrites = state.overwrites.filter((write) => write !== own);
     }
     if (kind === "S") {
       state.durableBytes = first;

@@ -98,12 +98,12 @@ export const metricCatalogue = {
   etcd_disk_backend_snapshot_duration_seconds: histogram("Time to send a snapshot", doubling(0.01, 17)),
   etcd_disk_defrag_inflight: gauge("1 during a defragmentation"),
   etcd_disk_wal_fsync_duration_seconds: histogram(
-    "Duration of fdatasync of the write-ahead log",
+    "Duration of a sync of the write-ahead log, with its write if both were one call",
     fromMilliseconds,
   ),
   etcd_disk_wal_write_bytes_total: gauge("Bytes written to the write-ahead log"),
   etcd_disk_wal_write_duration_seconds: histogram(
-    "Duration of a write to the write-ahead log",
+    "Duration of a write to the write-ahead log, unless it was part of a sync",
     fromMilliseconds,
   ),
   etcd_grpc_proxy_cache_hits_total: gauge("Always zero: there is no cache"),

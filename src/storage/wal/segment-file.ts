@@ -27,11 +27,15 @@ const readBytes = 512 * 1024;
 const zeros = new Uint8Array(Math.max(readBytes, limits.walFillBytes));
 
 export class SegmentFile {
-  private constructor(private readonly fd: number) {}
+  private constructor(
+    private readonly fd: number,
+    /** Opened with O_DSYNC. Undefined where that is weaker than a sync: on macOS, it leaves the data in the drive's cache. */
+    private readonly syncingFd: number | undefined,
+  ) {}
 
   /** Creates or empties the file and sets its size. Space on disk is allocated later. */
   static async create(path: string, sizeBytes: number): Promise<SegmentFile> {
-    const file = new SegmentFile(await openFile(path, "w", fileMode));
+    const file = await SegmentFile.open(path, "w");
     try {
       await setSize(file.fd, sizeBytes);
       await syncFile(file.fd);
@@ -42,8 +46,24 @@ export class SegmentFile {
     return file;
   }
 
-  static async open(path: string): Promise<SegmentFile> {
-    return new SegmentFile(await openFile(path, "r+"));
+  static async open(path: string, flags: "r+" | "w" = "r+"): Promise<SegmentFile> {
+    const fd = await openFile(path, flags, fileMode);
+    if (process.platform !== "linux") return new SegmentFile(fd, undefined);
+    try {
+      return new SegmentFile(fd, await openFile(path, fs.constants.O_RDWR | fs.constants.O_DSYNC));
+    } catch (error) {
+      await closeFile(fd);
+      throw error;
+    }
+  }
+
+  get canWriteDurably(): boolean {
+    return this.syncingFd !== undefined;
+  }
+
+  /** Writes and syncs these bytes in one call. Earlier writes may stay unsynced. */
+  writeDurably(parts: readonly Uint8Array[], offsetBytes: number): Promise<void> {
+    return writeParts(this.syncingFd!, parts, offsetBytes);
   }
 
   write(parts: readonly Uint8Array[], offsetBytes: number): Promise<void> {
@@ -88,8 +108,9 @@ export class SegmentFile {
     return { sizeBytes: size, placed: blocks * 512 >= size };
   }
 
-  close(): Promise<void> {
-    return closeFile(this.fd);
+  async close(): Promise<void> {
+    if (this.syncingFd !== undefined) await closeFile(this.syncingFd);
+    await closeFile(this.fd);
   }
 }
 

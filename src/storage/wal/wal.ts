@@ -3,8 +3,8 @@
  * record.ts (the bytes), tail.ts (what a crash can leave), replay.ts (reading), log-writer.ts (what is written
  * where).
  *
- * Each `append` is one write and one fdatasync, in the thread pool. A lone voter may use the event loop (sync-policy.ts). While the disk syncs a large
- * one, the next is written: otherwise the disk would wait for a copy of megabytes. After a
+ * Each `append` is one write and one sync, in the thread pool, and a small one is mostly a single call. A lone voter may use the event loop
+ * (sync-policy.ts). While the disk syncs a large one, the next is written: otherwise the disk would wait for a copy of megabytes. After a
  * failed write or sync the content of the disk is unknown, and a second fsync would not reveal it. The log then
  * refuses all further calls, and the process is expected to stop. There is one exception: a write that finds the disk
  * full is repeated when there is space, because it has changed nothing but its own byte range.
@@ -13,7 +13,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
-import { sleepAt } from "../../base/etcd/failpoint.js";
+import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -28,7 +28,8 @@ import { SyncPolicy } from "./sync-policy.js";
 
 /** Feeds etcd_disk_wal_write_bytes_total, …_write_duration_seconds and …_fsync_duration_seconds. */
 export interface WalObserver {
-  wrote(bytes: number, durationMs: number): void;
+  /** `durationMs` is undefined if the write was part of its sync. */
+  wrote(bytes: number, durationMs: number | undefined): void;
   /** A sync began at `startedMs` and does not block this thread. `synced` ends it. */
   syncing(startedMs: number): void;
   synced(durationMs: number): void;
@@ -56,6 +57,12 @@ const temporaryName = "0.tmp";
 const slowSyncMs = 1_000;
 /** The log marks what is durable (tail.ts) only while nothing is on its way to the disk. */
 const overlapsMax = 16;
+/**
+ * So many appends in a row write and sync in one call, which saves a handover between threads. The next one takes two, so that metrics and
+ * tracing tools still tell writes from syncs. So do all on a disk that is slower than etcd's manual allows, where the handover does not count.
+ */
+const singleCallsMax = 15;
+const singleCallSyncMsMax = 10;
 
 export class Wal implements DurableLog {
   private readonly policy = new SyncPolicy(() => processLoop.readings.cpuWaitMs());
@@ -69,6 +76,7 @@ export class Wal implements DurableLog {
   private syncing: Promise<void> | undefined;
   /** Appends in a row that were written beside a sync. */
   private overlaps = 0;
+  private singleCallsLeft = 0;
   private failure: Error | undefined;
   private closed = false;
 
@@ -142,7 +150,9 @@ export class Wal implements DurableLog {
     const planned = this.writer.plan(appends);
     if (planned?.opens !== undefined) return this.begin(planned, planned.opens, wasSynced);
     if (planned !== undefined && !this.writeOnLoop(planned, options))
-      return this.writeInPool(planned, options);
+      return wasSynced && this.takesSingleCall(planned, options)
+        ? this.writeDurably(planned)
+        : this.writeInPool(planned, options);
     return this.sync(planned?.lengthBytes ?? 0, options);
   }
 
@@ -190,6 +200,24 @@ export class Wal implements DurableLog {
     return true;
   }
 
+  private takesSingleCall({ lengthBytes }: PlannedWrite, { mustSync }: AppendOptions): boolean {
+    const isWanted = mustSync && lengthBytes < limits.logOverlapBytesMin && this.singleCallsLeft > 0;
+    return isWanted && this.file.canWriteDurably && failpoints.walBeforeSync === undefined;
+  }
+
+  /** Everything before `planned` must be durable. */
+  private async writeDurably({ parts, lengthBytes, offsetBytes }: PlannedWrite): Promise<void> {
+    const { clock, observer, releaseReserve } = this.deps;
+    const start = clock.monotonicMs();
+    this.singleCallsLeft--;
+    observer.syncing(start);
+    await writeWithReserve(releaseReserve, lengthBytes, () => this.file.writeDurably(parts, offsetBytes));
+    observer.wrote(lengthBytes, undefined);
+    const tookMs = clock.monotonicMs() - start;
+    this.policy.syncedInPool(tookMs);
+    return this.afterSync(tookMs);
+  }
+
   private async writeInPool(planned: PlannedWrite, options: AppendOptions): Promise<void> {
     await this.writePlanned(planned);
     await this.sync(planned.lengthBytes, options);
@@ -226,6 +254,7 @@ export class Wal implements DurableLog {
     this.syncing = undefined;
     const tookMs = this.deps.clock.monotonicMs() - start;
     this.policy.syncedInPool(tookMs);
+    this.singleCallsLeft = tookMs <= singleCallSyncMsMax ? singleCallsMax : 0;
     await this.afterSync(tookMs);
   }
 

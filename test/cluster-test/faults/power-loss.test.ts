@@ -65,6 +65,23 @@ test("a power failure takes only what was not synced, in part or as a whole", as
   if (!isPossible) skip(isLeftOut("needs Linux and cc"));
 });
 
+test("a write with O_DSYNC is durable, but makes no earlier write so", async ({ skip }) => {
+  const isPossible = await onFaultyDisk(async (disks, member) => {
+    const script = `
+const path = process.argv[1] + "/log";
+const plain = fs.openSync(path, "w");
+fs.writeSync(plain, "aaa", 0);
+fs.fsyncSync(plain);
+fs.writeSync(plain, "b", 0);
+fs.writeSync(fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_DSYNC), "c", 1);`;
+    await runOn(disks, member, script);
+    const losesAll = Object.assign(new Dice(1), { chance: () => true });
+    await disks.losePower(member, member.dataDir, losesAll);
+    expect(await readFile(join(member.dataDir, "log"), "latin1")).toBe("aca");
+  });
+  if (!isPossible) skip(isLeftOut("needs Linux and cc"));
+});
+
 test("a file that rmSync has removed can come back", async ({ skip }) => {
   const isPossible = await onFaultyDisk(async (disks, member) => {
     const script =

@@ -83,6 +83,42 @@ describe("a log on disk", () => {
     expect(write).toHaveBeenCalled();
   });
 
+  describe.runIf(process.platform === "linux")("with O_DSYNC, which only Linux makes durable", () => {
+    /** For each append, whether it took a single call. `syncMs` is the time of each call to the disk. */
+    async function singleCalls(appends: readonly { mustSync?: false; bytes?: number }[], syncMs = 0) {
+      let nowMs = 0;
+      using _clock = vi.spyOn(deps.clock, "monotonicMs").mockImplementation(() => (nowMs += syncMs));
+      using durably = vi.spyOn(SegmentFile.prototype, "writeDurably");
+      const log = await create();
+      const seen: boolean[] = [];
+      for (const [at, { mustSync = true, bytes }] of appends.entries()) {
+        durably.mockClear();
+        await log.append([put(at + 1, at + 1, bytes)], { mustSync });
+        seen.push(durably.mock.calls.length > 0);
+      }
+      expect((await open()).recovered.entries).toHaveLength(appends.length);
+      return seen;
+    }
+
+    it("writes and syncs in one call, but each sixteenth append in two, which tools can trace", async () => {
+      const seen = await singleCalls(Array(33).fill({}));
+      expect([...seen.keys()].filter((at) => !seen[at])).toEqual([0, 16, 32]);
+    });
+
+    it("syncs the whole file after a write without a sync, which the single call would leave out", async () => {
+      const seen = await singleCalls([{}, {}, { mustSync: false }, {}, {}]);
+      expect(seen).toEqual([false, true, false, false, true]);
+    });
+
+    it("takes two calls for a large append, so that the next one is written beside its sync", async () => {
+      expect(await singleCalls([{}, { bytes: limits.logOverlapBytesMin }, {}])).toEqual([false, false, true]);
+    });
+
+    it("takes two calls on a slow disk", async () => {
+      expect(await singleCalls([{}, {}, {}], 20)).toEqual([false, false, false]);
+    });
+  });
+
   it("takes the next append while the disk syncs the last one, and keeps their order", async () => {
     const log = await create();
     const sizes = [100_000, 100, 40_000, 100_000, 100_000, 40_000, 100];
