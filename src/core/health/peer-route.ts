@@ -18,6 +18,7 @@
  */
 import type { Index, MemberId } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
+import { dataBytes } from "../raft/entry-page.js";
 import { type Message, noMember } from "../raft/message.js";
 import type { Entry } from "../raft/types.js";
 
@@ -102,7 +103,7 @@ export class PeerRoute {
     const { type } = message;
     if (type === "MsgApp" && message.isNotice !== true) this.appending(message.entries);
     else if (type === "MsgProp") {
-      this.proposedBytes += bytesOf(message.entries);
+      this.proposedBytes += dataBytes(message.entries);
       this.proposed(message.entries.at(-1)?.data);
     } else if (
       type === "MsgHeartbeat" ||
@@ -118,7 +119,7 @@ export class PeerRoute {
     if (message.type === "MsgAppResp") this.acknowledged(message.index);
     else if (message.type !== "MsgApp") this.since.short = never;
     else {
-      if (this.transferTicks(bytesOf(message.entries)) > 0) this.progressed();
+      if (this.transferTicks(dataBytes(message.entries)) > 0) this.progressed();
       this.appended(message.entries);
     }
   }
@@ -221,7 +222,7 @@ export class PeerRoute {
   }
 
   private appending(entries: readonly Entry[]): void {
-    const ticks = this.transferTicks(bytesOf(entries));
+    const ticks = this.transferTicks(dataBytes(entries));
     const before = this.largeAppends?.ticks ?? 0;
     if (ticks > 0) this.largeAppends = { ticks: Math.max(ticks, before), index: entries.at(-1)!.index };
     this.expect("long", Math.max(ticks, before));
@@ -334,8 +335,4 @@ export class PeerRoute {
     this.isPortClosed = false;
     this.deps.gone();
   }
-}
-
-function bytesOf(entries: readonly Pick<Entry, "data">[]): number {
-  return entries.reduce((sum, { data }) => sum + data.length, 0);
 }

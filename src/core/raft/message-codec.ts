@@ -2,10 +2,9 @@
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { concatBytes, emptyBytes, equalBytes, latin1ToBytes } from "../../base/bytes.js";
-import { field, messageReader } from "../../base/protobuf/message-reader.js";
 import { PartWriter } from "../../base/protobuf/part-writer.js";
-import { ProtoError, ProtoReader } from "../../base/protobuf/protowire.js";
-import { count, readEntry, readSnapshot, writeEntryStart, writeSnapshot } from "./codec.js";
+import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
+import { readCount, readEntry, readSnapshot, writeEntryStart, writeSnapshot } from "./codec.js";
 import { staysInPlace } from "./entry-page.js";
 import { type AppendMessage, type Message, type Proposal, typeNumbers } from "./message.js";
 import { type Entry, EntryType, type Snapshot } from "./types.js";
@@ -21,6 +20,8 @@ const receivedField = 102;
 const announcedField = 110;
 const commitsEarlyField = 111;
 const durableField = 112;
+/** Enough for the fields of most messages, without their entries. */
+const fieldsBytes = 96;
 /** The context of a vote request that a leadership transfer caused. */
 const transferContext = latin1ToBytes("CampaignTransfer");
 
@@ -30,46 +31,80 @@ const transferContext = latin1ToBytes("CampaignTransfer");
  */
 export type MessageParts = readonly Uint8Array[];
 
+/** Fields stand in the order of their numbers, as etcd writes them. */
 export function encodeParts(message: Message): MessageParts {
-  const type = typeNumbers[message.type as SentType] as number | undefined;
-  assert(type !== undefined, `${message.type} is never sent to another member`);
-  const fields: SentFields = fieldsOf(message);
-  const { entries = [], snapshot, context = emptyBytes } = fields;
-  const parts = new PartWriter(copiedBytes(entries) + context.length + 96);
-  const { small } = parts;
-  small.varint(8).varint(type);
-  small.bigField(2, message.to).bigField(3, message.from).int64Field(4, message.term);
-  small.int64Field(5, fields.logTerm ?? 0).int64Field(6, fields.index ?? 0);
-  for (const entry of entries) parts.messageField(7, () => writeEntryInto(parts, entry));
-  small.int64Field(8, fields.commit ?? 0);
-  if (snapshot !== undefined) small.messageField(9, (nested) => writeSnapshot(nested, snapshot));
-  small.boolField(10, fields.reject ?? false).int64Field(11, fields.rejectHint ?? 0);
-  small.bytesField(12, context).int64Field(decidedField, fields.decided ?? 0);
-  small.boolField(noticeField, fields.isNotice ?? false);
-  small.int64Field(receivedField, fields.received ?? 0);
-  small.int64Field(announcedField, fields.announced ?? 0);
-  small.boolField(commitsEarlyField, fields.commitsEarly ?? false);
-  small.int64Field(durableField, fields.durable ?? 0);
-  return parts.finish();
+  switch (message.type) {
+    case "MsgApp": {
+      const parts = withEntries(message, message.entries, message.logTerm, message.index);
+      parts.small.int64Field(8, message.commit).int64Field(decidedField, message.decided ?? 0);
+      parts.small.boolField(noticeField, message.isNotice === true);
+      parts.small.int64Field(announcedField, message.announced ?? 0);
+      return parts.finish();
+    }
+    case "MsgAppResp": {
+      const writer = begin(message, message.logTerm, message.index).boolField(10, message.reject);
+      writer.int64Field(11, message.rejectHint).boolField(commitsEarlyField, message.commitsEarly === true);
+      return [writer.finish()];
+    }
+    case "MsgProp":
+      return withEntries(message, message.entries).finish();
+    case "MsgHeartbeat": {
+      const writer = begin(message).int64Field(8, message.commit).bytesField(12, message.context);
+      return [writer.int64Field(decidedField, message.decided ?? 0).finish()];
+    }
+    case "MsgHeartbeatResp": {
+      const writer = begin(message).bytesField(12, message.context);
+      writer.int64Field(receivedField, message.received ?? 0).int64Field(durableField, message.durable ?? 0);
+      return [writer.finish()];
+    }
+    case "MsgReadIndex": {
+      const parts = withEntries(message, [{ type: EntryType.Normal, data: message.context }]);
+      parts.small.int64Field(durableField, message.durable ?? 0);
+      return parts.finish();
+    }
+    case "MsgReadIndexResp":
+      return withEntries(
+        message,
+        [{ type: EntryType.Normal, data: message.context }],
+        0,
+        message.index,
+      ).finish();
+    case "MsgVote":
+    case "MsgPreVote": {
+      const writer = begin(message, message.logTerm, message.index);
+      return [writer.bytesField(12, message.forced ? transferContext : emptyBytes).finish()];
+    }
+    case "MsgVoteResp":
+    case "MsgPreVoteResp":
+      return [begin(message).boolField(10, message.reject).finish()];
+    case "MsgSnap":
+      return [
+        begin(message)
+          .messageField(9, (nested) => writeSnapshot(nested, message.snapshot))
+          .finish(),
+      ];
+    default:
+      return [begin(message).finish()];
+  }
 }
 
 export function encodeMessage(message: Message): Uint8Array {
   return concatBytes(encodeParts(message));
 }
 
-/** Where the message has other fields than its wire form, which `toMessage` reads. */
-function fieldsOf(message: Message): SentFields {
-  switch (message.type) {
-    case "MsgVote":
-    case "MsgPreVote":
-      return { ...message, context: message.forced ? transferContext : emptyBytes };
-    case "MsgReadIndex":
-      return { durable: message.durable, entries: [{ type: EntryType.Normal, data: message.context }] };
-    case "MsgReadIndexResp":
-      return { index: message.index, entries: [{ type: EntryType.Normal, data: message.context }] };
-    default:
-      return message;
-  }
+/** Writes the fields before the entries. */
+function begin(message: Message, logTerm = 0, index = 0, writer = new ProtoWriter(fieldsBytes)): ProtoWriter {
+  const type = typeNumbers[message.type as SentType] as number | undefined;
+  assert(type !== undefined, "a message of the storage is never sent to another member");
+  writer.varint(8).varint(type).bigField(2, message.to).bigField(3, message.from);
+  return writer.int64Field(4, message.term).int64Field(5, logTerm).int64Field(6, index);
+}
+
+function withEntries(message: Message, entries: readonly Proposal[], logTerm = 0, index = 0): PartWriter {
+  const parts = new PartWriter(copiedBytes(entries) + fieldsBytes);
+  begin(message, logTerm, index, parts.small);
+  for (const entry of entries) parts.messageField(7, () => writeEntryInto(parts, entry));
+  return parts;
 }
 
 function writeEntryInto(parts: PartWriter, entry: Entry | Proposal): void {
@@ -89,53 +124,55 @@ function copiedBytes(entries: readonly Proposal[]): number {
   return bytes;
 }
 
-interface Fields {
-  readonly type: number;
-  readonly to: MemberId;
-  readonly from: MemberId;
-  readonly term: Term;
-  readonly logTerm: Term;
-  readonly index: Index;
-  readonly entries: readonly Entry[];
-  readonly commit: Index;
-  readonly decided: Index;
-  readonly isNotice: boolean;
-  readonly received: Index;
-  readonly announced: Index;
-  readonly commitsEarly: boolean;
-  readonly durable: Index;
-  readonly snapshot: Snapshot | undefined;
-  readonly reject: boolean;
-  readonly rejectHint: Index;
-  readonly context: Uint8Array;
+/** All fields of the wire form. */
+class Fields {
+  type = 0;
+  to: MemberId = 0n;
+  from: MemberId = 0n;
+  term: Term = 0;
+  logTerm: Term = 0;
+  index: Index = 0;
+  entries: Entry[] = [];
+  commit: Index = 0;
+  decided: Index = 0;
+  isNotice = false;
+  received: Index = 0;
+  announced: Index = 0;
+  commitsEarly = false;
+  durable: Index = 0;
+  snapshot: Snapshot | undefined = undefined;
+  reject = false;
+  rejectHint: Index = 0;
+  context = emptyBytes;
 }
 
-type SentFields = {
-  readonly [Name in Exclude<keyof Fields, "type" | "entries">]?: Fields[Name] | undefined;
-} & {
-  readonly entries?: readonly (Entry | Proposal)[];
-};
-
-const readFields = messageReader<Fields>({
-  type: field.uint32(1),
-  to: field.uint64Big(2),
-  from: field.uint64Big(3),
-  term: count(4),
-  logTerm: count(5),
-  index: count(6),
-  entries: field.list(7, readEntry),
-  commit: count(8),
-  snapshot: field.message(9, undefined, readSnapshot),
-  reject: field.bool(10),
-  rejectHint: count(11),
-  context: field.bytes(12),
-  decided: count(decidedField),
-  isNotice: field.bool(noticeField),
-  received: count(receivedField),
-  announced: count(announcedField),
-  commitsEarly: field.bool(commitsEarlyField),
-  durable: count(durableField),
-});
+/** As a `messageReader`, but without its lookups by name, because each commit decodes about seven messages. */
+function readFields(reader: ProtoReader): Fields {
+  const fields = new Fields();
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 1 * 8) fields.type = reader.uint32();
+    else if (tag === 2 * 8) fields.to = reader.uint64Big();
+    else if (tag === 3 * 8) fields.from = reader.uint64Big();
+    else if (tag === 4 * 8) fields.term = readCount(reader);
+    else if (tag === 5 * 8) fields.logTerm = readCount(reader);
+    else if (tag === 6 * 8) fields.index = readCount(reader);
+    else if (tag === 7 * 8 + wireBytes) fields.entries.push(readEntry(reader.message()));
+    else if (tag === 8 * 8) fields.commit = readCount(reader);
+    else if (tag === 9 * 8 + wireBytes) fields.snapshot = readSnapshot(reader.message());
+    else if (tag === 10 * 8) fields.reject = reader.bool();
+    else if (tag === 11 * 8) fields.rejectHint = readCount(reader);
+    else if (tag === 12 * 8 + wireBytes) fields.context = reader.slice();
+    else if (tag === decidedField * 8) fields.decided = readCount(reader);
+    else if (tag === noticeField * 8) fields.isNotice = reader.bool();
+    else if (tag === receivedField * 8) fields.received = readCount(reader);
+    else if (tag === announcedField * 8) fields.announced = readCount(reader);
+    else if (tag === commitsEarlyField * 8) fields.commitsEarly = reader.bool();
+    else if (tag === durableField * 8) fields.durable = readCount(reader);
+    else reader.skip(tag);
+  }
+  return fields;
+}
 
 /**
  * Decodes a message. Its entries and snapshot share memory with `bytes`. Errors: ProtoError if this is not a message

@@ -110,19 +110,16 @@ export class EtcdLink implements Link {
     this.deps.events.changed();
   }
 
-  send(messages: readonly Message[]): void {
+  send(message: Message): void {
     const { deps } = this;
-    for (const message of messages) {
-      // A heartbeat would tell an etcd member who leads, and then it writes into the log.
-      const isLeaders = message.type === "MsgApp" || message.type === "MsgHeartbeat";
-      if (isLeaders && !deps.feedsEtcd(deps.peer)) continue;
-      const writer = this.writers.get(streamOf(message));
-      const encoded = encodeParts(message);
-      if (writer === undefined) this.post(encoded);
-      // A full stream still delivers what waits in it, so its peer is not unreachable.
-      else if (!writer.write(encoded)) this.sendFailures.add();
-    }
-    for (const writer of this.writers.values()) writer.flush();
+    // A heartbeat would tell an etcd member who leads, and then it writes into the log.
+    const isLeaders = message.type === "MsgApp" || message.type === "MsgHeartbeat";
+    if (isLeaders && !deps.feedsEtcd(deps.peer)) return;
+    const writer = this.writers.get(streamOf(message));
+    const encoded = encodeParts(message);
+    if (writer === undefined) this.post(encoded);
+    // A full stream still delivers what waits in it, so its peer is not unreachable.
+    else if (!writer.write(encoded)) this.sendFailures.add();
   }
 
   async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {

@@ -1,6 +1,6 @@
 /** Writes one of the two streams that a member has opened to this one. */
 
-import { concatBytes } from "../../base/bytes.js";
+import { concatBytes, partsBytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -19,9 +19,6 @@ export interface PeerStream {
 
 export class StreamWriter {
   private readonly cancelAlive: () => void;
-  /** Sent by the next `flush`. */
-  private parts: Uint8Array[] = [];
-  private partsBytes = 0;
 
   /** `response` is still without a head. `ended` is called once, when the stream is over. */
   constructor(
@@ -46,31 +43,22 @@ export class StreamWriter {
     });
   }
 
-  /** `flush` sends the message. False if the peer does not keep up: the message is dropped. */
+  /** Sends the message now, before this member writes its own log. False if the peer does not keep up: the message is dropped. */
   write(message: MessageParts): boolean {
-    if (this.response.writableLength + this.partsBytes > limits.peerQueueBytesMax) return false;
-    for (const part of encodeFrame(this.kind, message)) {
-      this.deps.pool.share(part);
-      this.parts.push(part);
-      this.partsBytes += part.length;
-    }
-    return true;
-  }
-
-  /** Sends now what was written. The entries must leave before this member syncs its own log, which blocks the event loop. */
-  flush(): void {
-    if (this.partsBytes === 0) return;
-    const { parts, partsBytes } = this;
-    this.parts = [];
-    this.partsBytes = 0;
+    if (this.response.writableLength > limits.peerQueueBytesMax) return false;
+    const { pool } = this.deps;
+    const parts = encodeFrame(this.kind, message);
     // node:http corks a socket that is not corked, and sends at the end of the turn.
     const { socket } = this.response;
     socket?.cork();
-    if (partsBytes <= copiedBytesMax) {
-      this.send(concatBytes(parts));
-      for (const part of parts) this.deps.pool.giveBack(part);
-    } else for (const part of parts) this.send(part, () => this.deps.pool.giveBack(part));
+    if (partsBytes(parts) <= copiedBytesMax) this.send(concatBytes(parts));
+    else
+      for (const part of parts) {
+        pool.share(part);
+        this.send(part, () => pool.giveBack(part));
+      }
     socket?.uncork();
+    return true;
   }
 
   end(): void {

@@ -81,14 +81,12 @@ export class GrpcLink implements Link {
     this.deps.events.changed();
   }
 
-  send(messages: readonly Message[]): void {
-    for (const message of messages) {
-      const lane = this.lanes[laneOf(message)];
-      if (lane.isOpen && lane.send(encodeParts(message))) continue;
-      this.sendFailures.add();
-      // A full lane still delivers what waits in it. Raft would send all that again, at each response of the peer.
-      if (!lane.isOpen) this.deps.events.unreachable();
-    }
+  send(message: Message): void {
+    const lane = laneOf(message) === "long" ? this.lanes.long : this.lanes.short;
+    if (lane.isOpen && lane.send(encodeParts(message))) return;
+    this.sendFailures.add();
+    // A full lane still delivers what waits in it. Raft would send all that again, at each response of the peer.
+    if (!lane.isOpen) this.deps.events.unreachable();
   }
 
   async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {

@@ -14,7 +14,7 @@ import type { PeerMetrics } from "./peer-metrics.js";
 /** Takes messages, snapshots and RPCs to a peer. */
 export interface Carrier {
   /** Sends the messages now if there is room. Otherwise they wait, within bounds; the rest is dropped and reported. */
-  send(messages: readonly Message[]): void;
+  send(message: Message): void;
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
   /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the RPC. */

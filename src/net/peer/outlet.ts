@@ -11,16 +11,13 @@ import type { BufferPool } from "../../memory/port.js";
 export class Outlet {
   /** Written since the peer last kept up. */
   private waitingBytes = 0;
-  private readonly lent: (part: Uint8Array) => Uint8Array;
 
   constructor(
     /** Returns false if much is waiting; `drained` must be called then when there is room again. */
     private readonly write: (message: MessageParts) => boolean,
     private readonly sent: Counter,
-    pool: BufferPool,
-  ) {
-    this.lent = (part) => lent(part, pool);
-  }
+    private readonly pool: BufferPool,
+  ) {}
 
   /**
    * False if the peer does not keep up: the message is dropped. What counts is what waits already, so that a message above the limit can
@@ -30,7 +27,8 @@ export class Outlet {
     if (this.waitingBytes > limits.peerQueueBytesMax) return false;
     const bytes = partsBytes(message);
     this.sent.add(bytes);
-    if (!this.write(message.map(this.lent))) this.waitingBytes += bytes;
+    const parts = bytes < limits.entryBufferBytesMin ? message : message.map((part) => lent(part, this.pool));
+    if (!this.write(parts)) this.waitingBytes += bytes;
     return true;
   }
 

@@ -173,10 +173,6 @@ export class PeerLink<Other extends Link> {
     if (route.current === direct) this.silence.heard(this.deps.clock.monotonicMs());
   }
 
-  send(messages: readonly Message[]): void {
-    this.routed.send(messages);
-  }
-
   async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {
     await this.deps.metrics.snapshot("send", this.peer.id, this.routed.deliver(message, snapshot));
   }

@@ -203,13 +203,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   send(messages: readonly Message[]): void {
-    const byPeer = new Map<MemberId, Message[]>();
-    for (const message of messages) {
-      const group = byPeer.get(message.to);
-      if (group === undefined) byPeer.set(message.to, [message]);
-      else group.push(message);
-    }
-    for (const [id, group] of byPeer) this.links.get(id)?.send(group);
+    for (const message of messages) this.links.get(message.to)?.routed.send(message);
   }
 
   carriesEntries(id: MemberId): boolean {

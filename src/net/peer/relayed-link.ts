@@ -48,12 +48,10 @@ export class RelayedLink implements Carrier {
     this.lanes = { short: this.open("short"), long: this.open("long") };
   }
 
-  send(messages: readonly Message[]): void {
+  send(message: Message): void {
     const { metrics, peer } = this.deps;
-    for (const message of messages) {
-      if (this.lanes[laneOf(message)].outlet.send(encodeParts(message))) continue;
-      metrics.counter("etcd_network_peer_sent_failures_total", peer).add();
-    }
+    if (this.lanes[laneOf(message)].outlet.send(encodeParts(message))) return;
+    metrics.counter("etcd_network_peer_sent_failures_total", peer).add();
   }
 
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {

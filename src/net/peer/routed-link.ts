@@ -106,9 +106,9 @@ export class RoutedLink implements Carrier {
     return () => this.relayedTo.splice(this.relayedTo.indexOf(to), 1);
   }
 
-  send(messages: readonly Message[]): void {
-    for (const message of messages) this.route.sent(message);
-    this.carrier.send(messages);
+  send(message: Message): void {
+    this.route.sent(message);
+    this.carrier.send(message);
   }
 
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {

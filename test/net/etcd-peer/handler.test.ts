@@ -204,7 +204,6 @@ describe("a stream of messages", () => {
         // The head waits for the end of the turn, as it may.
         setImmediate(() => {
           writer.write([encodeMessage({ type: "MsgTimeoutNow", from: own, to: known, term: 1 })]);
-          writer.flush();
           resolve(response.socket?.writableLength);
           writer.end();
         });
