@@ -5,6 +5,7 @@ import type { Effects } from "../core/member/events.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { SnapshotMessage } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
+import { News } from "./news.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 interface ArrivedSnapshot {
@@ -18,7 +19,7 @@ export class ArrivedSnapshots {
   private readonly snapshots = new Map<Index, ArrivedSnapshot>();
 
   constructor(private readonly deps: PartContext<"core" | "driver"> & { readonly keeper: StoreKeeper }) {
-    deps.driver.on("behind", (effects) => {
+    deps.driver.on("behind", News.Turn, (effects) => {
       if (this.snapshots.size > 0) this.discardUnwanted(effects);
     });
   }

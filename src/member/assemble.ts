@@ -42,6 +42,7 @@ import { LocalKeys } from "./local-keys.js";
 import { LogBacklog } from "./log-backlog.js";
 import { LogCompactor } from "./log-compactor.js";
 import { type MemberParts, RunningMember } from "./member.js";
+import { News } from "./news.js";
 import { peerAnswers } from "./peer-answers.js";
 import type { MemberPorts, OpenedLog, SavedMember } from "./ports.js";
 import { RaftOutput } from "./raft-output.js";
@@ -168,7 +169,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access }),
   };
   observer.assembled(parts);
-  driver.on("behind", (effects) => observer.turned(effects));
+  driver.on("behind", News.Turn, (effects) => observer.turned(effects));
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
   return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, memory, fail });
 }
@@ -200,7 +201,7 @@ function connect<Peers extends MemberPeers>(
 ): Peers {
   const followLog = (): void => knownPeers.follow(core.raft.state.log);
   followLog();
-  driver.on("note", followLog);
+  driver.on("note", News.Appends, followLog);
   const peers = ports.peers(identity, {
     timers,
     isRemoved: (id) => core.state.membership.isRemoved(id),
@@ -228,7 +229,7 @@ function openBackups(
   parts: Omit<SavedMember, keyof MemberIdentity | "knownPeers"> & PartContext<"driver">,
 ): MemberBackups {
   const backups = ports.backups({ ...identity, ...parts, knownPeers });
-  parts.driver.on("note", ({ applied }) => {
+  parts.driver.on("note", News.State, ({ applied }) => {
     if (applied.length > 0) backups.applied();
   });
   return backups;

@@ -19,6 +19,7 @@ import { hasJoined } from "../core/identity/origin.js";
 import { type Entry, EntryType } from "../core/raft/types.js";
 import type { PartContext } from "./context.js";
 import type { Cluster, Gate, KnownPermissions, Requests } from "./contract.js";
+import { News } from "./news.js";
 import type { Settings, Timers } from "./settings.js";
 import type { DiskIntake } from "./space/disk-intake.js";
 import type { StoreKeeper } from "./store-keeper.js";
@@ -52,7 +53,7 @@ export class ClientGate implements Gate {
       this.review();
     });
     // Before the events and answers of the turn.
-    deps.driver.on("note", ({ reads }) => {
+    deps.driver.on("note", News.State | News.Reads | News.Leader, ({ reads }) => {
       this.noteAuth({ isLate: deps.core.state.replication.isReadOnly });
       if (this.known === "current" && this.closure === undefined) return;
       if (reads.length > 0 || deps.core.decidesAlone) this.known = "current";

@@ -7,7 +7,7 @@ import type { MemberId } from "../base/brand.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { CoreEvent, Effects } from "../core/member/events.js";
 import type { Clock } from "../core/ports/clock.js";
-import type { Message } from "../core/raft/message.js";
+import { newsOf } from "./news.js";
 import type { Settings } from "./settings.js";
 import { Ticks } from "./ticks.js";
 
@@ -32,7 +32,6 @@ export type TurnListener = (effects: Effects) => void;
 
 /** Ticks after which a turn runs although the core needs none. It asks again for a compaction of the log that had to wait. */
 const turnTicks = 10;
-const heartbeatTypes: ReadonlySet<string> = new Set<Message["type"]>(["MsgHeartbeat", "MsgHeartbeatResp"]);
 
 export interface DriverDeps {
   readonly core: MemberCore;
@@ -41,8 +40,12 @@ export interface DriverDeps {
 }
 
 export class Driver {
-  /** One list for each of `turnSteps`. */
-  private readonly listeners: readonly TurnListener[][] = turnSteps.map(() => []);
+  /** In the order of `turnSteps`. */
+  private readonly listeners: {
+    readonly order: number;
+    readonly news: number;
+    readonly run: TurnListener;
+  }[] = [];
   private readonly tickListeners: ((nowMs: number) => void)[] = [];
   private readonly heartbeatListeners: ((from: MemberId) => void)[] = [];
   private readonly goneListeners: ((peer: MemberId) => void)[] = [];
@@ -71,9 +74,10 @@ export class Driver {
     this.schedule();
   }
 
-  /** Calls `listener` in each turn, after those that came earlier to the same step. If it throws, the member stops. */
-  on(step: TurnStep, listener: TurnListener): void {
-    this.listeners[turnSteps.indexOf(step)]!.push(listener);
+  /** Calls `listener` in each turn with any of these `News`, after those that came earlier to the same step. If it throws, the member stops. */
+  on(step: TurnStep, news: number, listener: TurnListener): void {
+    this.listeners.push({ order: turnSteps.indexOf(step), news, run: listener });
+    this.listeners.sort((a, b) => a.order - b.order);
   }
 
   /** Calls `listener` with the time on the monotonic clock whenever a heartbeat interval has passed. */
@@ -103,14 +107,15 @@ export class Driver {
   /** Gives the core an event. Its effects follow at the end of this turn of the event loop. */
   push(event: CoreEvent): void {
     if (this.state === "stopped") return;
-    const isHeartbeat = event.type === "message" && heartbeatTypes.has(event.message.type);
+    const message = event.type === "message" ? event.message : undefined;
+    const isHeartbeat = message?.type === "MsgHeartbeat" || message?.type === "MsgHeartbeatResp";
     if (isHeartbeat) this.ticks.heartbeat();
     else if (event.type === "propose" || event.type === "read") this.ticks.stayAwake();
     else this.ticks.wake();
     this.take(event);
-    if (isHeartbeat) for (const listener of this.heartbeatListeners) listener(event.message.from);
+    if (isHeartbeat) for (const listener of this.heartbeatListeners) listener(message.from);
     // Most answers of other members need no turn.
-    if (event.type !== "message" || this.deps.core.hasWork) this.schedule();
+    if (message === undefined || this.turnDue || this.deps.core.hasWork) this.schedule();
   }
 
   /** Gives the core an event, and asks for no turn. */
@@ -128,12 +133,18 @@ export class Driver {
     this.turnDue = true;
     if (this.turnScheduled || this.state === "stopped") return;
     this.turnScheduled = true;
-    setImmediate(() => {
-      this.turnScheduled = false;
-      // The turn may have run already, right after a write became durable.
-      if (this.turnDue) this.guard(() => this.turnNow());
-    });
+    setImmediate(this.scheduledTurn);
   }
+
+  private readonly scheduledTurn = (): void => {
+    this.turnScheduled = false;
+    try {
+      // The turn may have run already, right after a write became durable.
+      if (this.turnDue) this.turnNow();
+    } catch (error) {
+      this.break(error);
+    }
+  };
 
   /** Runs a turn at once, if there is work for one. Not to be called from within a turn. */
   turnNow(): void {
@@ -143,7 +154,8 @@ export class Driver {
     this.turnDue = false;
     this.isInTurn = true;
     const effects = core.turn();
-    for (const step of this.listeners) for (const listener of step) listener(effects);
+    const news = newsOf(effects);
+    for (const listener of this.listeners) if ((listener.news & news) !== 0) listener.run(effects);
     this.isInTurn = false;
     if (effects.leaderChanged) this.ticks.wake();
     if (effects.more) this.schedule();

@@ -1,11 +1,12 @@
 /**
  * etcd's failpoints around raft. They wrap the ports of raft-output.ts, which knows nothing of them. A failpoint that is not set adds
- * no promise to a write on the event loop.
+ * no promise to a write.
  *
  * In etcd, one loop ticks, sends and saves. So a sleep before or after a save pauses the driver too.
  */
 import { type FailpointName, failpoints, sleepAt } from "../base/etcd/failpoint.js";
 import type { PartContext } from "./context.js";
+import { News } from "./news.js";
 import type { OutputPorts } from "./raft-output.js";
 
 type Done = Promise<void> | undefined;
@@ -29,12 +30,16 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
   };
   const beforeAdvance = (): undefined => void failpoints.raftBeforeAdvance?.();
   const afterSave = (): Done => after(pauseAt("raftAfterSave"), beforeAdvance);
+  const append: OutputPorts["log"]["append"] = (appends, options) => {
+    const isSet = (failpoints.raftAfterSave ?? failpoints.raftBeforeAdvance) !== undefined;
+    const written = log.append(appends, options);
+    return isSet ? after(written, afterSave) : written;
+  };
 
   // etcd passes both whenever raft wants to send or to save. Its tests stop a quiet leader at its next heartbeat in this way.
-  driver.on("save", ({ messages, appends }) => {
-    if (messages.length + appends.length === 0) return;
+  driver.on("save", News.Messages | News.Appends, ({ messages }) => {
     if (messages.length === 0) beforeSend();
-    pauseAt("raftBeforeSave");
+    if (failpoints.raftBeforeSave !== undefined) pauseAt("raftBeforeSave");
   });
 
   return {
@@ -48,7 +53,8 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
       get isSyncing() {
         return sleep === undefined && log.isSyncing;
       },
-      append: (appends, options) => after(sleep, () => after(log.append(appends, options), afterSave)),
+      append: (appends, options) =>
+        sleep === undefined ? append(appends, options) : sleep.then(() => append(appends, options)),
       // Only a snapshot from the leader comes here, not a compaction of the own log.
       release: async () => {
         failpoints.raftAfterSaveSnap?.();

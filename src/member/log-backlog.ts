@@ -50,14 +50,15 @@ export class LogBacklog {
   begin(count: number, nowMs: number): Batch {
     assert(this.writing.length < 2, "at most one batch is written beside a sync");
     const appends = this.waiting.splice(0, count);
-    assert(
-      count === 1 || appends.every(({ snapshot }) => snapshot === undefined),
-      "a snapshot is written alone",
-    );
-    const entryCount = appends.reduce((sum, { append }) => sum + append.entries.length, 0);
+    let entryCount = 0;
+    let isOneSync = false;
+    for (const { append, mustSync, snapshot } of appends) {
+      assert(snapshot === undefined || count === 1, "a snapshot is written alone");
+      entryCount += append.entries.length;
+      isOneSync ||= mustSync && snapshot === undefined;
+    }
     this.waitingEntries -= entryCount;
     const isSnapshot = appends[0]!.snapshot !== undefined;
-    const isOneSync = !isSnapshot && appends.some(({ mustSync }) => mustSync);
     const startedMs = isSnapshot ? undefined : nowMs;
     const batch = { appends, entryCount, startedMs, isOneSync, isDurable: false };
     this.writing.push(batch);

@@ -2,6 +2,7 @@
 import type { LogArchive } from "../core/ports/backups.js";
 import type { SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PartContext } from "./context.js";
+import { News } from "./news.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
@@ -21,7 +22,7 @@ export class LogCompactor {
 
   constructor(private readonly deps: LogCompactorDeps) {
     const { driver, archive } = deps;
-    driver.on("behind", ({ logCompactionDue, trimDue }) => {
+    driver.on("behind", News.Upkeep, ({ logCompactionDue, trimDue }) => {
       if (logCompactionDue) this.compact();
       if (trimDue) driver.take({ type: "trim", archivedIndex: archive.archivedIndex });
     });

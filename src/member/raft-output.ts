@@ -13,6 +13,7 @@ import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
 import { DiskGauge, RecentSamples } from "./health/gauges.js";
 import type { Batch, LogBacklog } from "./log-backlog.js";
+import { News } from "./news.js";
 import type { Settings } from "./settings.js";
 
 export interface OutputPorts {
@@ -42,16 +43,13 @@ export class RaftOutput {
   ) {
     const { driver, peers, backlog } = deps;
     this.disk = new DiskGauge(deps);
-    driver.on("send", ({ messages }) => {
-      if (messages.length > 0) peers.send(messages);
-    });
-    driver.on("save", ({ appends }) => {
+    driver.on("send", News.Messages, ({ messages }) => peers.send(messages));
+    driver.on("save", News.Turn, ({ appends }) => {
       for (const append of appends) backlog.add(append);
-      this.pump({ idle: false });
+      // Entries that wait may be written beside a sync that has begun since the last turn.
+      if (appends.length + backlog.waitingEntries > 0) this.pump({ idle: false });
     });
-    driver.on("behind", ({ notices }) => {
-      if (notices.size > 0) peers.send([...notices.values()]);
-    });
+    driver.on("behind", News.Notices, ({ notices }) => peers.send(notices));
     driver.onTick(() => this.pump({ idle: true }));
   }
 
@@ -144,8 +142,8 @@ export class RaftOutput {
     if (this.isWriting || this.isDraining) return;
     const { waiting } = this.deps.backlog;
     const answered: Message[] = [];
-    for (const [at, append] of waiting.entries()) {
-      if (append.mustSync) break;
+    for (let at = 0; at < waiting.length && !waiting[at]!.mustSync; at++) {
+      const append = waiting[at]!;
       if (append.responses.length === 0) continue;
       answered.push(...append.responses);
       waiting[at] = { ...append, responses: [] };
@@ -221,8 +219,10 @@ export class RaftOutput {
   /** Responses to this member go into the core, for the next turn; the others are sent. */
   private deliver(responses: readonly Message[]): void {
     const { memberId } = this.options;
-    const own = responses.filter(({ to }) => to === memberId);
+    const own: Message[] = [];
+    const sent: Message[] = [];
+    for (const response of responses) (response.to === memberId ? own : sent).push(response);
     if (own.length > 0) this.deps.driver.take({ type: "persisted", responses: own });
-    if (own.length < responses.length) this.deps.peers.send(responses.filter(({ to }) => to !== memberId));
+    if (sent.length > 0) this.deps.peers.send(sent);
   }
 }

@@ -18,6 +18,7 @@ import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
 import type { DeleteSpace } from "./contract.js";
 import type { LogBacklog } from "./log-backlog.js";
+import { News } from "./news.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Joining } from "./start/joining.js";
 
@@ -74,7 +75,7 @@ export class StoreKeeper {
       flushBytes: this.current.flushBytes + this.deletingBytes,
       leaseBytes: leasedTombstoneBytes(deps.core.state.mvcc),
     }));
-    deps.driver.on("behind", ({ snapshotMessages }) => {
+    deps.driver.on("behind", News.State | News.Upkeep, ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
     });
@@ -244,10 +245,10 @@ export class StoreKeeper {
 
   private checkStore(): void {
     if (!this.readable || this.checking) return;
-    this.checking = true;
-    this.current
-      .check()
-      .catch((error: unknown) => {
+    const check = this.current.check();
+    this.checking = check !== undefined;
+    check
+      ?.catch((error: unknown) => {
         // The store was closed, for good or to be replaced.
         if (!isStoreError(error, "Stopped")) this.deps.fail(error);
       })

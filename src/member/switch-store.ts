@@ -25,6 +25,7 @@ import { askOthers } from "./ask-others.js";
 import type { PartContext } from "./context.js";
 import type { Stores } from "./contract.js";
 import { DivergedWrites } from "./diverged-writes.js";
+import { News } from "./news.js";
 import { pause } from "./pause.js";
 import { type RepeatedTask, repeat } from "./repeat.js";
 import { type Settings, stretched, type Timers } from "./settings.js";
@@ -61,7 +62,7 @@ export class StoreSwitch implements Stores {
       "core" | "driver" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
     > & { readonly keeper: StoreKeeper },
   ) {
-    deps.driver.on("behind", ({ replacement }) => {
+    deps.driver.on("behind", News.State, ({ replacement }) => {
       if (replacement !== undefined) this.switchTo(replacement);
       if (deps.core.state.replication.switchedTo === this.tidied || this.isClosed) return;
       // A later member could not apply the switch, because its next store is removed.

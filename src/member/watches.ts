@@ -2,6 +2,7 @@
 import { limits } from "../base/limits.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { PartContext } from "./context.js";
+import { News } from "./news.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 export function openWatchHub(
@@ -40,13 +41,13 @@ export function openWatchHub(
  */
 export function deliverEvents(hub: WatchHub, { driver, flush }: PartContext<"driver" | "flush">): void {
   let areMany = false;
-  driver.on("early events", () => {
+  driver.on("early events", News.State, () => {
     areMany = hub.fanOut > limits.watchesServedFirstMax;
     if (areMany) return;
     hub.deliver();
     if (hub.fanOut > 0) flush();
   });
-  driver.on("late events", () => {
+  driver.on("late events", News.State, () => {
     if (!areMany) return;
     flush();
     hub.deliver();

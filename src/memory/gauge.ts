@@ -132,7 +132,7 @@ export class MemoryGauge {
 
   /** True if the container is about to be exhausted, whoever holds the memory. */
   get isContainerCritical(): boolean {
-    return this.resident.pressure === Pressure.Critical && this.confirmed === Pressure.Critical;
+    return this.confirmed === Pressure.Critical && this.resident.pressure === Pressure.Critical;
   }
 
   private get measured(): Pressure {

@@ -122,7 +122,7 @@ function memberObserver({
     },
     turned: (effects) => {
       host.turned();
-      noteApplied();
+      if (effects.isApplying) noteApplied();
       for (const instance of listeners) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),

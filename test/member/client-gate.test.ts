@@ -28,7 +28,7 @@ function restarted() {
   const gate = new ClientGate({ memberId: 1n, ...defaultTimers }, deps as never);
   const turn = (ms: number, reads: readonly number[] = []): void => {
     nowMs += ms;
-    on.mock.lastCall![1]({ reads });
+    on.mock.lastCall![2]({ reads });
   };
   const setBusy = (busy: boolean): void => {
     deps.keeper.busy = busy;

@@ -14,6 +14,7 @@ import { PutRequest } from "../../src/gen/etcdserver.js";
 import { Driver } from "../../src/member/driver.js";
 import { withFailpoints } from "../../src/member/failpoints.js";
 import { LogBacklog } from "../../src/member/log-backlog.js";
+import { News } from "../../src/member/news.js";
 import { RaftOutput } from "../../src/member/raft-output.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { testLoop } from "../support/fakes/test-loop.js";
@@ -49,7 +50,7 @@ function drive(
     loop: testLoop(),
   } as unknown as Parts;
   new RaftOutput(options, { ...context, ...withFailpoints(context) });
-  driver.on("answers", (effects) => turns.push(effects));
+  driver.on("answers", News.Turn, (effects) => turns.push(effects));
   cluster.leader.applyPause.onEnd(() => driver.schedule());
   return { driver, core, turns, failures };
 }
@@ -127,12 +128,12 @@ test("the next entries are written while the disk syncs the last ones, and are a
   const { driver, turns, failures } = drive(log);
   await settle();
   turns.length = 0;
+  const hold = holdAt("raftAfterSave");
   for (const id of [7n, 8n, 9n]) {
     driver.push(putWith(id));
     await settle();
   }
   expect(ends).toHaveLength(2);
-  const hold = holdAt("raftAfterSave");
   ends[0]!();
   await settle();
   ends[1]!();

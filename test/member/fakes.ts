@@ -6,6 +6,7 @@ import { RecentSamples } from "../../src/member/health/gauges.js";
 import type { StalledWrites } from "../../src/member/health/stalled-writes.js";
 import type { LogBacklog } from "../../src/member/log-backlog.js";
 import type { MemberParts } from "../../src/member/member.js";
+import { newsOf } from "../../src/member/news.js";
 
 /** Whatever a part may ask for. */
 export type Parts = PartContext &
@@ -23,7 +24,7 @@ export interface FakeDriver extends Driver {
 
 /** A driver without a core. Events go to `push`. */
 export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): FakeDriver {
-  const listeners: [TurnStep, TurnListener][] = [];
+  const listeners: [TurnStep, number, TurnListener][] = [];
   const tickListeners: ((nowMs: number) => void)[] = [];
   const driver: Partial<FakeDriver> = {
     push,
@@ -31,12 +32,13 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
     schedule: () => {},
     stayAwake: () => {},
     isPaused: false,
-    on: (step, listener) => void listeners.push([step, listener]),
+    on: (step, news, listener) => void listeners.push([step, news, listener]),
     onTick: (listener) => void tickListeners.push(listener),
     report: (some) => {
       const effects = { ...noEffects(), ...some };
       for (const step of turnSteps)
-        for (const [its, listener] of listeners) if (its === step) listener(effects);
+        for (const [its, news, listener] of listeners)
+          if (its === step && (news & newsOf(effects)) !== 0) listener(effects);
     },
     passTick: (nowMs = 0) => {
       for (const listener of tickListeners) listener(nowMs);

@@ -5,6 +5,7 @@
 
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
+import { News } from "../../src/member/news.js";
 import { deliverEvents } from "../../src/member/watches.js";
 import { WatchBench } from "../core/mvcc/watch/fixture.js";
 import { put } from "../support/fakes/mvcc.js";
@@ -17,7 +18,7 @@ function turnsWith(count: number): () => readonly string[] {
   for (let made = 0; made < count; made++) client.create("a");
   const happened: string[] = [];
   const driver = fakeDriver();
-  driver.on("answers", () => happened.push(`answer after ${client.eventBytes.length} events`));
+  driver.on("answers", News.Turn, () => happened.push(`answer after ${client.eventBytes.length} events`));
   deliverEvents(bench.hub, {
     driver,
     flush: () => happened.push(`flush after ${client.eventBytes.length} events`),
@@ -26,7 +27,7 @@ function turnsWith(count: number): () => readonly string[] {
     happened.length = 0;
     client.eventBytes.length = 0;
     bench.store.put(put("a", "v"));
-    driver.report();
+    driver.report({ isApplying: true });
     expect(client.eventBytes).toHaveLength(count);
     return [...happened];
   };

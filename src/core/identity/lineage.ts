@@ -148,7 +148,7 @@ export class KnownPeers implements Lineage {
     return undefined;
   }
 
-  /** Call it after each turn. */
+  /** Call it after each turn that commits entries. */
   follow(log: CommittedLog): void {
     if (!this.terms.follow(log)) return;
     const terms = this.terms.all;

@@ -157,6 +157,7 @@ export class ApplyQueue {
   /** Applies what this turn still may. Returns false if that is all for this turn. */
   apply(effects: Effects): boolean {
     this.isPaused = false;
+    effects.isApplying ||= !this.isEmpty;
     while (this.entriesLeft > 0 && this.hasRoom) {
       this.isPaused = !this.isInPage && !this.deps.mayApply();
       if (this.isPaused) break;
@@ -185,9 +186,10 @@ export class ApplyQueue {
 
   /** The store can write only what is sealed, so work that is not needs no room. */
   private get hasRoom(): boolean {
+    if (this.isEmpty) return false;
     const isUnsealed =
       this.long !== undefined || (this.done > 0 && this.deps.state().sealedIndex < this.appliedIndex);
-    return !this.isEmpty && this.mayStep && (isUnsealed || !this.isStoreFull);
+    return this.mayStep && (isUnsealed || !this.isStoreFull);
   }
 
   private get keysTouched(): number {

@@ -10,55 +10,27 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { Index, LeaseId, MemberId, RequestId, Term } from "../../base/brand.js";
-import type { ApplyObserver, Awaited } from "../apply/applier.js";
+import type { Index, LeaseId, Term } from "../../base/brand.js";
 import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
 import { requestFieldOf } from "../apply/raft-request.js";
 import type { KeptSeconds } from "../lease/renewal.js";
 import type { SnapshotRecord } from "../ports/durable-log.js";
-import type { MemoryLog } from "../raft/log-store.js";
-import { type AppendMessage, type Message, noMember } from "../raft/message.js";
+import { type Message, noMember } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import { ApplyBacklog } from "./apply-backlog.js";
 import { ApplyQueue } from "./apply-queue.js";
+import type { CoreDeps, CoreOptions } from "./core-deps.js";
 import { dispatchMessages } from "./dispatch-messages.js";
 import { type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
 import { LeaderLeases } from "./leader-leases.js";
-import { LogCompaction, type LogCompactionOptions, type LogReaders } from "./log-compaction.js";
+import { LogCompaction, type LogReaders } from "./log-compaction.js";
 import { isPrivate } from "./private-entries.js";
 import { ProposalQueue } from "./proposals.js";
 import { ReadTable } from "./reads.js";
 import type { ReplicatedState } from "./replicated-state.js";
-
-export interface CoreOptions extends LogCompactionOptions {
-  /** Another number at each start, so that answers to reads of an earlier process are recognised. */
-  readonly incarnation: number;
-  /** Ticks after which the ReadIndex request is repeated. */
-  readonly readRetryTicks: number;
-  /** A new leader adds this time to every lease. */
-  readonly electionTimeoutMs: number;
-  /** False: the leader does not write the time left of leases into the log. */
-  readonly leaseCheckpoints: boolean;
-}
-
-export interface CoreDeps {
-  readonly raft: RaftNode;
-  readonly log: MemoryLog;
-  readonly state: ReplicatedState;
-  readonly applyObserver: ApplyObserver;
-  /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
-  readonly mayApply: () => boolean;
-  readonly awaited: Awaited;
-  /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
-  readonly carriesEntries: (peer: MemberId) => boolean;
-  /** The part of an append for which the disk has space; undefined for none. */
-  readonly admitAppend: (message: AppendMessage) => AppendMessage | undefined;
-  /** Those of these requests that are cancelled or past their deadline. Their clients may have written newer values since. */
-  readonly givenUp: (ids: readonly RequestId[]) => readonly RequestId[];
-}
 
 /** After so many ticks without a heartbeat, something may be wrong with the leader. */
 const silentTicks = 3;
@@ -70,7 +42,7 @@ export class MemberCore {
   readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
   private readonly backlog: ApplyBacklog;
-  private effects: Effects = { ...noEffects(), compactionDue: true };
+  private effects: Effects = { ...noEffects(), isApplying: true, compactionDue: true };
   /** The entry for which `mayCommit` last returned false. */
   private heldIndex: Index = 0;
   private replicated: ReplicatedState;
@@ -297,30 +269,40 @@ export class MemberCore {
 
   /** Returns the effects of all events since the last turn. */
   turn(): Effects {
+    const { effects, leases, committed } = this;
     const { raft } = this.deps;
-    this.leases.watchRole();
-    this.propose();
-    this.leases.propose();
+    const hasProposals = this.forwarded.holds || !this.proposals.empty;
+    leases.watchRole();
+    if (hasProposals) this.propose();
+    if (leases.wantsTurn) leases.propose();
     this.askForReads();
     const { uncommittedBytes } = raft.state.leadership;
-    this.committed.beginTurn();
-    for (let goesOn = true; goesOn; ) {
-      goesOn = this.committed.apply(this.effects);
-      // Also after the last step of this turn: heartbeats continue during a long entry.
-      if (!raft.hasReady()) break;
-      this.absorbReady();
+    let mayBeReady = this.advance();
+    if (committed.prepare(effects)) {
+      raft.commitHeld();
+      mayBeReady = true;
     }
-    if (this.committed.prepare(this.effects)) raft.commitHeld();
-    this.releaseReads();
-    this.effects.renewals = this.leases.takeAnswers();
-    this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
-    if (this.forwarded.holds || !this.proposals.empty)
-      this.effects.more ||= raft.state.leadership.uncommittedBytes < uncommittedBytes;
-    this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
-    this.effects.trimDue = this.logCompaction.isGrown;
-    const effects = this.effects;
+    if (this.reads.hasConfirmed) this.releaseReads();
+    effects.renewals = leases.takeAnswers();
+    effects.more = leases.wantsTurn || (mayBeReady && raft.hasReady()) || committed.wantsTurn;
+    if (hasProposals && raft.state.leadership.uncommittedBytes < uncommittedBytes)
+      effects.more ||= this.forwarded.holds || !this.proposals.empty;
+    effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
+    effects.trimDue = this.logCompaction.isGrown;
     this.effects = noEffects();
     return effects;
+  }
+
+  /** Applies entries and takes raft's work in turns. Returns true if the turn's time has ended before that work. */
+  private advance(): boolean {
+    this.committed.beginTurn();
+    for (;;) {
+      const goesOn = this.committed.apply(this.effects);
+      // Also after the last step of this turn: heartbeats continue during a long entry.
+      if (!this.deps.raft.hasReady()) return false;
+      this.absorbReady();
+      if (!goesOn) return true;
+    }
   }
 
   /** Continues from an installed snapshot: `state` is the result of the log up to `snapshotRecord`. */
@@ -336,6 +318,7 @@ export class MemberCore {
     state.agreeWith(this.replicated);
     this.replicated = state;
     this.leases.adopt(state.leases);
+    this.effects.isApplying = true;
     this.effects.membershipChanged = true;
     this.effects.compactionDue = true;
   }

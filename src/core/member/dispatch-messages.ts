@@ -1,6 +1,6 @@
 /** Hands each message that raft has ready to what carries it out: the log, the apply queue or the network. */
 import { assert } from "../../base/assert.js";
-import { isLocalTarget, type Message } from "../raft/message.js";
+import type { Message } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import type { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type Effects } from "./events.js";
@@ -22,15 +22,12 @@ export function dispatchMessages(
         append: { entries, hardState, snapshotRecord: snapshot?.metadata },
         mustSync: mustSync || snapshot !== undefined,
         snapshot,
-        responses: responses.concat(voteRequests.splice(0)),
+        responses: voteRequests.length === 0 ? responses : responses.concat(voteRequests.splice(0)),
       });
     } else if (message.type === "MsgVote") voteRequests.push(message);
     else if (message.type === "MsgStorageApply") committed.add(message);
     else if (message.type === "MsgSnap") effects.snapshotMessages.push(message);
-    else {
-      assert(!isLocalTarget(message.to), "only storage messages go to a local target");
-      addMessage(effects, message);
-    }
+    else addMessage(effects, message);
   }
   assert(voteRequests.length === 0, "a candidate's new term comes with what it asks of others");
 }

@@ -80,11 +80,13 @@ export interface Effects {
   /** May be sent at once, in parallel with the write to the member's own disk (Raft thesis section 10.2.1). */
   readonly messages: Message[];
   /** New commit indexes, one for each member to which no other message names it. The answers to clients can leave before them. */
-  readonly notices: Map<MemberId, Message>;
+  readonly notices: Message[];
   /** To be sent together with a snapshot. */
   readonly snapshotMessages: Message[];
   proposed: ProposedRequests | undefined;
   readonly applied: AppliedRequest[];
+  /** Set if committed entries were applied or wait for that, or if the state was replaced. The state changes in no other turn. */
+  isApplying: boolean;
   /**
    * Set when the first entry of this term was applied. Requests that are bound to an earlier term and not applied yet
    * never will be: the log has no place for them any more.
@@ -119,10 +121,11 @@ export function noEffects(): Effects {
   return {
     appends: [],
     messages: [],
-    notices: new Map(),
+    notices: [],
     snapshotMessages: [],
     proposed: undefined,
     applied: [],
+    isApplying: false,
     termBegun: undefined,
     entriesSkipped: false,
     refused: [],
@@ -142,7 +145,7 @@ export function noEffects(): Effects {
 /** Adds a message to another member. Each append message names the commit index, so the last notice is enough, or none. */
 export function addMessage({ messages, notices }: Effects, message: Message): void {
   const isAppend = message.type === "MsgApp";
-  if (isAppend) notices.delete(message.to);
-  if (isAppend && message.isNotice === true) notices.set(message.to, message);
-  else messages.push(message);
+  for (let at = 0; isAppend && at < notices.length; at++)
+    if (notices[at]!.to === message.to) notices.splice(at, 1);
+  (isAppend && message.isNotice === true ? notices : messages).push(message);
 }

@@ -275,7 +275,9 @@ export class LeaderLeases {
 
   /** True where the next turn has something to propose. */
   get wantsTurn(): boolean {
-    return this.mayPropose() && this.table.countdowns.hasWork(this.endsUpToMs);
+    return (
+      this.table.countdowns.hasDue && this.mayPropose() && this.table.countdowns.hasWork(this.endsUpToMs)
+    );
   }
 
   /** Before a leadership transfer: writes the time left of leases into the log, for the next leader. */

@@ -115,12 +115,15 @@ export class ReadTable {
     this.dropUnneeded();
   }
 
+  get hasConfirmed(): boolean {
+    return this.confirmed.length > 0;
+  }
+
   /**
    * Moves reads whose index is applied to `ready`. An announced index (raft/early-commit.ts) can be lost with its leader, and the log may
    * never get so long again. So an entry of a later term releases a read too: all that the old leader committed stands before it.
    */
   release(applied: AppliedPosition, ready: ReadTicket[]): void {
-    if (this.confirmed.length === 0) return;
     const still: typeof this.confirmed = [];
     for (const group of this.confirmed) {
       if (group.index <= applied.index || group.term < applied.term)

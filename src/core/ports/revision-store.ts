@@ -128,15 +128,15 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
 
   /**
    * Reads and verifies the next part of the values, because a start reads only what is around them.
-   * To be called with each heartbeat, once the last call has ended. Errors: DamageError; Stopped.
+   * To be called with each heartbeat, once the last call has ended. Undefined if nothing is due. Errors: DamageError; Stopped.
    */
-  check(): Promise<void>;
+  check(): Promise<void> | undefined;
 
   /**
    * Gives back some of the space that compactions have freed. Undefined if there is nothing to do until the next compaction, or until the
    * free space changes. A flush takes such steps too, if they lag far behind the writes. Errors: DamageError; Stopped.
    */
-  reclaim(): Promise<ReclaimStep | undefined>;
+  reclaim(): Promise<ReclaimStep> | undefined;
   /** Frees cached revisions that were not read since the last call. */
   dropUnread(): void;
   /** Frees all cached revisions. It may be called at any moment, also during a read. */

@@ -50,7 +50,7 @@ export function hasReady(state: RaftState, last: HandedOut): boolean {
     log.memory.hasNextEntries ||
     log.hasNextCommitted() ||
     !sameHardState(state.hardState, last.hardState) ||
-    !sameSoftState(state.softState, last.softState) ||
+    !sameSoftState(state, last.softState) ||
     log.memory.nextSnapshot() !== undefined
   );
 }

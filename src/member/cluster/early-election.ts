@@ -12,6 +12,7 @@ import { forgetLeaderMs } from "../../core/member/leader-leases.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
 import type { PartContext } from "../context.js";
+import { News } from "../news.js";
 import type { Settings } from "../settings.js";
 
 /** Releases below this feature version rely on a heartbeat response for 200 ms. */
@@ -37,9 +38,7 @@ export class EarlyElection {
     driver.onHeartbeat((from) => {
       if (from === core.raft.state.leader) this.hearLeader();
     });
-    driver.on("behind", ({ leaderChanged }) => {
-      if (leaderChanged) this.hearLeader();
-    });
+    driver.on("behind", News.Leader, () => this.hearLeader());
     // Without pre-vote, wrong evidence would depose a live leader.
     if (options.preVote && options.degradedMitigation) driver.onPeerGone((peer) => this.gone(peer));
   }

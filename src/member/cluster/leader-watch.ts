@@ -3,6 +3,7 @@ import type { MemberId } from "../../base/brand.js";
 import { type StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { PartContext } from "../context.js";
+import { News } from "../news.js";
 
 /** Thousands of calls can time out in one tick, and each new error would record its stack. */
 const timeout = storeError("Timeout");
@@ -37,9 +38,7 @@ export class LeaderWatch {
 
   /** Follows the turns of a member. */
   follow({ core, driver, clock }: PartContext<"core" | "driver" | "clock">): this {
-    driver.on("note", ({ leaderChanged }) => {
-      if (leaderChanged) this.changed(core.raft.state.leader, clock.monotonicMs());
-    });
+    driver.on("note", News.Leader, () => this.changed(core.raft.state.leader, clock.monotonicMs()));
     return this;
   }
 

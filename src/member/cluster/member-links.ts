@@ -15,6 +15,7 @@ import type { MemberRecord } from "../../core/membership/member-record.js";
 import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
 import type { PartContext } from "../context.js";
+import { News } from "../news.js";
 import { repeat } from "../repeat.js";
 import type { Settings, Timers } from "../settings.js";
 import type { ClusterIdentity } from "./cluster-identity.js";
@@ -37,9 +38,7 @@ export class MemberLinks {
   ) {
     this.removalIndex = deps.identity.origin.forcedId === "" ? 0 : this.lastRemoval();
     this.follow();
-    deps.driver.on("note", ({ membershipChanged }) => {
-      if (membershipChanged || this.removalIndex > 0) this.follow();
-    });
+    deps.driver.on("note", News.Members, () => this.follow());
     deps.identity.onChange(() => {
       if (deps.identity.isTwin) this.withdraw();
     });

@@ -12,6 +12,7 @@ import { jointVoterIds } from "../../core/raft/quorum.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { PartContext } from "../context.js";
 import type { LogBacklog } from "../log-backlog.js";
+import { News } from "../news.js";
 import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
@@ -63,8 +64,8 @@ export class HealthMonitor {
     this.probes = new PeerProbes({ timeoutMs, stepMs: this.stepMs }, deps);
     this.cpu = new CpuWaitGauge(deps);
     driver.onHeartbeat((from) => this.heardAt.set(from, this.now));
-    driver.on("behind", ({ applied, reads, renewals }) => {
-      if (applied.length + reads.length + renewals.length > 0) this.until.busy = this.now + busySteps;
+    driver.on("behind", News.State | News.Reads | News.Renewals, () => {
+      this.until.busy = this.now + busySteps;
     });
     driver.onTick((nowMs) => {
       // After a pause of the process, several ticks come at once. They are one step, so that the peers get time to answer.

@@ -25,6 +25,7 @@ import { askLeader, type Deadline } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Leases } from "../contract.js";
+import { News } from "../news.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { Waiter, WaitTable } from "../requests/waiters.js";
 import type { Settings } from "../settings.js";
@@ -53,7 +54,7 @@ export class LeaseRouter implements Leases {
   ) {
     this.wallTime = new WallTime(suspendedMsMin, deps.clock);
     this.batches = new RenewalBatches({ timeoutMs: options.renewalTimeoutMs }, { peers: deps.peers });
-    deps.driver.on("answers", (effects) => this.observe(effects));
+    deps.driver.on("answers", News.Renewals | News.Leader, (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
     deps.driver.onTick(() => this.batches.tick());
     deps.driver.onTick((nowMs) => deps.core.leases.window.noteClock(nowMs, this.wallTime.originMs()));

@@ -21,6 +21,7 @@ import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
+import { News } from "../news.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
 import { OverloadReport } from "./overload-report.js";
 import { Proposal } from "./proposal.js";
@@ -49,7 +50,7 @@ export class MemberRequests implements Requests {
     this.writes = new WaitingWrites(options, { ...deps, overload: this.overload });
     this.reads = new WaitingReads(options, { ...deps, overload: this.overload });
     this.lists = new RunningLists(options, { clock: deps.clock, overload: this.overload });
-    deps.driver.on("answers", (effects) => this.observe(effects));
+    deps.driver.on("answers", News.Turn, (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
 

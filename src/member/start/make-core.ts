@@ -2,7 +2,8 @@
 
 import { limits } from "../../base/limits.js";
 import { draw48Bits } from "../../base/prng.js";
-import { type CoreDeps, MemberCore } from "../../core/member/core.js";
+import { MemberCore } from "../../core/member/core.js";
+import type { CoreDeps } from "../../core/member/core-deps.js";
 import { RaftNode } from "../../core/raft/node.js";
 import type { MemberPorts } from "../ports.js";
 import type { AssembleOptions, MemberIdentity } from "../settings.js";

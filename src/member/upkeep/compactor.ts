@@ -15,6 +15,7 @@ import { limits } from "../../base/limits.js";
 import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
 import type { HeldRevisions } from "../../core/mvcc/range/held-revisions.js";
 import type { PartContext } from "../context.js";
+import { News } from "../news.js";
 import { pause } from "../pause.js";
 import type { StoreKeeper } from "../store-keeper.js";
 
@@ -36,7 +37,7 @@ export class Compactor {
       readonly keeper: StoreKeeper;
     },
   ) {
-    deps.driver.on("behind", ({ compactionDue }) => {
+    deps.driver.on("behind", News.Upkeep, ({ compactionDue }) => {
       if (compactionDue) this.start();
     });
     // A start, a snapshot and a change of the free space bring work too.
@@ -85,9 +86,10 @@ export class Compactor {
     this.isReclaiming = true;
     try {
       while (!this.stopped && keeper.readable) {
-        const step = await keeper.store.reclaim();
+        const step = keeper.store.reclaim();
         if (step === undefined) return;
-        await (step.restMs > 0 ? pause(clock, step.restMs) : nextTurn());
+        const { restMs } = await step;
+        await (restMs > 0 ? pause(clock, restMs) : nextTurn());
       }
     } catch (error) {
       this.failed(error);

@@ -6,6 +6,7 @@ import type { MemberId } from "../../base/brand.js";
 import { noMember } from "../../core/raft/message.js";
 import type { PartContext } from "../context.js";
 import { formatId } from "../ids.js";
+import { News } from "../news.js";
 import type { Settings } from "../settings.js";
 
 const logCaller = "member/raft-warnings";
@@ -21,9 +22,7 @@ export class RaftWarnings {
     private readonly options: Settings<"memberId" | "heartbeatMs">,
     private readonly deps: PartContext<"core" | "driver" | "logger">,
   ) {
-    deps.driver.on("note", ({ leaderChanged }) => {
-      if (leaderChanged) this.logLeader();
-    });
+    deps.driver.on("note", News.Leader, () => this.logLeader());
     deps.driver.onTick((nowMs) => this.ticked(nowMs));
   }
 

@@ -84,8 +84,8 @@ export function standbyInstance(
   return {
     routingPolicy,
     refusal: () => routingPolicy.refusal?.message,
-    turned: () => {
-      parts?.roles.turned();
+    turned: ({ isApplying, leaderChanged }) => {
+      if (isApplying || leaderChanged) parts?.roles.turned();
       parts?.conditions.check();
     },
     wrapRequests: (requests) => ({

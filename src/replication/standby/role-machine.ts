@@ -141,7 +141,7 @@ export class RoleMachine {
     this.stops.clear();
   }
 
-  /** To be called after each turn of the member. A turn that changes nothing costs three comparisons. */
+  /** To be called after each turn of the member that may have changed its state or its leader. */
   turned(): void {
     if (this.tasks === undefined) return;
     const { record } = this.standby;

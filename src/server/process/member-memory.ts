@@ -35,7 +35,7 @@ function recordBytes({ state }: Pick<MemberCore, "state">): number {
 }
 
 /**
- * Returns a function to call after each turn. What a member applies leaves garbage of several times its bytes, however short the requests
+ * Returns a function to call after each turn that applies entries. What a member applies leaves garbage of several times its bytes, however short the requests
  * were, and a follower has no requests. So it brings the next measurement nearer.
  */
 export function appliedNotes(core: Pick<MemberCore, "state">, memory: MemoryPort): () => void {

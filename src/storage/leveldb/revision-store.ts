@@ -305,11 +305,11 @@ export class LevelRevisionStore implements RevisionStore {
     return this.reclaimer.defragment();
   }
 
-  check(): Promise<void> {
+  check(): Promise<void> | undefined {
     return this.blockCheck.step();
   }
 
-  reclaim(): Promise<ReclaimStep | undefined> {
+  reclaim(): Promise<ReclaimStep> | undefined {
     return this.reclaimer.step();
   }
 

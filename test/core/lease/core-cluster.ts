@@ -152,7 +152,7 @@ export class TestMember {
   turn(): readonly Message[] {
     for (const message of this.inbox.splice(0)) this.core.step({ type: "message", message });
     const effects = this.core.turn();
-    const sent = [...effects.messages, ...effects.notices.values()];
+    const sent = [...effects.messages, ...effects.notices];
     for (const { responses } of effects.appends) {
       const own = responses.filter(({ to }) => to === this.id);
       this.core.step({ type: "persisted", responses: own });

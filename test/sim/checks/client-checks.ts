@@ -19,6 +19,7 @@ import type { RangeResult } from "../../../src/core/mvcc/range/range-result.js";
 import type { RangeRequest } from "../../../src/core/mvcc/requests.js";
 import type { RaftNode } from "../../../src/core/raft/node.js";
 import type { Driver } from "../../../src/member/driver.js";
+import { News } from "../../../src/member/news.js";
 import type { Coverage } from "./coverage.js";
 import type { History } from "./history.js";
 import { outcomeText } from "./state-checks.js";
@@ -60,7 +61,7 @@ export class ClientChecks {
     calls.set(id, call);
     if (this.calls.has(driver)) return;
     this.calls.set(driver, calls);
-    driver.on("note", ({ proposed }) => {
+    driver.on("note", News.Turn, ({ proposed }) => {
       const late = proposed?.ids.find((each) => calls.get(each)?.cancelled);
       if (late !== undefined)
         throw new Violation("cancelled writes", `request ${late} was proposed too late`);

@@ -7,6 +7,7 @@ import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import { type RpcMethod, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
+import { News } from "../../../src/member/news.js";
 import { Identification } from "../../../src/net/api/auth/identification.js";
 import { authMethods } from "../../../src/net/api/auth/service.js";
 import { simpleTokens } from "../../../src/net/api/auth/tokens.js";
@@ -84,7 +85,9 @@ export class MemberServer {
     const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
     const joined = { ...context, member: seen };
     const offer = instance.join!(joined);
-    process.running!.driver.on("behind", (effects) => instance.turned!(effects, undefined as never));
+    process.running!.driver.on("behind", News.Turn, (effects) =>
+      instance.turned!(effects, undefined as never),
+    );
     this.leave = "close" in offer ? offer.close : undefined;
     this.metrics = () => {
       if ("refreshMetrics" in offer) offer.refreshMetrics?.();

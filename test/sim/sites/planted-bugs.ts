@@ -4,6 +4,7 @@ import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
 import { revisionKey } from "../../../src/core/member/replicated-state.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
+import { News } from "../../../src/member/news.js";
 import { noBackups } from "../../../src/member/ports.js";
 import { writeStep } from "../../../src/replication/standby/steps.js";
 import { replaceMembers } from "../../support/planted/replace-method.js";
@@ -139,7 +140,7 @@ function hideGaps({ running }: MemberProcess): void {
 
 function countGaps({ running }: MemberProcess): void {
   const { core, driver } = running!;
-  driver.on("note", () => {
+  driver.on("note", News.Turn, () => {
     core.state.mvcc.gaps.writesBack = (revision, count) => revision - count;
   });
 }

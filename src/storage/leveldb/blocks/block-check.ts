@@ -32,8 +32,11 @@ export class BlockCheck {
   ) {}
 
   /** Checks the next blocks: limits.blockCheckBytes of them, or the rest. Errors: DamageError; Stopped. */
-  async step(): Promise<void> {
-    if (this.deps.clock.monotonicMs() < this.restUntilMs) return;
+  step(): Promise<void> | undefined {
+    return this.deps.clock.monotonicMs() < this.restUntilMs ? undefined : this.checkNext();
+  }
+
+  private async checkNext(): Promise<void> {
     const { index } = this.store.content.blocks;
     const missing: (readonly [IndexedBlock, Uint8Array])[] = [];
     let missingBytes = 0;

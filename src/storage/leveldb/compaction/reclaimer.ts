@@ -44,7 +44,7 @@ export class Reclaimer {
   private isRoundDue = (): boolean => false;
   /** Undefined while the background has no work. */
   private pace: ReclaimPace | undefined;
-  private runningStep: Promise<ReclaimStep | undefined> | undefined;
+  private runningStep: Promise<ReclaimStep> | undefined;
   /** True if the running or the next step merges LevelDB's tables. That takes too long for a flush to wait. */
   private isMerging = false;
   /** True if blocks were removed since the last forced merge. LevelDB's tables may still hold them, or their heads. */
@@ -85,8 +85,13 @@ export class Reclaimer {
   }
 
   /** See `reclaim` of the port. A step copies about `reclaimStepBytes`. */
-  step(): Promise<ReclaimStep | undefined> {
-    this.runningStep ??= this.nextStep().finally(() => {
+  step(): Promise<ReclaimStep> | undefined {
+    if (this.runningStep !== undefined) return this.runningStep;
+    if (this.defragmentations > 0 || (this.round === undefined && !this.hasNewDead && !this.isRoundDue())) {
+      this.pace = undefined;
+      return undefined;
+    }
+    this.runningStep = this.nextStep().finally(() => {
       this.runningStep = undefined;
     });
     return this.runningStep;
@@ -153,11 +158,7 @@ export class Reclaimer {
     await writerLock.run(() => content.files.removeEmpty());
   }
 
-  private async nextStep(): Promise<ReclaimStep | undefined> {
-    if (this.defragmentations > 0 || (this.round === undefined && !this.hasNewDead && !this.isRoundDue())) {
-      this.pace = undefined;
-      return undefined;
-    }
+  private async nextStep(): Promise<ReclaimStep> {
     const { clock, headroom } = this.deps;
     const startedMs = clock.monotonicMs();
     this.pace ??= new ReclaimPace();
