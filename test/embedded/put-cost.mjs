@@ -1,0 +1,65 @@
+/**
+ * Prints what three members run for one put, and for one idle tick: their different functions, the calls of those, and the entries
+ * into JavaScript. The first two are V8's precise coverage of the server's bundle. The entries include those of the client.
+ */
+import { createHook } from "node:async_hooks";
+import { Session } from "node:inspector/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
+
+const repeats = 12;
+
+const session = new Session();
+session.connect();
+await session.post("Profiler.enable");
+// V8 counts only in functions that it compiles afterwards.
+await session.post("Profiler.startPreciseCoverage", { callCount: true });
+const { startCluster } = await import("quorate/testing");
+
+/** Callbacks of these run within another entry. */
+const continuations = new Set(["PROMISE", "TickObject", "Microtask"]);
+const inner = new Set();
+let entries = 0;
+createHook({
+  init: (id, type) => {
+    // The waits of this program and of the virtual clock are no work of a member.
+    const isWait = type === "Immediate" && !new Error().stack.includes("program.js");
+    if (continuations.has(type) || isWait) inner.add(id);
+  },
+  before: (id) => {
+    if (!inner.delete(id)) entries++;
+  },
+}).enable();
+
+async function counted(work) {
+  await session.post("Profiler.takePreciseCoverage");
+  entries = 0;
+  await work();
+  await nextTurn();
+  const made = entries;
+  const { result } = await session.post("Profiler.takePreciseCoverage");
+  const counts = result
+    .filter(({ url }) => url.endsWith("program.js"))
+    .flatMap(({ functions }) => functions.map(({ ranges }) => ranges[0].count))
+    .filter((count) => count > 0);
+  return { functions: counts.length, calls: counts.reduce((sum, count) => sum + count, 0), entries: made };
+}
+
+/** Timers of real time, and upkeep that is due now and then, only add to a count. */
+async function least(work) {
+  const runs = [];
+  for (let run = 0; run < repeats; run++) runs.push(await counted(work));
+  return Object.fromEntries(
+    Object.keys(runs[0]).map((name) => [name, Math.min(...runs.map((run) => run[name]))]),
+  );
+}
+
+const cluster = await startCluster({ clock: "virtual", flags: { unsafeNoFsync: false } });
+const client = cluster.leader.client();
+const put = await least(async () => {
+  await client.kv.put("key", "v".repeat(256));
+  await cluster.advance({ seconds: 0 });
+});
+await cluster.advance({ seconds: 5 });
+const tick = await least(() => cluster.advance({ milliseconds: 100 }));
+await cluster.stop();
+console.log(JSON.stringify({ put, tick }));

@@ -1,0 +1,28 @@
+/**
+ * How much code three members run for one put, and for one idle tick. At a moderate load, all of it is cold in the CPU's caches, so these
+ * counts make most of a commit's CPU time. If this fails, either do less, or write the new counts here.
+ */
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { runToEnd } from "../support/processes/child-process.js";
+
+const counts = {
+  put: { functions: 803, calls: 5_702, entries: 16 },
+  tick: { functions: 410, calls: 2_158, entries: 7 },
+} as const;
+
+test("a put and an idle tick run no more code than before", async () => {
+  const { code, stdout, stderr } = await runToEnd(process.execPath, [
+    join(import.meta.dirname, "put-cost.mjs"),
+  ]);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  const found = JSON.parse(stdout) as typeof counts;
+  for (const work of ["put", "tick"] as const) {
+    const { functions, calls, entries } = counts[work];
+    // The order in which messages and syncs end decides which of them share a turn.
+    expect.soft(found[work].functions, work).toBeLessThan(1.03 * functions);
+    expect.soft(found[work].functions, work).toBeGreaterThan(0.9 * functions);
+    expect.soft(found[work].calls, work).toBeLessThan(1.1 * calls);
+    expect.soft(found[work].entries, work).toBeLessThanOrEqual(entries + 3);
+  }
+});
