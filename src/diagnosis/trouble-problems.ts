@@ -1,5 +1,6 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../base/text/printed-text.js";
+import { cpuBoundArchive } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
@@ -17,8 +18,8 @@ const peerUrlAdvice =
   "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
 
 const backupAdvice = {
-  backup: "Look at --backup-dir and its disk or bucket. A new environment needs a restart",
-  backupCpu: "Slow the writes down, or give the member more CPU time",
+  location: "Look at --backup-dir and its disk or bucket. A new environment needs a restart",
+  cpu: "Slow the writes down, or give the member more CPU time",
 };
 
 /** What several members say of another cluster is one problem. */
@@ -93,11 +94,10 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
     case "memory":
       return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
     case "backup":
-    case "backupCpu":
       return {
         about: name,
         text: `${name} cannot save backups`,
-        advice: `${backupAdvice[kind.$case]}. It says: ${kind.value}`,
+        advice: `${kind.value.includes(cpuBoundArchive) ? backupAdvice.cpu : backupAdvice.location}. It says: ${kind.value}`,
       };
     case "rival": {
       const other = kind.value.endpoints.join(",");

@@ -23,9 +23,6 @@ export interface Trouble {
     /** The member cannot save backups, for this reason. */
     { $case: "backup"; value: string }
     | //
-    /** The same, where its CPU is too slow for the writes. */
-    { $case: "backupCpu"; value: string }
-    | //
     /** Split brain: another primary that shares a timeline with this cluster. */
     { $case: "rival"; value: OtherPlace }
     | //
@@ -155,9 +152,6 @@ export const Trouble: MessageFns<Trouble> = {
       case "backup":
         writer.uint32(18).string(message.kind.value);
         break;
-      case "backupCpu":
-        writer.uint32(122).string(message.kind.value);
-        break;
       case "rival":
         OtherPlace.encode(message.kind.value, writer.uint32(26).fork()).join();
         break;
@@ -246,14 +240,6 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "backup", value: reader.string() };
-            continue;
-          }
-          case 15: {
-            if (tag !== 122) {
-              break;
-            }
-
-            message.kind = { $case: "backupCpu", value: reader.string() };
             continue;
           }
           case 3: {

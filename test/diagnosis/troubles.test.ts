@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
+import { cpuBoundArchive } from "../../src/core/ports/backups.js";
 import type { MemberStatus, MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import { StatusResponse } from "../../src/gen/etcdserver.js";
@@ -21,7 +22,7 @@ const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: st
     "m1 is degraded: its disk has stalled",
   ],
   [{ $case: "backup", value: "no space" }, "backup failed: no space", "--backup-dir"],
-  [{ $case: "backupCpu", value: "it is late" }, "backup failed: it is late", "more CPU time"],
+  [{ $case: "backup", value: cpuBoundArchive }, `backup failed: ${cpuBoundArchive}`, "more CPU time"],
   [
     { $case: "rival", value: place },
     `split brain: ${urls} accepts writes too`,

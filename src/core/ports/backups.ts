@@ -2,6 +2,10 @@
 import type { Index } from "../../base/brand.js";
 import type { BackupReport } from "./peer-rpcs.js";
 
+/** Part of a `problem` that is not the fault of the disk or the bucket. `why` chooses its advice by it. */
+export const cpuBoundArchive =
+  "writes arrive faster than this member's CPU encodes, compresses and encrypts them";
+
 export interface BackupStatus {
   /** Age of the newest snapshot of any member, in whole seconds; undefined if there is none. */
   readonly ageSeconds: number | undefined;
@@ -11,8 +15,6 @@ export interface BackupStatus {
   readonly problem: string | undefined;
   /** True if the problem has hit a backup, and not only a check of the access. */
   readonly hasFailed?: boolean;
-  /** True if the problem is a lack of CPU time, and no fault of the disk or the bucket. */
-  readonly isCpuBound?: boolean;
 }
 
 /** The archive of the log, as the member sees it. */

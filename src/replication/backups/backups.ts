@@ -30,7 +30,6 @@ import {
   type Retention,
 } from "./cluster-backups.js";
 import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
-import { CpuBoundError } from "./lag-cause.js";
 import { archiveLimits } from "./limits.js";
 import { LogArchiver } from "./log-archiver.js";
 import { LogCheck } from "./log-check.js";
@@ -92,7 +91,7 @@ export class Backups implements MemberBackups {
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
   /** The times of failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
-  private failure: { readonly text: string; readonly isCpuBound: boolean; readonly atMs: number } | undefined;
+  private failure: { readonly text: string; readonly atMs: number } | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
   /** The log is archived until then, as another member has last reported. At first, when this member became responsible. */
@@ -168,9 +167,8 @@ export class Backups implements MemberBackups {
     return {
       ageSeconds: secondsSinceNewest(times, nowMs),
       logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
-      problem: problem?.text ?? this.access.problem,
-      hasFailed: problem?.text !== undefined,
-      isCpuBound: problem?.isCpuBound === true,
+      problem: problem ?? this.access.problem,
+      hasFailed: problem !== undefined,
     };
   }
 
@@ -194,13 +192,13 @@ export class Backups implements MemberBackups {
   }
 
   /** What has gone wrong while this member saved. */
-  private get problem(): { readonly text: string | undefined; readonly isCpuBound?: boolean } | undefined {
+  private get problem(): string | undefined {
     const { behindMs, lagCause } = this.archiver;
-    const text = `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
-    if (behindMs > behindMsMax) return { text, isCpuBound: lagCause.isCpuBound };
-    if (this.saves) return this.failure ?? { text: this.logCheck.problem };
+    if (behindMs > behindMsMax)
+      return `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
+    if (this.saves) return this.failure?.text ?? this.logCheck.problem;
     // A snapshot needs more than the check tries, such as free space for the whole store.
-    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure;
+    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure?.text;
   }
 
   private get history(): History {
@@ -385,7 +383,7 @@ export class Backups implements MemberBackups {
     const text = error instanceof Error ? error.message : String(error);
     const isKnown = this.failure?.text === text && atMs - this.failure.atMs < retryMs;
     if (isKnown) return;
-    this.failure = { text, isCpuBound: error instanceof CpuBoundError, atMs };
+    this.failure = { text, atMs };
     this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.deps.archive.location });
   }
 }

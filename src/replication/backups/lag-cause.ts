@@ -1,9 +1,7 @@
 /** Measures where the archiver's time has gone since it last kept up, so that a gap or a delay is blamed on the right thing. */
+import { cpuBoundArchive } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { Written } from "../../storage/backups/archive-writer.js";
-
-/** A gap that encoding has caused. */
-export class CpuBoundError extends Error {}
 
 export class LagCause {
   /** On the event loop and in the codec. */
@@ -14,19 +12,14 @@ export class LagCause {
 
   constructor(private readonly clock: Pick<Clock, "monotonicMs">) {}
 
-  /** A write that hangs counts for the store. */
-  get isCpuBound(): boolean {
-    return this.encodingMs > this.storeMs + this.writingMs;
-  }
-
-  /** The end of a sentence; "" if the archive has kept up. */
+  /** The end of a sentence; "" if the archive has kept up. A write that hangs counts for the store. */
   get text(): string {
     const storeMs = this.storeMs + this.writingMs;
     if (this.encodingMs + storeMs === 0) return "";
     const percent = (ms: number): string =>
       `${Math.round((100 * ms) / (this.encodingMs + storeMs))} % of the time`;
-    return this.isCpuBound
-      ? `: writes arrive faster than this member's CPU encodes, compresses and encrypts them, which took ${percent(this.encodingMs)}`
+    return this.encodingMs > storeMs
+      ? `: ${cpuBoundArchive}, which took ${percent(this.encodingMs)}`
       : `: waiting for the backup disk or bucket took ${percent(storeMs)}`;
   }
 

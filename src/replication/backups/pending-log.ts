@@ -7,7 +7,7 @@ import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Entry } from "../../core/raft/types.js";
 import type { LogChunk } from "../../storage/backups/archive-writer.js";
 import { type EntryId, encodeBatch, idOf } from "../../storage/backups/segment-format.js";
-import { CpuBoundError, type LagCause } from "./lag-cause.js";
+import type { LagCause } from "./lag-cause.js";
 import { archiveLimits } from "./limits.js";
 
 export interface TimePoint {
@@ -39,7 +39,7 @@ export class PendingLog {
 
   constructor(
     private readonly log: AppliedEntries,
-    private readonly lagCause: Pick<LagCause, "text" | "isCpuBound">,
+    private readonly lagCause: Pick<LagCause, "text">,
   ) {}
 
   get oldest(): TimePoint | undefined {
@@ -130,8 +130,7 @@ export class PendingLog {
     const entries = this.log.appliedEntries(after, last, bytesMax);
     if (entries !== undefined) return entries;
     // The archive is too slow, or this member has received a snapshot.
-    const text = `the log after entry ${after} was dropped before it was archived${this.lagCause.text}`;
-    throw this.lagCause.isCpuBound ? new CpuBoundError(text) : new Error(text);
+    throw new Error(`the log after entry ${after} was dropped before it was archived${this.lagCause.text}`);
   }
 }
 

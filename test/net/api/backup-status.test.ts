@@ -19,7 +19,4 @@ test("each problem with backups is a trouble, and only a failed backup is an err
       hasFailed ? ["backup failed: no access"] : [],
     ]);
   }
-  status.mockReturnValue({ ageSeconds: 1, problem: "late", hasFailed: true, isCpuBound: true });
-  const { body } = await postJson(`${endpoint}/v3/maintenance/status`, {});
-  expect(body).toMatchObject({ troubles: [{ backupCpu: "late" }], errors: ["backup failed: late"] });
 });

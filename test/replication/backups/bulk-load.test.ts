@@ -1,6 +1,7 @@
 /** If these fail, an import leaves a gap in compressed backups, or an operator replaces a disk that was not the cause. */
 import { stat } from "node:fs/promises";
 import { expect, test, vi } from "vitest";
+import { cpuBoundArchive } from "../../../src/core/ports/backups.js";
 import { archiveLimits } from "../../../src/replication/backups/limits.js";
 import type { AppliedEntries } from "../../../src/replication/backups/pending-log.js";
 import { BucketCluster } from "./bucket-cluster.js";
@@ -77,7 +78,7 @@ test("an archive encodes larger steps only while it is behind", async () => {
 });
 
 test.each([
-  { costs: slowCpu, cause: "writes arrive faster than this member's CPU" },
+  { costs: slowCpu, cause: cpuBoundArchive },
   { costs: slowLink, cause: "waiting for the backup disk or bucket" },
 ])("a gap is blamed on what took the time: $cause", async ({ costs, cause }) => {
   const { cluster, write } = await loaded(costs, ({ log }) => {
@@ -85,5 +86,4 @@ test.each([
   });
   await write(2);
   expect(cluster.backups.status().problem).toContain(`was dropped before it was archived: ${cause}`);
-  expect(cluster.backups.status().isCpuBound).toBe(costs === slowCpu);
 });

@@ -116,7 +116,7 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
   if (memory !== undefined && memory !== passingShortage)
     troubles.push({ kind: { $case: "memory", value: memory } });
   if (backup?.problem !== undefined) {
-    const kind = { $case: backup.isCpuBound ? "backupCpu" : "backup", value: backup.problem } as const;
+    const kind = { $case: "backup", value: backup.problem } as const;
     if (backup.hasFailed) kinds.push(kind);
     else troubles.push({ kind });
   }

@@ -29,7 +29,6 @@ function sentenceOf(kind: TroubleKind): string {
     case "overload":
       return "overloaded";
     case "backup":
-    case "backupCpu":
       return `backup failed: ${kind.value}`;
     case "rival":
       return `split brain: ${kind.value.endpoints.join(",")} accepts writes too`;
