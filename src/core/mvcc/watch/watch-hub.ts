@@ -122,7 +122,10 @@ export class WatchHub implements StreamHub {
   /** Runs one bounded step for the watches that lag. Calls `wake` again if there is more to do. */
   catchUp(): void {
     const source = this.current();
-    if (!source.readable || !this.hasWork) return;
+    if (!source.readable || !this.hasWork) {
+      this.answerProgress();
+      return;
+    }
     for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
     const isWaiting = this.behind.step(source, this.newRevisions) === "waiting";
@@ -146,6 +149,8 @@ export class WatchHub implements StreamHub {
 
   end(watch: Watch): void {
     this.move(watch, "ended");
+    // A progress request may have waited only for this watch.
+    if (this.awaitingProgress.has(watch.stream)) this.deps.wake();
   }
 
   unpark(stream: WatchStream): void {

@@ -228,6 +228,24 @@ describe("a progress notification", () => {
     expect(client.answersOf(noWatchId)).toMatchObject([{ revision: 2, events: [] }]);
   });
 
+  test.for([2, 100])(
+    "is sent in an idle store when a watch from revision %i that held it up ends",
+    (startRevision) => {
+      const bench = new WatchBench();
+      putAll(bench, "a");
+      bench.settle();
+      const client = bench.client();
+      client.create("b");
+      const id = client.create("a", { startRevision });
+      client.stream.requestProgress();
+      bench.woken = false;
+      client.stream.cancel(id);
+      expect(bench.woken).toBe(true);
+      bench.hub.catchUp();
+      expect(client.answersOf(noWatchId)).toMatchObject([{ revision: 2 }]);
+    },
+  );
+
   test("waits while the client does not read, and for a start revision in the future", () => {
     const bench = new WatchBench();
     const client = bench.client();
