@@ -18,7 +18,10 @@ export function straceRefusal(): string | undefined {
   return works ? undefined : "disk faults need strace, and the permission to attach it to a process";
 }
 
-/** Delays each `fsync` and `fdatasync` of a member. Unlike a preloaded library, strace also works for programs in Go. */
+/**
+ * Delays each `fsync` and `fdatasync` of a member. Unlike a preloaded library, strace also works for programs in Go. Our log meets the
+ * delay up to a tick or 15 appends later than etcd's, and always from then on if it is above 10 ms (src/storage/wal/wal.ts).
+ */
 export async function delaySyncs(cluster: ProcessCluster, at: number, delayMs: number): Promise<Heal> {
   const syncs = "fsync,fdatasync";
   const tracer = new TestProcess("strace", [

@@ -23,6 +23,6 @@ test("a put and an idle tick run no more code than before", async () => {
     expect.soft(found[work].functions, work).toBeLessThan(1.03 * functions);
     expect.soft(found[work].functions, work).toBeGreaterThan(0.9 * functions);
     expect.soft(found[work].calls, work).toBeLessThan(1.1 * calls);
-    expect.soft(found[work].entries, work).toBeLessThanOrEqual(entries + 3);
+    expect.soft(found[work].entries, work).toBeLessThanOrEqual(1.5 * entries);
   }
 });

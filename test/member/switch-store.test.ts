@@ -39,7 +39,7 @@ function switchWith(snapshot: "none" | "installing" | "installed"): Promise<Stor
     const clock = { nowMs: () => 0 };
     const deps = { core, keeper, nextStores, saveWrites, driver, clock, logger: silentLogger, fail: end };
     new StoreSwitch({ ...defaultTimers, memberId: 1n }, deps as unknown as Parts);
-    driver.report({ replacement: "empty" });
+    driver.report({ isApplying: true, replacement: "empty" });
   });
 }
 
