@@ -154,8 +154,8 @@ describe("the rules against overload", () => {
   });
 
   test.for([
-    ["a timeout that cuts every deadline", "failures", 503],
-    ["a slow disk that is taken for a queue", "failures", 12],
+    ["a timeout that cuts every deadline", "failures", 120],
+    ["a slow disk that is taken for a queue", "failures", 686],
     ["handshakes that starve, and delay every expiry", "late expiry", 62],
   ] as const)("do harm with %s, and none without it", async ([bug, kind, seed]) => {
     expect(await compare(seed)).toEqual([]);

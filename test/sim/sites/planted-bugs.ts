@@ -149,8 +149,8 @@ function countGaps({ running }: MemberProcess): void {
 function hideLeaderLoss({ running }: MemberProcess): void {
   const { driver, cluster } = running!;
   const on = driver.on.bind(driver);
-  driver.on = (step, listener) =>
-    on(step, (effects) => {
+  driver.on = (step, news, listener) =>
+    on(step, news, (effects) => {
       if (cluster.leader !== 0n) listener(effects);
     });
 }

@@ -150,7 +150,7 @@ export class WatchHub implements StreamHub {
   end(watch: Watch): void {
     this.move(watch, "ended");
     // A progress request may have waited only for this watch.
-    if (this.awaitingProgress.has(watch.stream)) this.deps.wake();
+    if (this.awaitingProgress.size > 0) this.deps.wake();
   }
 
   unpark(stream: WatchStream): void {
