@@ -11,7 +11,7 @@ import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { accountOf } from "../server/open-connections.js";
 
-const pipelines = new WeakMap<Socket, Pipeline>();
+const pipelines = new WeakMap<object, Pipeline>();
 
 /** Call it whenever Node.js's server has got the socket: it gets it again after an upgrade that is ignored. */
 export function paceRequests(socket: Socket): void {
@@ -22,6 +22,11 @@ export function paceRequests(socket: Socket): void {
 
 export function serveInOrder(request: IncomingMessage, response: ServerResponse, begin: () => void): void {
   pipelines.get(request.socket)!.add(request, response, begin);
+}
+
+/** For an answer that takes some turns: it still reaches a client that closes its side meanwhile. Otherwise that ends the request. */
+export function outlastClient({ socket }: { readonly socket: object }): void {
+  pipelines.get(socket)?.outlastClient();
 }
 
 class Pipeline {
@@ -84,12 +89,13 @@ class Pipeline {
       if (requests.length > 0) setImmediate(() => requests[0]?.begin());
     });
     if (requests.push({ response, begin }) === 1) begin();
-    else if (!socket.allowHalfOpen) this.outlastClient();
+    else this.outlastClient();
   }
 
   /** A client may close its side after its last request. Those that wait still get their answers, unless a stream holds them up. */
-  private outlastClient(): void {
+  outlastClient(): void {
     const { socket, requests } = this;
+    if (socket.allowHalfOpen) return;
     socket.allowHalfOpen = true;
     const endIfStuck = (): void => {
       const { length } = requests;

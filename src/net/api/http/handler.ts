@@ -4,6 +4,7 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { quorateCommit } from "../../../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import type { Logger } from "../../../base/logger.js";
+import { outlastClient } from "../../../http2/http/http1-requests.js";
 import { onlyGet, respond, respondError, respondNotFound, targetOf } from "../../../http2/http/respond.js";
 import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
@@ -87,10 +88,12 @@ function monitoringEndpoints(
     refreshMetrics();
     await metricsEndpoint(member, registry, request, response);
   });
-  return new Map([
-    ...healthEndpoints({ member, registry, log, refusal }),
-    ["/metrics", (...asked) => prepareMetrics().then(() => metrics(...asked))],
-  ]);
+  const prepared: Endpoint = async (request, response, query) => {
+    outlastClient(request);
+    await prepareMetrics();
+    return metrics(request, response, query);
+  };
+  return new Map([...healthEndpoints({ member, registry, log, refusal }), ["/metrics", prepared]]);
 }
 
 /** All pages but those of probes share the time of a turn (loop/README.md). */

@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, request, type Server } from "node:http";
 import { connect } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect as connectTcp, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DamageError } from "../../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
@@ -141,6 +142,24 @@ test("in a turn without time, pages wait and probes do not", async () => {
     ["prepared", "metrics", "extension", "probe"],
     ["prepared", "probe"],
   ]);
+});
+
+test("/metrics answers a client that closes its side while the page is prepared, as `nc -N` does", async () => {
+  await start();
+  let closed: Promise<unknown>;
+  const handler = createHttpHandler(fakeMember(state), registry, {
+    ...options,
+    prepareMetrics: async () => void (await closed),
+  });
+  const own = await startServer({
+    http: (incoming, response) => {
+      closed = once(incoming.socket as Socket, "end");
+      handler(incoming, response);
+    },
+  });
+  const answer = await text(connectTcp(own.port, "127.0.0.1").end("GET /metrics HTTP/1.0\r\n\r\n"));
+  await own.close();
+  expect(answer).toMatch(/^HTTP\/1\.1 200 /);
 });
 
 describe("/health, as a load balancer sees it", () => {
