@@ -1,27 +1,25 @@
 /** Writes several buffers one after the other into a file, without joining them first. */
 import { writev, writevSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { promisify } from "node:util";
 import { limits } from "../base/limits.js";
 
+const writeOnce = promisify(writev);
 /** Chunks in one call of `writev`: IOV_MAX of Linux. */
 const partsPerWriteMax = 1_024;
 
 /** Continues after a short write; the next one then returns the error, if there is one. */
-export function writeParts(
+export async function writeParts(
   descriptor: number,
   parts: readonly Uint8Array[],
   offsetBytes: number,
 ): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const write = (rest: readonly Uint8Array[], position: number): void => {
-      if (rest.length === 0) resolve();
-      else
-        writev(descriptor, rest.slice(0, partsPerWriteMax), position, (error, bytesWritten) =>
-          error ? reject(error) : write(withoutFirst(rest, bytesWritten), position + bytesWritten),
-        );
-    };
-    write(parts, offsetBytes);
-  });
+  let position = offsetBytes;
+  for (let rest = parts; rest.length > 0; ) {
+    const { bytesWritten } = await writeOnce(descriptor, rest.slice(0, partsPerWriteMax), position);
+    position += bytesWritten;
+    rest = withoutFirst(rest, bytesWritten);
+  }
 }
 
 /** The same on the event loop. */

@@ -10,15 +10,15 @@ import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 const disk = vi.hoisted(() => ({ roomBytes: Number.POSITIVE_INFINITY }));
 vi.mock("node:fs", async (original) => {
   const real = await original<typeof import("node:fs")>();
-  const { callbackify, promisify } = await import("node:util");
+  const { promisify } = await import("node:util");
   const write = promisify(real.writev);
   const writeWhatFits = async (file: number, parts: readonly Uint8Array[], at: number) => {
     if (disk.roomBytes === 0) throw new Error("ENOSPC: no space left on device, write");
     const bytes = Buffer.concat(parts).subarray(0, disk.roomBytes);
     disk.roomBytes -= bytes.length;
-    return (await write(file, [bytes], at)).bytesWritten;
+    return write(file, [bytes], at);
   };
-  return { ...real, writev: callbackify(writeWhatFits) };
+  return { ...real, writev: Object.assign(() => {}, { [promisify.custom]: writeWhatFits }) };
 });
 
 let directory: TempDir;
