@@ -6,16 +6,16 @@ export const admissionFigures = {
   writeCost: 4 * kib,
   /** The smallest window still lets some writes share a sync. */
   costMin: 64 * kib,
-  /** The delay that queueing in the log may add: a heartbeat interval. A distant or slow cluster may double its delay. */
-  queueMs: 100,
-  /** Distance and slow disks do not hold up a burst at this rate: 1,250 small writes a second. */
+  /** The delay that queueing in the log may add: half a heartbeat interval. A distant or slow cluster may double its delay. */
+  queueMs: 50,
+  /** A window that is not in use is ready for a burst at this rate: 1,250 small writes a second, so at least 62 of them. */
   burstCostPerMs: 5 * kib,
   /**
    * A write that has waited for this part of its time gets at least this window. Patient clients gather at the member with the smallest
    * window, and would be refused there although the cluster can serve them.
    */
   urgentPart: 1 / 4,
-  urgentCostMin: 384 * kib,
+  urgentCostMin: 512 * kib,
   /** The calls of a client that is being refused cost so many times more: it also takes the time that its refused calls need. */
   refusedCostFactor: 8,
   /** Calls of light clients that start without room, until another call finds some. Without a bound, they would fill the log and starve the others. */

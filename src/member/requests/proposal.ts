@@ -29,9 +29,6 @@ export class Proposal extends Waiter<ApplyResult> implements Measured {
   admittedMs = -1;
   /** The applied index at that time. */
   admittedAt: Index = 0;
-  /** What its member had in flight at that time, with this write. */
-  flightCost = 0;
-  flightCount = 0;
   /** True while it counts against the window. */
   isInFlight = false;
   /** False after the request was proposed twice: the first entry may still be on its way to a follower or to the disk. */

@@ -7,7 +7,6 @@ import { nextTurn } from "../../base/async/next-turn.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity, type QueuedCall } from "../../core/admission/queue.js";
-import { RecentDelay } from "../../core/admission/recent-delay.js";
 import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import { clientOf } from "../../loop/client.js";
 import type { PartContext } from "../context.js";
@@ -52,7 +51,9 @@ interface List extends QueuedCall<List> {
 }
 
 class ClientLists implements Capacity<List> {
-  private readonly delay = new RecentDelay();
+  /** The shorter time of the last two lists. */
+  takesMs = 0;
+  private lastMs = 0;
   private running = 0;
   private readonly queue: AdmissionQueue<List>;
 
@@ -61,10 +62,6 @@ class ClientLists implements Capacity<List> {
       refused: ({ caller, reject }) => reject(deps.overload.refusal(caller)),
       waited: (durationMs) => deps.overload.waited(durationMs),
     });
-  }
-
-  get takesMs(): number {
-    return this.delay.ms;
   }
 
   room(): "any" | "none" {
@@ -91,7 +88,8 @@ class ClientLists implements Capacity<List> {
     const startedMs = clock.monotonicMs();
     const end = (): void => {
       const nowMs = clock.monotonicMs();
-      this.delay.note(startedMs, nowMs);
+      this.takesMs = Math.min(this.lastMs, nowMs - startedMs);
+      this.lastMs = nowMs - startedMs;
       this.running--;
       this.queue.advance(nowMs);
       if (this.running === 0) ended();

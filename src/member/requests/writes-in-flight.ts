@@ -7,7 +7,6 @@
  */
 import { admissionFigures } from "../../core/admission/figures.js";
 import type { Capacity } from "../../core/admission/queue.js";
-import { RecentDelay } from "../../core/admission/recent-delay.js";
 import { firstWindow, nextWindow } from "../../core/admission/window.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
@@ -17,9 +16,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   private count = 0;
   private bytes = 0;
   private window = firstWindow();
-  private readonly delay = new RecentDelay();
-  /** The last write that was applied in this turn, and when the window was last sized and restarted. */
-  private readonly sampling = { newest: undefined as Proposal | undefined, sizedMs: 0, restartedMs: 0 };
+  private round = roundFrom(0);
   private startedMs = 0;
   private needsProbe = false;
   /** When a write was last applied, and when that one was admitted. */
@@ -33,7 +30,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   ) {}
 
   get takesMs(): number {
-    return this.delay.ms;
+    return this.window.delayMs;
   }
 
   room({ bytes, caller }: Proposal, isUrgent: boolean): "any" | "light" | "none" {
@@ -41,9 +38,8 @@ export class WritesInFlight implements Capacity<Proposal> {
     if (this.count > 0 && this.bytes + bytes > this.deps.memory.shares.proposedBytesMax) return "none";
     // The member's own writes are few, or have their own window.
     const isExempt = !this.options.admissionControl || caller.identity.kind === "server";
-    return isExempt || this.cost < Math.max(this.window.cost, isUrgent ? admissionFigures.urgentCostMin : 0)
-      ? "any"
-      : "light";
+    const costMax = Math.max(this.window.cost, isUrgent ? admissionFigures.urgentCostMin : 0);
+    return isExempt || this.cost < costMax ? "any" : "light";
   }
 
   start(proposal: Proposal, nowMs: number): number {
@@ -54,8 +50,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     proposal.isInFlight = true;
     this.count++;
     this.bytes += proposal.bytes;
-    proposal.flightCost = this.cost;
-    proposal.flightCount = this.count;
+    this.round.peakCost = Math.max(this.round.peakCost, this.cost);
     this.propose(proposal);
     return proposal.bytes + admissionFigures.writeCost;
   }
@@ -83,40 +78,46 @@ export class WritesInFlight implements Capacity<Proposal> {
     this.bytes -= proposal.bytes;
   }
 
-  noteApplied(proposal: Proposal, nowMs: number): void {
+  noteApplied({ admittedMs, admittedAt, bytes }: Proposal, nowMs: number): void {
+    const { round } = this;
     this.applied.atMs = nowMs;
-    this.applied.admittedMs = proposal.admittedMs;
-    if (proposal.admittedMs >= this.sampling.restartedMs) this.sampling.newest = proposal;
+    this.applied.admittedMs = admittedMs;
+    if (admittedMs < round.startedMs) return;
+    round.count++;
+    round.entries += this.deps.core.applied - admittedAt;
+    round.cost += bytes + admissionFigures.writeCost;
+    round.totalMs += nowMs - admittedMs;
   }
 
-  /** To be called after the answers of a turn. */
+  /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
   adjust(nowMs: number): void {
-    const { sampling } = this;
-    if (sampling.newest === undefined) return;
-    const { admittedMs, admittedAt, flightCost, flightCount } = sampling.newest;
-    sampling.newest = undefined;
+    const { count, cost, totalMs, peakCost, entries, startedMs } = this.round;
+    if (count === 0 || 2 * cost < peakCost) return;
     // A window that holds nobody up is in no hurry.
-    if (2 * flightCost < this.window.cost && nowMs - sampling.sizedMs < admissionFigures.queueMs) return;
+    if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
     const { core, quorumDiskMs } = this.deps;
-    sampling.sizedMs = nowMs;
-    this.delay.note(admittedMs, nowMs);
+    this.round = roundFrom(nowMs);
     this.window = nextWindow(this.window, {
-      delayMs: nowMs - admittedMs,
-      ownCost: flightCost,
-      ownWrites: flightCount,
-      clusterWrites: core.applied - admittedAt,
+      delayMs: totalMs / count,
+      peakCost,
+      meanCost: cost / count,
+      clusterWrites: entries / count,
       diskMs: quorumDiskMs(nowMs),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });
   }
 
-  /** A new leader is at another distance. Only a small window can show it: behind a full one, the queue would be taken for distance. */
+  /** A new leader is at another distance, and the wait for its election says nothing about the load. */
   restart(nowMs: number): void {
-    this.window = firstWindow();
-    this.sampling.restartedMs = nowMs;
+    this.window = { ...firstWindow(), cost: this.window.cost };
+    this.round = roundFrom(nowMs);
   }
 
   private get cost(): number {
     return this.bytes + this.count * admissionFigures.writeCost;
   }
+}
+
+function roundFrom(startedMs: number) {
+  return { startedMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
 }

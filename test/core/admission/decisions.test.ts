@@ -1,8 +1,7 @@
 /** If these fail, overload refuses calls that would have been served, or fills the log with calls that nobody waits for. */
 import { expect, test } from "vitest";
-import { RecentDelay } from "../../../src/core/admission/recent-delay.js";
 import { verdictOf } from "../../../src/core/admission/verdict.js";
-import { firstWindow, nextWindow } from "../../../src/core/admission/window.js";
+import { nextWindow } from "../../../src/core/admission/window.js";
 
 const first = { sinceMs: 1_700, marginMs: 0, untilMs: 3_700 };
 const lasting = { sinceMs: -5_000, marginMs: 712.5, untilMs: 9_000 };
@@ -38,46 +37,42 @@ test("refusals cannot keep their own margin for ever", () => {
   expect(verdict).toMatchObject({ misses: { untilMs: 500 } });
 });
 
-test("calls count as slow after five slow round trips, but not after a cold start or a few pauses", () => {
-  const delay = new RecentDelay();
-  for (let trip = 0; trip < 5; trip++) {
-    expect(delay.ms).toBe(0);
-    for (let call = 0; call < 8; call++) delay.note(4_000 * trip, 4_000 * (trip + 1));
-  }
-  expect(delay.ms).toBe(4_000);
-  delay.note(20_000, 20_010);
-  expect(delay.ms).toBe(10);
-});
-
-const writeCost = 4_096;
-
-// Costs are in small writes. The shortest delay was 10 ms.
+// Costs are in small writes. The window is 300.
 test.for([
-  // name, best, delay, time of a sync, own writes, those of the cluster, new window, new best
-  ["grows up to the target", 10, 55, 1, 300, 900, 600, 10],
-  ["shrinks to the target", 10, 220, 1, 300, 900, 150, 10],
-  ["is open again after one fast write", 10, 10, 1, 16, 48, 176, 10],
-  ["keeps a share beside a member without a window", 10, 1_100, 1, 20, 6_000, 100, 10],
-  ["never closes", 10, 6_000, 1, 20, 600, 16, 10],
-  ["learns a longer delay in a quiet cluster, and then grows by half", 10, 400, 1, 16, 48, 24, 400],
-  ["learns a shorter one at any load", 200, 100, 1, 300, 900, 600, 100],
-  ["doubles if the disks explain the delay", 10, 400, 200, 1_000, 1_000, 2_000, 10],
-  ["is at once as large as slow disks need", 10, 400, 200, 100, 300, 500, 10],
-  ["shrinks if slow disks have a queue", 10, 1_600, 200, 100, 300, 50, 10],
-] as const)("the window %s", ([, bestMs, delayMs, diskMs, ownWrites, clusterWrites, writes, newBestMs]) => {
-  const window = { cost: 16 * writeCost, bestMs, leastMs: 10 };
-  const sample = { delayMs, ownCost: ownWrites * writeCost, ownWrites, clusterWrites, voterCount: 3, diskMs };
-  expect(nextWindow(window, sample)).toMatchObject({ cost: writes * writeCost, bestMs: newBestMs });
-});
-
-test("the window of a distant cluster is ready for a burst after one write", () => {
-  const sample = {
-    delayMs: 200,
-    ownCost: writeCost,
-    ownWrites: 1,
-    clusterWrites: 1,
+  // name, best, last delay, delay, own writes, those of the cluster, new window, new best
+  ["doubles far below the target", 10, 10, 10, 300, 900, 600, 10],
+  ["grows up to the target", 10, 40, 40, 300, 900, 450, 10],
+  ["grows in a distant cluster", 200, 200, 200, 300, 900, 600, 200],
+  ["stays after one pause", 10, 10, 900, 300, 900, 300, 10],
+  ["is halved by a lasting queue", 10, 100, 100, 300, 900, 150, 10],
+  ["keeps a share beside a member without a window", 10, 600, 600, 20, 6_000, 100, 10],
+  ["never closes", 10, 6_000, 6_000, 20, 600, 16, 10],
+  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 75, 90],
+  ["learns a shorter one at any load", 200, 400, 100, 300, 900, 600, 100],
+  ["is ready for a burst while it is unused", 200, 200, 200, 1, 1, 500, 200],
+] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
+  const meanCost = 4_096;
+  const window = { cost: 300 * meanCost, bestMs, leastMs: bestMs, lastMs, delayMs: 0 };
+  const round = {
+    delayMs,
+    peakCost: own * meanCost,
+    meanCost,
+    clusterWrites,
     voterCount: 3,
     diskMs: 1,
   };
-  expect(nextWindow(firstWindow(), sample).cost).toBe(250 * writeCost);
+  expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
+});
+
+test.for([
+  // name, time of a sync, window, new window
+  ["grows if the disks explain it", 200, 1_000, 2_000],
+  ["is at once as large as slow disks need", 200, 16, 500],
+  ["shrinks if the disks are fast", 1, 1_000, 500],
+] as const)("when writes turn slow, the window %s", ([, diskMs, writes, newWrites]) => {
+  const meanCost = 4_096;
+  const cost = writes * meanCost;
+  const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
+  const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
+  expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });
