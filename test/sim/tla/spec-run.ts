@@ -1,4 +1,4 @@
-/** `npm run sim -- --spec DIR`: writes what the members of each seed did, for the checker of docs/internals/simulation.md. */
+/** `npm run sim -- --spec DIR`: writes what the members of each seed did, for the checker of test/sim/README.md. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Overrides, optionsOf } from "../options.js";
