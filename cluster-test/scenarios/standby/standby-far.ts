@@ -1,5 +1,5 @@
 /**
- * What a standby costs and how fast it takes over, over a link of 80 ms (there and back). The figures of docs/recover/standby.md come from here, on a
+ * What a standby costs and how fast it takes over, over a link of 80 ms (there and back). The figures of docs/reference/performance.md come from here, on a
  * quiet machine.
  */
 import { setTimeout as delay } from "node:timers/promises";

@@ -22,7 +22,7 @@ export interface RestorableRange {
   readonly to: RestorePoint;
   /** Why the states right after `to` cannot be restored; undefined if the backups just end there. */
   readonly gap: string | undefined;
-  /** Each is widened to whole objects. */
+  /** Each begins and ends with an archived object, so it can be longer than the period with rough times. */
   readonly rough: readonly RoughInterval[];
 }
 
