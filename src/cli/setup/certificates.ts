@@ -1,5 +1,6 @@
 /** The two CAs of a cluster and the certificates that they issue. A key is made once, and each renewal keeps it. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
+import { hasIssued } from "../../base/certificates/certificate-chain.js";
 import { readCertificates, readKeyPair, readPrivateKey } from "../../base/certificates/pem.js";
 import {
   type Name,
@@ -69,6 +70,13 @@ export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
   const { path, ca, commonName, purposes, hosts } = leaf;
   const old = draft.has(`${path}.crt`) ? certificateOf(draft, path) : undefined;
   if (old !== undefined && !isDue(old, renewal)) return;
+  const signer = signerOf(draft, ca);
+  // The folder may belong to an application, which could otherwise choose its user.
+  if (old !== undefined && !hasIssued(certificateOf(draft, ca), old))
+    throw new CliFailure(
+      ExitCode.Error,
+      `${draft.pathOf(path)}.crt is not from ${draft.pathOf(ca)}.crt, so it is not renewed; delete it to get a new one`,
+    );
   const certificate = writeCertificate(
     {
       // A folder that was copied or renamed must not make its key that of another user.
@@ -81,7 +89,7 @@ export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
       purposes,
       hosts,
     },
-    signerOf(draft, ca),
+    signer,
   );
   draft.set(`${path}.crt`, certificate.toString());
 }

@@ -1,5 +1,5 @@
 /** What `quorate setup` does to its directory, without a cluster. If this fails, an operator can lose a key, or gets files that do not work. */
-import { X509Certificate } from "node:crypto";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import {
   appendFileSync,
   cpSync,
@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
+import { writeCertificate } from "../../../src/base/certificates/write-certificate.js";
 import { keysOf } from "../../../src/cli/setup/app-rights.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { run } from "../../support/fakes/fake-host.js";
@@ -226,6 +227,22 @@ test("a renewal replaces only certificates, keeps names, keys and edits, and a s
   expect(changedSince(renewed)).toEqual([]);
   await succeeds("renew", "--force");
   expect(changedSince(renewed)).toContain("admin/root.crt");
+});
+
+test("a renewal signs no name that the CA has not signed before", async () => {
+  await succeeds("cluster", ...hosts);
+  mkdirSync(at("apps/shop"), { recursive: true });
+  const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const named = (value: string) => ({ attribute: "commonName", value }) as const;
+  const content = { subject: named("root"), publicKey, notBefore: new Date(0), notAfter: new Date(0) };
+  const madeUp = writeCertificate(
+    { ...content, isCa: false, usages: ["digitalSignature"], purposes: [], hosts: [] },
+    { name: named(certificate("ca.crt").subject.replace("CN=", "")), privateKey, hash: "sha256" },
+  );
+  for (const pem of [madeUp.toString(), read("hosts/10.0.0.1/peer.crt")]) {
+    writeFileSync(at("apps/shop/client.crt"), pem);
+    await refuses(["renew", "--force"], `${at("apps/shop/client.crt")} is not from ${at("ca.crt")}`);
+  }
 });
 
 test("certificates from a clock that was ahead are renewed", async () => {
