@@ -41,15 +41,16 @@ export async function replaceFile(
   }
 }
 
-/** The same for callers that cannot wait. */
+/** The same for callers that cannot wait. With `isShared`, another user may have put a link where the unfinished file goes. */
 export function replaceFileNow(
   path: string,
   content: string | Uint8Array,
-  { mode = privateMode }: FileOptions = {},
+  { mode = privateMode, isShared = false }: FileOptions & { readonly isShared?: boolean } = {},
 ): void {
   const unfinished = path + unfinishedEnding;
   try {
-    writeFileSync(unfinished, content, { mode, flush: true });
+    if (isShared) rmSync(unfinished, { force: true });
+    writeFileSync(unfinished, content, { mode, flush: true, flag: isShared ? "wx" : "w" });
     renameSync(unfinished, path);
     syncDirectoryNow(dirname(path));
   } catch (error) {

@@ -4,10 +4,13 @@
  */
 import {
   chmodSync,
-  chownSync,
+  closeSync,
+  constants,
   existsSync,
+  lchownSync,
   mkdirSync,
   mkdtempSync,
+  openSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -57,7 +60,10 @@ export class Draft {
         ExitCode.Error,
         `${name} is missing; bring it back from your copy of the directory`,
       );
-    return { name, bytes: this.changes.get(path) ?? readFileSync(name) };
+    return {
+      name,
+      bytes: this.changes.get(path) ?? (path.startsWith("apps/") ? readUnlessLink(name) : readFileSync(name)),
+    };
   }
 
   isFolder(path: string): boolean {
@@ -154,9 +160,19 @@ function makeFolder(path: string, owner: Owner | undefined): void {
   giveAway(path, owner);
 }
 
+/** For the folder of an application. Its user may own it, and must not get what a link leads to. */
+function readUnlessLink(path: string): Buffer {
+  const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+  try {
+    return readFileSync(file);
+  } finally {
+    closeSync(file);
+  }
+}
+
 /** Only certificates are public. */
 function writeFile(path: string, bytes: Buffer): void {
-  replaceFileNow(path, bytes, path.endsWith(".crt") ? { mode: 0o644 } : {});
+  replaceFileNow(path, bytes, { isShared: true, ...(path.endsWith(".crt") && { mode: 0o644 }) });
   giveAway(path, undefined);
 }
 
@@ -164,5 +180,5 @@ function writeFile(path: string, bytes: Buffer): void {
 function giveAway(path: string, owner: Owner | undefined): void {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = owner ?? statSync(dirname(path));
-  chownSync(path, uid, gid);
+  lchownSync(path, uid, gid);
 }

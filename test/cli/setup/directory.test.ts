@@ -9,6 +9,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -243,6 +244,19 @@ test("a renewal signs no name that the CA has not signed before", async () => {
     writeFileSync(at("apps/shop/client.crt"), pem);
     await refuses(["renew", "--force"], `${at("apps/shop/client.crt")} is not from ${at("ca.crt")}`);
   }
+});
+
+test("no link in an application's folder leads a renewal to another file", async () => {
+  await succeeds("cluster", ...hosts);
+  mkdirSync(at("apps/shop"), { recursive: true });
+  cpSync(at("admin/root.crt"), at("apps/shop/client.crt"));
+  const key = read("ca.key");
+  symlinkSync(at("ca.key"), at("apps/shop/ca.crt.part"));
+  await succeeds("renew");
+  expect([read("ca.key"), read("apps/shop/ca.crt")]).toEqual([key, read("ca.crt")]);
+  rmSync(at("apps/shop/client.env"));
+  symlinkSync(at("admin.env"), at("apps/shop/client.env"));
+  await refuses(["renew"], "client.env: ELOOP");
 });
 
 test("certificates from a clock that was ahead are renewed", async () => {
