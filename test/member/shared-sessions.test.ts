@@ -130,6 +130,14 @@ test("an adopted token keeps its age, so restarts do not prolong it", () => {
   expect(["old", "new"].map((token) => second!.use(token))).toEqual([undefined, "root"]);
 });
 
+test("a token that is in use here does not take the age that it has at another member", () => {
+  const table = new SessionTable({ ttlMs: 300, nowMs: 0 });
+  table.begin("token", "root");
+  table.adopt({ token: "token", user: "root", idleMs: 290 });
+  table.tick(10);
+  expect(table.use("token")).toBe("root");
+});
+
 test("an answer is bounded, and has the sessions of open streams first", () => {
   const access = withUsers();
   const tokens = ["a", "b", "c"].map((letter) => letter.repeat(0.4 * limits.sharedSessionsBytesMax));

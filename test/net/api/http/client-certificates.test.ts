@@ -151,6 +151,15 @@ test("a foreign origin needs a valid token of its own, which no cookie is", asyn
   expect(await putBySocket({ origin, cookie: `token=${rootToken}` })).toBe(refused);
   // A WebSocket ignores this header, and must not fall back to the certificate.
   expect(await putBySocket({ origin, authorization: guestToken })).toBe(noUser);
+  expect(await putBySocket({ "sec-fetch-site": "cross-site", authorization: guestToken })).toBe(noUser);
+});
+
+test("a token admits no foreign origin where --cors lacks *", async () => {
+  const url = `${server.endpoint}/v3/auth/authenticate`;
+  const { body } = await postJson(url, { name: "root", password: "pw" }, { pem: root });
+  const authorization = (body as { token: string }).token;
+  expect(await put({ origin: named, authorization }, server)).toBe(served);
+  expect(await put({ origin: foreign, authorization }, server)).toBe(refused);
 });
 
 test("without users the certificate is all that a client needs, so another site is refused too", async () => {
