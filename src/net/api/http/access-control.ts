@@ -39,10 +39,11 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
   const namedOrigins = [...origins].filter((origin) => origin !== "*");
   const hosts = new Set(options.hostWhitelist);
   const anyHost = hosts.size === 0 || hosts.has("*");
-  // Some WebSocket libraries make up an origin. A token is nothing that a browser adds by itself.
-  const hasOwnLogin = ({ headers }: HttpRequest): boolean => {
-    const token = headers.authorization ?? protocolToken(headers);
-    return !hasPages && origins.has("*") && token !== undefined && options.isValidToken(token);
+  // Some programs make up an origin. A token is nothing that a browser adds by itself.
+  const isExempt = (request: HttpRequest): boolean => {
+    if (hasPages || !origins.has("*")) return false;
+    const token = request.headers.authorization ?? protocolToken(request.headers);
+    return isSocketOfLibrary(request) || (token !== undefined && options.isValidToken(token));
   };
   return (request, response) => {
     const host = hostNameOf(request);
@@ -61,7 +62,7 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
       origin === undefined
         ? hasCertificate && isLoadedByOtherSite(request)
         : (isGuarded || asksForWebSocket(request)) && isForeign(request, origin, allowed);
-    if (isRefused && !hasOwnLogin(request)) {
+    if (isRefused && !isExempt(request)) {
       log.warn("api/http", "refused a request that another website has sent", { origin });
       respondError(response, 403, `${refusalReason(hasPages, hasCertificate)}other websites need --cors`);
       return;
@@ -106,6 +107,14 @@ function setCorsHeaders(
 /** CORS does not keep a foreign site from reading answers through a WebSocket. */
 function asksForWebSocket({ headers }: HttpRequest): boolean {
   return headers["sec-websocket-key"] !== undefined;
+}
+
+/** A page has no say in the headers of a WebSocket. One of these three is left even if the browser's user has changed its name. */
+function isSocketOfLibrary(request: HttpRequest): boolean {
+  const { "user-agent": agent = "", "accept-language": language, "sec-fetch-site": site } = request.headers;
+  return (
+    asksForWebSocket(request) && !agent.includes("Mozilla/") && language === undefined && site === undefined
+  );
 }
 
 function isForeign(request: HttpRequest, origin: string, allowed: ReadonlySet<string>): boolean {

@@ -100,7 +100,14 @@ async function put(headers: Headers, { endpoint } = byDefault, pem = root): Prom
   return text.includes(refused) ? refused : (JSON.parse(text) as { message: string }).message;
 }
 
-async function putBySocket(headers: Headers, { endpoint } = byDefault): Promise<string> {
+const browser = { "user-agent": "Mozilla/5.0", "accept-language": "en" };
+
+async function putBySocket(
+  own: Headers,
+  { endpoint } = byDefault,
+  sender: Headers = browser,
+): Promise<string> {
+  const headers = { ...sender, ...own };
   const url = `${endpoint}/v3/kv/put`;
   const pem = { ...root!, checkServerIdentity: () => undefined };
   const socket = await TestWebSocket.open(url, { headers, pem }).catch((error: Error) => error);
@@ -166,6 +173,15 @@ test("without users the certificate is all that a client needs, so another site 
   expect(await put({ origin: open.endpoint }, open)).toBe(served);
   expect(await put({ origin: foreign }, open)).toBe(refused);
   expect(await put({ origin: foreign, authorization: "any" }, open)).toBe(refused);
+});
+
+test("a WebSocket library may make up an origin, and gets no name for it", async () => {
+  const madeUp = { origin: "http://localhost/" };
+  expect(await putBySocket(madeUp, open, {})).toBe(served);
+  expect(await putBySocket(madeUp, byDefault, {})).toBe(noUser);
+  expect(await putBySocket(madeUp, server, {})).toBe(refused);
+  for (const sign of Object.entries({ ...browser, "sec-fetch-site": "cross-site" }))
+    expect(await putBySocket(madeUp, open, Object.fromEntries([sign]))).toBe(refused);
 });
 
 test("another site reads no page, and can only link to those without an effect", async () => {
