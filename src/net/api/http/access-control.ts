@@ -118,6 +118,8 @@ function isSocketOfLibrary(request: HttpRequest): boolean {
 }
 
 function isForeign(request: HttpRequest, origin: string, allowed: ReadonlySet<string>): boolean {
+  // A proxy may have replaced the host, so the browser knows better.
+  if (request.headers["sec-fetch-site"] === "same-origin") return false;
   return !allowed.has("*") && !allowed.has(origin) && !isSameOrigin(request, origin);
 }
 

@@ -130,6 +130,12 @@ test.each<[string, Headers, string]>([
   ["a site that --cors names", { origin: named }, noUser],
   ["a member's page without TLS", { origin: plainMember }, noUser],
   ["a site whose name was rebound", { origin: foreign, host: "evil.example" }, noUser],
+  [
+    "a page of a proxy that has replaced the host",
+    { origin: foreign, "sec-fetch-site": "same-origin" },
+    noUser,
+  ],
+  ["a page beside that proxy", { origin: foreign, "sec-fetch-site": "same-site" }, refused],
   ["another site", { origin: foreign }, refused],
   ["another port", { origin: "https://127.0.0.1:1" }, refused],
   ["a sandbox, or a redirect", { origin: "null" }, refused],
