@@ -214,12 +214,18 @@ test("a member without a dashboard lets that of another member read its answers"
   expect((await preflight(foreign)).status).toBe(403);
 });
 
-test("a page that may call does not get the name by gRPC either", async () => {
+test("a page that may call does not get the name by gRPC either, but a library or a proxy keeps its own", async () => {
   const channel = await openChannel(new URL(server.endpoint).host, { tls: root });
   onTestFinished(() => channel.close());
   const range = RangeRequest.encode(newMessage(RangeRequest, { key: utf8Bytes("a") })).finish();
   const read = (metadata: Headers) =>
     channel.unary("/etcdserverpb.KV/Range", range, { timeoutMs: undefined, metadata });
   await read({});
-  await expect(read({ origin: named })).rejects.toThrow(noUser);
+  await expect(read({ origin: named, ...browser })).rejects.toThrow(noUser);
+  const marks = { "user-agent": "grpc-go/1.80.0", "x-grpc-web": "1" };
+  const { headers } = await send("OPTIONS", server.endpoint, { origin: named });
+  for (const [name, value] of Object.entries(marks)) {
+    await read({ origin: named, [name]: value });
+    expect(headers).toHaveProperty("access-control-allow-headers", expect.not.stringMatching(`${name}|\\*`));
+  }
 });
