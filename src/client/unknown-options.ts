@@ -160,6 +160,10 @@ export function checkPutOptions(options: {
     warn("ttlSeconds", 'quorate\'s put has no option "ttlSeconds", and ignores it: use "ttl"');
 }
 
+export function warnOfUnusedTtl(): void {
+  warn("put's ttl", 'quorate\'s put ignores "ttl" together with "lease" or "ignoreLease"');
+}
+
 export function checkConnectOptions(options: ConnectOptions): void {
   const owner = "quorate's connect()";
   check(options, connectNames, owner);

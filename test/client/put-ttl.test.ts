@@ -53,11 +53,7 @@ test("a put without a TTL has the protocol's response, and no lease", async () =
 
 test("bad options are refused before anything is sent", async () => {
   const bad = [0, -1, 0n, 1.5, Number.NaN, Infinity, "60s", true].map((ttl) => ({ ttl: ttl as number }));
-  const conflicts = [{ lease: 7n }, { ignoreLease: true }].map((one) => ({
-    ...one,
-    ttl: 5,
-  }));
-  for (const options of [...bad, ...conflicts]) {
+  for (const options of bad) {
     const refusal = { code: GrpcCode.InvalidArgument, message: expect.stringMatching(/^ttl /) };
     await expect(client.kv.put("k", "v", options)).rejects.toMatchObject(refusal);
   }

@@ -146,6 +146,16 @@ test("a put with the `ttlSeconds` of a session keeps its key, and names its own 
   expect(warnings).toEqual([expect.stringContaining('use "ttl"')]);
 });
 
+test("a put that names its lease ignores a `ttl`, as in release 0.5", async () => {
+  const { id: lease } = await client.leases.grant(600);
+  const shared = { lease, ttl: 5 };
+  await client.kv.put("leased", "1", shared);
+  await client.kv.put("leased", "2", { ignoreLease: true, ttl: 5 });
+  expect((await client.kv.get("leased")).kvs[0]!.lease).toBe(lease);
+  expect(put("leased", "3", shared)).toEqual(put("leased", "3", { lease }));
+  expect(warnings).toEqual([expect.stringContaining('ignores "ttl"')]);
+});
+
 test("connect warns of its unknown options, also of nested ones", async () => {
   const mistakes = {
     user: "me",

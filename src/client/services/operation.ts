@@ -12,7 +12,7 @@ import {
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
 import { GrpcCode, unsent } from "../errors.js";
-import { checkOptions, checkPutOptions } from "../unknown-options.js";
+import { checkOptions, checkPutOptions, warnOfUnusedTtl } from "../unknown-options.js";
 
 export interface GetOptions extends RangeOptions {
   /**
@@ -62,8 +62,8 @@ export interface PutOptions {
 /** Only for `kv.put`, because a transaction cannot create a lease. */
 export interface TtlOptions {
   /**
-   * Attach the key to a new lease with this TTL in whole seconds. Nobody renews it; its id is `lease` in the response. Errors:
-   * InvalidArgument below 1, and together with `lease` or `ignoreLease`.
+   * Attach the key to a new lease with this TTL in whole seconds. Nobody renews it; its id is `lease` in the response. `lease`
+   * and `ignoreLease` take precedence. Errors: InvalidArgument below 1.
    */
   readonly ttl?: IntegerLike | undefined;
 }
@@ -131,10 +131,13 @@ export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions
   };
 }
 
-/** As for `lease`, null means none. */
+/** True if the put needs a new lease. As for `lease`, null means none. */
 export function hasTtl(options: PutOptions & TtlOptions): boolean {
   checkPutOptions(options);
-  return (options.ttl ?? undefined) !== undefined;
+  if ((options.ttl ?? undefined) === undefined) return false;
+  const namesLease = BigInt(options.lease ?? 0) !== 0n || options.ignoreLease === true;
+  if (namesLease) warnOfUnusedTtl();
+  return !namesLease;
 }
 
 export function deleteRequest(key: BytesLike, options: DeleteOptions): DeleteRangeRequest {
@@ -147,7 +150,7 @@ export function get(key: BytesLike, options: GetOptions = {}): RequestOp {
   return { request: { $case: "requestRange", value: rangeRequest(key, options) } };
 }
 
-/** A write as one operation of a transaction. Each branch may write a key only once. Errors: InvalidArgument for a `ttl`. */
+/** A write as one operation of a transaction. Each branch may write a key only once. Errors: InvalidArgument for a `ttl` without a lease. */
 export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}): RequestOp {
   checkOptions(options);
   if (hasTtl(options)) {

@@ -15,15 +15,12 @@ export interface PutResult extends PutResponse {
 }
 
 /** Errors: `QuorateClientError` InvalidArgument. */
-function checkedTtl({ ttl, lease, ignoreLease }: PutOptions & TtlOptions): IntegerLike {
-  const refusal = (text: string) => unsent(GrpcCode.InvalidArgument, text);
+function checkedTtl({ ttl }: TtlOptions): IntegerLike {
   const seconds = ttl!;
   if (!(typeof seconds === "bigint" || Number.isSafeInteger(seconds)) || seconds <= 0) {
     const given = typeof seconds === "string" ? `the string "${seconds}"` : String(seconds);
-    throw refusal(`ttl is a whole number of seconds above 0, and not ${given}`);
+    throw unsent(GrpcCode.InvalidArgument, `ttl is a whole number of seconds above 0, and not ${given}`);
   }
-  if (BigInt(lease ?? 0) !== 0n || ignoreLease === true)
-    throw refusal("ttl makes a lease: it cannot be set with lease or ignoreLease");
   return seconds;
 }
 
