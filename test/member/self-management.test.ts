@@ -11,6 +11,7 @@ import { encodeConfChange } from "../../src/core/raft/codec.js";
 import { type Entry, EntryType } from "../../src/core/raft/types.js";
 import type { JoinRequest } from "../../src/core/self-managed/join.js";
 import { learnerStallMs } from "../../src/core/self-managed/leader-steps.js";
+import { planIntervalMs } from "../../src/member/cluster/learner-plans.js";
 import { openSelfManagement } from "../../src/member/self-managed/open-self-management.js";
 import { MemoryState } from "../support/fakes/memory-state.js";
 import { defaultTimers } from "./fakes.js";
@@ -94,6 +95,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
   const cluster = { leader: 1n, isWithoutLeader: false, about, members: () => membership.members() };
   const ask = vi.fn<() => Promise<unknown>>();
   const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
+  const warn = vi.fn();
   const selfManaged = openSelfManagement(options, {
     reachability: { hasOtherScheme: false },
     publisher: { clientUrls: ["c"] },
@@ -108,7 +110,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
       monotonicMs: Date.now,
       every: (ms: number, act: () => void) => setInterval(act, ms),
     },
-    logger: silentLogger,
+    logger: { ...silentLogger, warn },
     fail: (error: unknown) => expect.unreachable(String(error)),
   } as never);
   selfManaged.start();
@@ -118,7 +120,7 @@ function setUp({ term = 5, isAuto = true } = {}) {
       .report()!
       .problems.map(({ text }) => text)
       .join("\n");
-  return { ...state, selfManaged, join, problems, links, learner, port, cluster, ask, unapplied };
+  return { ...state, selfManaged, join, problems, links, learner, port, cluster, ask, unapplied, warn };
 }
 
 const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
@@ -288,4 +290,21 @@ test("a member whose log removes it neither advises nor accepts force, after whi
   expect(advice()).not.toContain("member force");
   await expect(selfManaged.force("d1")).rejects.toThrow("force another member");
   expect(port.force).not.toHaveBeenCalled();
+});
+
+test("the log advises force only if the quorum is still missing at the next look", async () => {
+  const { links, cluster, warn } = setUp();
+  const advised = () => warn.mock.calls.filter(([, text]) => text.includes("reaches no quorum")).length;
+  const lose = (isLost: boolean) => {
+    Object.assign(cluster, { isWithoutLeader: isLost });
+    if (isLost) links.delete(2n);
+    else links.set(2n, ownFeatureVersion);
+  };
+  for (const isLost of [true, false, true]) {
+    lose(isLost);
+    await pass(planIntervalMs);
+  }
+  expect(advised()).toBe(0);
+  await pass(3 * planIntervalMs);
+  expect(advised()).toBe(1);
 });

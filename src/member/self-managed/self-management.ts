@@ -53,6 +53,7 @@ export class SelfManagement implements SelfManagedPart {
   private readonly upkeep: LeaderUpkeep;
   private readonly forecast: RebuildForecast;
   private logged: readonly string[] = [];
+  private lackedQuorum = false;
 
   constructor(
     private readonly options: SelfManagedOptions,
@@ -218,6 +219,10 @@ export class SelfManagement implements SelfManagedPart {
 
   private observe(): void {
     this.log.noteReleases();
+    // At an ordinary start, the first look can come before the links. The log must not advise force then.
+    const isNew = this.lacksQuorum && !this.lackedQuorum;
+    this.lackedQuorum = this.lacksQuorum;
+    if (isNew) return;
     const problems = this.problems();
     for (const { text, advice } of problems)
       if (!this.logged.includes(text)) this.deps.logger.warn(logCaller, text, { advice });
