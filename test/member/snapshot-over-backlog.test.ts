@@ -57,3 +57,12 @@ test("an entry that the leader holds back is not prepared while a snapshot is in
   core.step({ type: "message", message: { type: "MsgSnap", ...address, snapshot } });
   expect([core.turn().more, core.applied]).toEqual([false, applied]);
 });
+
+test("the turn after a store was replaced says so, because watches at an idle member wait for that", () => {
+  const cluster = new CoreCluster(3);
+  cluster.elect(cluster.members[0]!);
+  const { core } = cluster.members[1]!;
+  expect(core.turn().isApplying).toBe(false);
+  core.replace(core.state);
+  expect([core.turn().isApplying, core.turn().isApplying]).toEqual([true, false]);
+});

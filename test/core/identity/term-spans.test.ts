@@ -50,6 +50,12 @@ test("no two parts of one log have diverged, whatever snapshots have skipped", (
   expect(outlines.filter((a) => outlines.some((b) => haveDiverged(a, b)))).toEqual([]);
 });
 
+test("entries that are committed one by one give the same outline, with its checksums", () => {
+  const text = "1 2 2a 2b 3 3c";
+  const steps = text.split(" ").map((_, at) => logOf(text, { committed: at + 1 }));
+  expect(outline(...steps)).toEqual(outline(logOf(text)));
+});
+
 test("a member forgets entries that a crash has taken from its log", () => {
   expect(outline(logOf("1 2 2a 3 3b"), logOf("1 2 2a"))).toEqual(outline(logOf("1 2 2a")));
 });

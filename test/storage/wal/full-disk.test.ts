@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { mkdir, readdir, symlink, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { createWal, openWal } from "../../../src/storage/wal/open.js";
@@ -69,6 +69,16 @@ test("a write that finds the disk full is repeated with the space of the reserve
   const reopened = await openWal(directory, { fromIndex: 0, segmentBytes }, deps);
   expect(reopened.recovered.entries.map(({ index }) => index)).toEqual([1, 2, 3]);
   await reopened.log.close();
+});
+
+test.runIf(process.platform === "linux")("so is a write that includes its sync", async () => {
+  const { log } = await createWal(join(parent.path, "wal"), { metadata, segmentBytes }, deps);
+  await log.append(put(1), { mustSync: true });
+  using durably = vi.spyOn(SegmentFile.prototype, "writeDurably").mockRejectedValueOnce(noSpace());
+  reserves = 1;
+  await log.append(put(2), { mustSync: true });
+  await log.close();
+  expect([calls, durably.mock.calls.length]).toEqual([1, 2]);
 });
 
 test("without a reserve the log fails and accepts no more writes", async () => {
