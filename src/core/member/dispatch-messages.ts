@@ -1,6 +1,6 @@
 /** Hands each message that raft has ready to what carries it out: the log, the apply queue or the network. */
 import { assert } from "../../base/assert.js";
-import type { Message } from "../raft/message.js";
+import { isLocalTarget, type Message } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import type { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type Effects } from "./events.js";
@@ -27,7 +27,10 @@ export function dispatchMessages(
     } else if (message.type === "MsgVote") voteRequests.push(message);
     else if (message.type === "MsgStorageApply") committed.add(message);
     else if (message.type === "MsgSnap") effects.snapshotMessages.push(message);
-    else addMessage(effects, message);
+    else {
+      assert(!isLocalTarget(message.to), "only storage messages go to a local target");
+      addMessage(effects, message);
+    }
   }
   assert(voteRequests.length === 0, "a candidate's new term comes with what it asks of others");
 }
