@@ -56,17 +56,6 @@ export class TermSpans {
   /** Adds what `log` has committed since the last call. Returns true if more has changed than the end of the last span. */
   follow(log: CommittedLog): boolean {
     const { committed } = log;
-    const span = this.spans.at(-1);
-    // Terms never fall, so all entries up to one of the same term belong to the span.
-    if (
-      span !== undefined &&
-      span.last > span.first &&
-      committed >= span.last &&
-      log.term(committed) === span.term
-    ) {
-      span.last = committed;
-      return false;
-    }
     // A crash can lose entries that were committed before this member had written them.
     if (committed < this.last) this.spans = this.spans.filter(({ last }) => last <= committed);
     let isNews = false;
