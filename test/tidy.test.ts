@@ -371,7 +371,7 @@ describe("TLS", () => {
   });
 
   test("all listeners share one handshake, and all secure contexts one function, which forbids renegotiation", () => {
-    expect(filesWith(/\bnew (?:tls\.)?(?:TLSSocket|DirectTlsSocket)\b|from "(?:node:)?http[s2]"/)).toEqual([
+    expect(filesWith(/\bnew (?:tls\.)?TLSSocket\b|from "(?:node:)?http[s2]"/)).toEqual([
       "src/http2/tls/server-tls.ts",
     ]);
     expect(

@@ -10,7 +10,6 @@
  * its private `_handle` to a new socket that is created with `onread`. A socket without `_handle` is left unchanged.
  */
 import { type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
-import { TLSSocket } from "node:tls";
 
 interface HandleOwner {
   _handle?: object | null;
@@ -75,15 +74,4 @@ export function withSharedReads(accepted: Socket): Socket {
   accepted.destroy();
   if (unread !== null) process.nextTick(() => socket.emit("data", unread));
   return socket;
-}
-
-/**
- * TLS has no `onread`. This socket at least emits received bytes at once, unless it is paused. A stream would do the same, but also plan its
- * next read in a callback of its own, although the socket never stopped reading.
- */
-export class DirectTlsSocket extends TLSSocket {
-  override push(chunk: Buffer | null): boolean {
-    const isFlowing = chunk !== null && this.readableFlowing === true && this.readableLength === 0;
-    return (isFlowing && this.emit("data", chunk)) || super.push(chunk);
-  }
 }

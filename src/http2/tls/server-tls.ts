@@ -2,11 +2,10 @@
 
 import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
+import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import { readCertificates } from "../../base/certificates/pem.js";
 import { type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import type { LogFields } from "../../base/logger.js";
-import { DirectTlsSocket } from "../../base/runtime/shared-reads.js";
 import { emitTlsErrors, hasPeerClosed, opensslRefusal } from "../../base/runtime/tls-server.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { fairTimeout } from "../fair-timer.js";
@@ -72,7 +71,7 @@ export class ServerTls {
       rejectUnauthorized: requestCert,
       ALPNProtocols,
     };
-    const secure = new DirectTlsSocket(socket, settings);
+    const secure = new TLSSocket(socket, settings);
     let certificate: X509Certificate | undefined;
     try {
       if (!(await handshake(secure, socket, endpoint))) return undefined;
