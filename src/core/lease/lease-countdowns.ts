@@ -248,15 +248,10 @@ export class LeaseCountdowns {
     }
   }
 
-  /** False if no lease has run out or needs a checkpoint, as in nearly all turns. */
-  get hasDue(): boolean {
-    return this.expired.length + this.toClear.length + this.toCheckpoint.length > 0;
-  }
-
   /** True where `takeCheckpoints`, or `takeExpired` with `confirmedMs`, would return something. */
   hasWork(confirmedMs: number): boolean {
     if (this.toClear.length > 0 || this.toCheckpoint.length > 0) return true;
-    if (this.endingCount >= limits.leaseRevokesInFlightMax) return false;
+    if (this.expired.length === 0 || this.endingCount >= limits.leaseRevokesInFlightMax) return false;
     const deadlineMs = this.earliestExpired();
     return deadlineMs !== undefined && deadlineMs <= confirmedMs;
   }

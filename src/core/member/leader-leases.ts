@@ -275,9 +275,7 @@ export class LeaderLeases {
 
   /** True where the next turn has something to propose. */
   get wantsTurn(): boolean {
-    return (
-      this.table.countdowns.hasDue && this.mayPropose() && this.table.countdowns.hasWork(this.endsUpToMs)
-    );
+    return this.table.countdowns.hasWork(this.endsUpToMs) && this.mayPropose();
   }
 
   /** Before a leadership transfer: writes the time left of leases into the log, for the next leader. */
