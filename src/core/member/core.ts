@@ -277,6 +277,7 @@ export class MemberCore {
     if (leases.wantsTurn) leases.propose();
     this.askForReads();
     const { uncommittedBytes } = raft.state.leadership;
+    // Of all that follows, only `commitHeld` gives raft new work.
     let mayBeReady = this.advance();
     if (committed.prepare(effects)) {
       raft.commitHeld();
