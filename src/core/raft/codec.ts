@@ -6,7 +6,6 @@
  * The input comes from a peer or a disk, so every mistake in it is a `ProtoError`. For messages, see message-codec.ts.
  */
 import type { MemberId } from "../../base/brand.js";
-import { emptyBytes } from "../../base/bytes.js";
 import { type Field, field, messageReader, withItem } from "../../base/protobuf/message-reader.js";
 import {
   ProtoError,
@@ -33,7 +32,7 @@ import {
 } from "./types.js";
 
 /** Reads a term or an index: a non-negative integer. Values above 2^53 − 2 are errors. */
-export function readCount(reader: ProtoReader): number {
+function readCount(reader: ProtoReader): number {
   const value = reader.int64();
   if (value < 0 || value === Number.MAX_SAFE_INTEGER) throw new ProtoError("term or index out of range");
   return value;
@@ -42,14 +41,13 @@ export function readCount(reader: ProtoReader): number {
 /** A field with a term or an index. */
 export const count = (number: number): Field<number> => ({ absent: 0, readers: { [number * 8]: readCount } });
 
-function readChoice<Value extends number>(reader: ProtoReader, max: Value, name: string): Value {
-  const value = reader.uint32();
-  if (value > max) throw new ProtoError(`unknown ${name} ${value}`);
-  return value as Value;
-}
-
 function choice<Value extends number>(number: number, max: Value, name: string): Field<Value> {
-  return { absent: 0 as Value, readers: { [number * 8]: (reader) => readChoice(reader, max, name) } };
+  const read = (reader: ProtoReader): Value => {
+    const value = reader.uint32();
+    if (value > max) throw new ProtoError(`unknown ${name} ${value}`);
+    return value as Value;
+  };
+  return { absent: 0 as Value, readers: { [number * 8]: read } };
 }
 
 /** Number of bytes that `writeEntry` writes. */
@@ -76,18 +74,12 @@ export function writeEntryStart(writer: ProtoWriter, { term, index, type, data }
 }
 
 /** The entry's data shares memory with the input. */
-export function readEntry(reader: ProtoReader): Entry {
-  const entry = { term: 0, index: 0, type: EntryType.Normal as EntryType, data: emptyBytes };
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 1 * 8) entry.type = readChoice<EntryType>(reader, EntryType.ConfChangeV2, "entry type");
-    else if (tag === 2 * 8) entry.term = readCount(reader);
-    else if (tag === 3 * 8) entry.index = readCount(reader);
-    else if (tag === 4 * 8 + wireBytes) entry.data = reader.slice();
-    else reader.skip(tag);
-  }
-  return entry;
-}
+export const readEntry = messageReader<Entry>({
+  term: count(2),
+  index: count(3),
+  type: choice<EntryType>(1, EntryType.ConfChangeV2, "entry type"),
+  data: field.bytes(4),
+});
 
 export function encodeHardState(state: HardState): Uint8Array {
   const writer = new ProtoWriter(32);

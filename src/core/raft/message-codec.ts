@@ -2,9 +2,10 @@
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { concatBytes, emptyBytes, equalBytes, latin1ToBytes } from "../../base/bytes.js";
+import { field, messageReader } from "../../base/protobuf/message-reader.js";
 import { PartWriter } from "../../base/protobuf/part-writer.js";
-import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
-import { readCount, readEntry, readSnapshot, writeEntryStart, writeSnapshot } from "./codec.js";
+import { ProtoError, ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
+import { count, readEntry, readSnapshot, writeEntryStart, writeSnapshot } from "./codec.js";
 import { staysInPlace } from "./entry-page.js";
 import { type AppendMessage, type Message, type Proposal, typeNumbers } from "./message.js";
 import { type Entry, EntryType, type Snapshot } from "./types.js";
@@ -125,54 +126,47 @@ function copiedBytes(entries: readonly Proposal[]): number {
 }
 
 /** All fields of the wire form. */
-class Fields {
-  type = 0;
-  to: MemberId = 0n;
-  from: MemberId = 0n;
-  term: Term = 0;
-  logTerm: Term = 0;
-  index: Index = 0;
-  entries: Entry[] = [];
-  commit: Index = 0;
-  decided: Index = 0;
-  isNotice = false;
-  received: Index = 0;
-  announced: Index = 0;
-  commitsEarly = false;
-  durable: Index = 0;
-  snapshot: Snapshot | undefined = undefined;
-  reject = false;
-  rejectHint: Index = 0;
-  context = emptyBytes;
+interface Fields {
+  readonly type: number;
+  readonly to: MemberId;
+  readonly from: MemberId;
+  readonly term: Term;
+  readonly logTerm: Term;
+  readonly index: Index;
+  readonly entries: readonly Entry[];
+  readonly commit: Index;
+  readonly decided: Index;
+  readonly isNotice: boolean;
+  readonly received: Index;
+  readonly announced: Index;
+  readonly commitsEarly: boolean;
+  readonly durable: Index;
+  readonly snapshot: Snapshot | undefined;
+  readonly reject: boolean;
+  readonly rejectHint: Index;
+  readonly context: Uint8Array;
 }
 
-/** As a `messageReader`, but without its lookups by name, because each commit decodes about seven messages. */
-function readFields(reader: ProtoReader): Fields {
-  const fields = new Fields();
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag === 1 * 8) fields.type = reader.uint32();
-    else if (tag === 2 * 8) fields.to = reader.uint64Big();
-    else if (tag === 3 * 8) fields.from = reader.uint64Big();
-    else if (tag === 4 * 8) fields.term = readCount(reader);
-    else if (tag === 5 * 8) fields.logTerm = readCount(reader);
-    else if (tag === 6 * 8) fields.index = readCount(reader);
-    else if (tag === 7 * 8 + wireBytes) fields.entries.push(readEntry(reader.message()));
-    else if (tag === 8 * 8) fields.commit = readCount(reader);
-    else if (tag === 9 * 8 + wireBytes) fields.snapshot = readSnapshot(reader.message());
-    else if (tag === 10 * 8) fields.reject = reader.bool();
-    else if (tag === 11 * 8) fields.rejectHint = readCount(reader);
-    else if (tag === 12 * 8 + wireBytes) fields.context = reader.slice();
-    else if (tag === decidedField * 8) fields.decided = readCount(reader);
-    else if (tag === noticeField * 8) fields.isNotice = reader.bool();
-    else if (tag === receivedField * 8) fields.received = readCount(reader);
-    else if (tag === announcedField * 8) fields.announced = readCount(reader);
-    else if (tag === commitsEarlyField * 8) fields.commitsEarly = reader.bool();
-    else if (tag === durableField * 8) fields.durable = readCount(reader);
-    else reader.skip(tag);
-  }
-  return fields;
-}
+const readFields = messageReader<Fields>({
+  type: field.uint32(1),
+  to: field.uint64Big(2),
+  from: field.uint64Big(3),
+  term: count(4),
+  logTerm: count(5),
+  index: count(6),
+  entries: field.list(7, readEntry),
+  commit: count(8),
+  snapshot: field.message(9, undefined, readSnapshot),
+  reject: field.bool(10),
+  rejectHint: count(11),
+  context: field.bytes(12),
+  decided: count(decidedField),
+  isNotice: field.bool(noticeField),
+  received: count(receivedField),
+  announced: count(announcedField),
+  commitsEarly: field.bool(commitsEarlyField),
+  durable: count(durableField),
+});
 
 /**
  * Decodes a message. Its entries and snapshot share memory with `bytes`. Errors: ProtoError if this is not a message
