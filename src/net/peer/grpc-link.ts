@@ -82,7 +82,7 @@ export class GrpcLink implements Link {
   }
 
   send(message: Message): void {
-    const lane = laneOf(message) === "long" ? this.lanes.long : this.lanes.short;
+    const lane = this.lanes[laneOf(message)];
     if (lane.isOpen && lane.send(encodeParts(message))) return;
     this.sendFailures.add();
     // A full lane still delivers what waits in it. Raft would send all that again, at each response of the peer.

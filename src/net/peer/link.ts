@@ -13,7 +13,7 @@ import type { PeerMetrics } from "./peer-metrics.js";
 
 /** Takes messages, snapshots and RPCs to a peer. */
 export interface Carrier {
-  /** Sends the messages now if there is room. Otherwise they wait, within bounds; the rest is dropped and reported. */
+  /** Sends the message now if there is room. Otherwise it waits. If too much waits already, it is dropped and reported. */
   send(message: Message): void;
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
