@@ -53,6 +53,9 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
       get isSyncing() {
         return sleep === undefined && log.isSyncing;
       },
+      get wasSingleCall() {
+        return log.wasSingleCall;
+      },
       append: (appends, options) =>
         sleep === undefined ? append(appends, options) : sleep.then(() => append(appends, options)),
       // Only a snapshot from the leader comes here, not a compaction of the own log.

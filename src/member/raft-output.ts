@@ -189,7 +189,7 @@ export class RaftOutput {
     const nowMs = clock.monotonicMs();
     if (isOneSync && startedMs !== undefined) {
       this.syncsMs.add(nowMs - startedMs, nowMs);
-      this.disk.end(nowMs);
+      this.disk.end(nowMs, this.deps.log.wasSingleCall ? 1 : 2);
     }
     // The sync of a batch that was written beside this one begins only now.
     if (backlog.writing.length > 1) this.disk.begin(nowMs);

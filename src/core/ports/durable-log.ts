@@ -44,8 +44,10 @@ export interface AppendOptions {
 export interface DurableLog {
   /** True while the disk only has to sync a large append. The next one can be written meanwhile. */
   readonly isSyncing: boolean;
+  /** True if the last append was written and synced in one call to another thread. */
+  readonly wasSingleCall: boolean;
   /**
-   * Makes `appends` durable, in order, with one write and one fdatasync for all of them. Returns undefined if they
+   * Makes `appends` durable, in order, with one write and one sync for all of them. Returns undefined if they
    * are durable on return, otherwise a promise that resolves when they are. The next append may begin when this one has ended, or while
    * `isSyncing`.
    * Throws or rejects only when the disk failed. The caller must then stop the process, because the page cache can no

@@ -41,13 +41,10 @@ export class RecentSamples {
   }
 }
 
-/** A write to the log and its sync each come back from the thread pool in a later turn. */
-const handovers = 2;
-
 /**
  * Measures how long the disk takes for a write to the log, without the turns in which a busy event loop could not see its end.
  *
- * Example: two writes take 300 ms at a member that is never idle. One spans 2 turns, so the disk may have taken no time at all. The other
+ * Example: two writes of two calls each take 300 ms at a member that is never idle. One spans 2 turns, so the disk may have taken no time at all. The other
  * spans 30, so it took 280 ms.
  */
 export class DiskGauge {
@@ -68,7 +65,8 @@ export class DiskGauge {
     began.turnCount = deps.loop.readings.turnCount();
   }
 
-  end(nowMs: number): void {
+  /** `handovers` counts the calls to the thread pool. Each comes back in a later turn. */
+  end(nowMs: number, handovers: number): void {
     const { began, deps } = this;
     const tookMs = nowMs - began.atMs;
     const busyMs = tookMs - (deps.loop.readings.idleMs() - began.idleMs);

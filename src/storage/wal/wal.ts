@@ -65,6 +65,7 @@ const singleCallsMax = 15;
 const singleCallSyncMsMax = 10;
 
 export class Wal implements DurableLog {
+  wasSingleCall = false;
   private readonly policy = new SyncPolicy(() => processLoop.readings.cpuWaitMs());
   private readonly writer: LogWriter;
   private file: SegmentFile;
@@ -98,6 +99,7 @@ export class Wal implements DurableLog {
       "an append begins when the last one has ended, or is synced",
     );
     this.checkUsable();
+    this.wasSingleCall = false;
     try {
       const rest =
         this.running === 0 ? this.appendNow(appends, options) : this.appendBeside(appends, options);
@@ -206,16 +208,14 @@ export class Wal implements DurableLog {
   }
 
   /** Everything before `planned` must be durable. */
-  private async writeDurably({ parts, lengthBytes, offsetBytes }: PlannedWrite): Promise<void> {
-    const { clock, observer, releaseReserve } = this.deps;
-    const start = clock.monotonicMs();
+  private writeDurably({ parts, lengthBytes, offsetBytes }: PlannedWrite): Promise<void> {
+    const { observer, releaseReserve } = this.deps;
     this.singleCallsLeft--;
-    observer.syncing(start);
-    await writeWithReserve(releaseReserve, lengthBytes, () => this.file.writeDurably(parts, offsetBytes));
+    this.wasSingleCall = true;
     observer.wrote(lengthBytes, undefined);
-    const tookMs = clock.monotonicMs() - start;
-    this.policy.syncedInPool(tookMs);
-    return this.afterSync(tookMs);
+    return this.timeSync(() =>
+      writeWithReserve(releaseReserve, lengthBytes, () => this.file.writeDurably(parts, offsetBytes)),
+    );
   }
 
   private async writeInPool(planned: PlannedWrite, options: AppendOptions): Promise<void> {
@@ -245,17 +245,25 @@ export class Wal implements DurableLog {
     return this.afterSync(end - start);
   }
 
-  private async syncInPool(sizeBytes: number): Promise<void> {
+  private syncInPool(sizeBytes: number): Promise<void> {
+    this.singleCallsLeft = singleCallsMax;
+    return this.timeSync(() => {
+      const synced = this.file.sync();
+      if (sizeBytes >= limits.logOverlapBytesMin) this.syncing = synced;
+      return synced;
+    });
+  }
+
+  /** `sync` begins the call in the thread pool that makes an append durable. */
+  private async timeSync(sync: () => Promise<void>): Promise<void> {
     const start = this.deps.clock.monotonicMs();
     this.deps.observer.syncing(start);
-    const synced = this.file.sync();
-    if (sizeBytes >= limits.logOverlapBytesMin) this.syncing = synced;
-    await synced;
+    await sync();
     this.syncing = undefined;
     const tookMs = this.deps.clock.monotonicMs() - start;
     this.policy.syncedInPool(tookMs);
-    this.singleCallsLeft = tookMs <= singleCallSyncMsMax ? singleCallsMax : 0;
-    await this.afterSync(tookMs);
+    if (tookMs > singleCallSyncMsMax) this.singleCallsLeft = 0;
+    return this.afterSync(tookMs);
   }
 
   private afterSync(tookMs: number): Promise<void> | undefined {

@@ -50,6 +50,7 @@ export interface LogOptions {
 }
 
 export class SimulatedLog implements DurableLog {
+  readonly wasSingleCall = false;
   private failed = false;
   /** These four are as in storage/wal/wal.ts. */
   private appending: Promise<void> | undefined;

@@ -84,17 +84,20 @@ describe("a log on disk", () => {
   });
 
   describe.runIf(process.platform === "linux")("with O_DSYNC, which only Linux makes durable", () => {
-    /** For each append, whether it took a single call. `syncMs` is the time of each call to the disk. */
-    async function singleCalls(appends: readonly { mustSync?: false; bytes?: number }[], syncMs = 0) {
+    /** For each append, whether it took a single call. `callMs` is the time of each of its calls to the disk. */
+    async function singleCalls(appends: readonly { mustSync?: false; bytes?: number; callMs?: number }[]) {
       let nowMs = 0;
-      using _clock = vi.spyOn(deps.clock, "monotonicMs").mockImplementation(() => (nowMs += syncMs));
+      let stepMs = 0;
+      using _clock = vi.spyOn(deps.clock, "monotonicMs").mockImplementation(() => (nowMs += stepMs));
       using durably = vi.spyOn(SegmentFile.prototype, "writeDurably");
       const log = await create();
       const seen: boolean[] = [];
-      for (const [at, { mustSync = true, bytes }] of appends.entries()) {
+      for (const [at, { mustSync = true, bytes, callMs = 0 }] of appends.entries()) {
+        stepMs = callMs;
         durably.mockClear();
         await log.append([put(at + 1, at + 1, bytes)], { mustSync });
         seen.push(durably.mock.calls.length > 0);
+        expect(log.wasSingleCall).toBe(seen.at(-1));
       }
       expect((await open()).recovered.entries).toHaveLength(appends.length);
       return seen;
@@ -114,8 +117,9 @@ describe("a log on disk", () => {
       expect(await singleCalls([{}, { bytes: limits.logOverlapBytesMin }, {}])).toEqual([false, false, true]);
     });
 
-    it("takes two calls on a slow disk", async () => {
-      expect(await singleCalls([{}, {}, {}], 20)).toEqual([false, false, false]);
+    it("takes two calls while the disk is slow", async () => {
+      const slow = { callMs: 20 };
+      expect(await singleCalls([{}, slow, slow, {}, {}])).toEqual([false, true, false, false, true]);
     });
   });
 
