@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { request as httpsRequest } from "node:https";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { ChannelCredentials } from "@grpc/grpc-js";
@@ -110,6 +110,27 @@ describe("without TLS", () => {
   test("pipelined requests are all answered to a client that has closed its side, as in etcd", async () => {
     const socket = connect(server.port, "127.0.0.1").end("GET / HTTP/1.1\r\nHost: a\r\n\r\n".repeat(8));
     expect((await text(socket)).match(/HTTP\/1.1 200/g)).toHaveLength(8);
+  });
+
+  test("a client that closes its side cancels a POST, also after a GET on the same connection", async () => {
+    const own = await startServer({
+      http: (request, response) => {
+        if (request.method === "GET") response.end("first");
+        else (request.socket as Socket).once("end", () => setImmediate(() => response.end("second")));
+      },
+    });
+    const socket = connect(own.port, "127.0.0.1");
+    socket.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+    await once(socket, "readable");
+    const answers = await text(socket.end("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n"));
+    await own.close();
+    expect(answers.match(/first|second/g)).toEqual(["first"]);
+  });
+
+  test("a GET that gets no answer does not keep the connection of a client that has left", async () => {
+    const own = await startServer({ http: () => {} });
+    expect(await text(connect(own.port, "127.0.0.1").end("GET / HTTP/1.0\r\n\r\n"))).toBe("");
+    await own.close();
   });
 
   test("an HTTP/1.1 connection waits for its next request without a time limit, as in etcd", async () => {

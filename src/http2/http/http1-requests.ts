@@ -11,7 +11,7 @@ import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { accountOf } from "../server/open-connections.js";
 
-const pipelines = new WeakMap<object, Pipeline>();
+const pipelines = new WeakMap<Socket, Pipeline>();
 
 /** Call it whenever Node.js's server has got the socket: it gets it again after an upgrade that is ignored. */
 export function paceRequests(socket: Socket): void {
@@ -24,14 +24,24 @@ export function serveInOrder(request: IncomingMessage, response: ServerResponse,
   pipelines.get(request.socket)!.add(request, response, begin);
 }
 
-/** For an answer that takes some turns: it still reaches a client that closes its side meanwhile. Otherwise that ends the request. */
-export function outlastClient({ socket }: { readonly socket: object }): void {
-  pipelines.get(socket)?.outlastClient();
+interface OpenRequest {
+  readonly response: ServerResponse;
+  readonly begin: () => void;
+  readonly isPipelined: boolean;
+}
+
+/**
+ * True if the client still gets this answer when it has closed its side, as `nc -N` does. That looks the same as a client that has left. So it
+ * cancels a single request that could change something, and it ends a stream.
+ */
+function outlastsClient({ response, isPipelined }: OpenRequest): boolean {
+  const { method } = response.req;
+  return isPipelined || ((method === "GET" || method === "HEAD") && !response.headersSent);
 }
 
 class Pipeline {
   /** The first one runs. */
-  private readonly requests: { readonly response: ServerResponse; readonly begin: () => void }[] = [];
+  private readonly requests: OpenRequest[] = [];
   private readonly account: MemoryAccount;
   /** The request whose body is being read. */
   private reading: IncomingMessage | undefined;
@@ -44,6 +54,8 @@ class Pipeline {
   constructor(private readonly socket: Socket) {
     this.account = accountOf(socket);
     this.head = new Tally(this.account, MemoryUse.Requests);
+    socket.allowHalfOpen = true;
+    socket.once("end", () => (this.requests.some(outlastsClient) ? this.endIfStuck() : socket.end()));
     socket.once("close", () => {
       this.endHead();
       // Node.js does not close a response that waits behind another one.
@@ -88,21 +100,15 @@ class Pipeline {
       // A response closes in the turn in which it ends, so other connections would wait for the whole pipeline.
       if (requests.length > 0) setImmediate(() => requests[0]?.begin());
     });
-    if (requests.push({ response, begin }) === 1) begin();
-    else this.outlastClient();
+    if (requests.push({ response, begin, isPipelined: requests.length > 0 }) === 1) begin();
   }
 
-  /** A client may close its side after its last request. Those that wait still get their answers, unless a stream holds them up. */
-  outlastClient(): void {
+  /** The client may have left, so each further answer has a time limit. Node.js ends the socket after the last one. */
+  private endIfStuck(): void {
     const { socket, requests } = this;
-    if (socket.allowHalfOpen) return;
-    socket.allowHalfOpen = true;
-    const endIfStuck = (): void => {
-      const { length } = requests;
-      const look = () => (requests.length < length ? endIfStuck() : socket.end());
-      fairTimeout(http2Limits.closeLingerMs, look, false);
-    };
-    socket.once("end", endIfStuck);
+    const { length } = requests;
+    const look = () => (requests.length < length ? this.endIfStuck() : socket.end());
+    fairTimeout(http2Limits.closeLingerMs, look, false);
   }
 
   private get isLong(): boolean {

@@ -4,7 +4,6 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { quorateCommit } from "../../../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import type { Logger } from "../../../base/logger.js";
-import { outlastClient } from "../../../http2/http/http1-requests.js";
 import { onlyGet, respond, respondError, respondNotFound, targetOf } from "../../../http2/http/respond.js";
 import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
@@ -30,6 +29,11 @@ export interface HttpOptions extends AccessOptions {
   readonly refusal: () => string | undefined;
 }
 
+/** A page waits for its share of a turn (loop/README.md), unless it says that it is a probe. `prepare` runs before it waits. */
+type Page =
+  | Endpoint
+  | { readonly serve: Endpoint; readonly prepare?: () => Promise<void>; readonly isProbe?: true };
+
 /** For the client port: /version, /health, /livez, /readyz, /metrics, /debug/vars, and /v3/ through the gateway. */
 export function createHttpHandler(
   member: Member,
@@ -37,10 +41,7 @@ export function createHttpHandler(
   options: HttpOptions,
 ): HttpHandler {
   const { log, gateway } = options;
-  const serve = router(
-    new Map([...allInOrder(options.endpoints), ...clientEndpoints(member, registry, options)]),
-    log,
-  );
+  const serve = router(new Map([...options.endpoints, ...clientEndpoints(member, registry, options)]), log);
   const handler: HttpHandler = (request, response) => {
     const { url = "" } = request;
     // Old clients use this prefix for the same paths.
@@ -57,10 +58,7 @@ export function createMetricsHandler(
   registry: MetricRegistry,
   options: MonitoringOptions & Pick<HttpOptions, "endpoints">,
 ): HttpHandler {
-  const endpoints = new Map([
-    ...allInOrder(options.endpoints),
-    ...monitoringEndpoints(member, registry, options),
-  ]);
+  const endpoints = new Map([...options.endpoints, ...monitoringEndpoints(member, registry, options)]);
   return withPathTarget(withPlainPath(router(endpoints, options.log)));
 }
 
@@ -71,11 +69,11 @@ export function clientEndpoints(
   member: Member,
   registry: MetricRegistry,
   options: MonitoringOptions,
-): ReadonlyMap<string, Endpoint> {
-  return new Map<string, Endpoint>([
+): ReadonlyMap<string, Page> {
+  return new Map<string, Page>([
     ...monitoringEndpoints(member, registry, options),
-    ["/version", inOrder(async (request, response) => versionEndpoint(member, request, response))],
-    ["/debug/vars", inOrder(async (request, response) => debugVarsEndpoint(member, request, response))],
+    ["/version", async (request, response) => versionEndpoint(member, request, response)],
+    ["/debug/vars", async (request, response) => debugVarsEndpoint(member, request, response)],
   ]);
 }
 
@@ -83,40 +81,36 @@ function monitoringEndpoints(
   member: Member,
   registry: MetricRegistry,
   { log, prepareMetrics, refreshMetrics, refusal }: MonitoringOptions,
-): ReadonlyMap<string, Endpoint> {
-  const metrics = inOrder(async (request, response) => {
+): ReadonlyMap<string, Page> {
+  const metrics: Endpoint = async (request, response) => {
     refreshMetrics();
     await metricsEndpoint(member, registry, request, response);
-  });
-  const prepared: Endpoint = async (request, response, query) => {
-    outlastClient(request);
-    await prepareMetrics();
-    return metrics(request, response, query);
   };
-  return new Map([...healthEndpoints({ member, registry, log, refusal }), ["/metrics", prepared]]);
+  const pages = new Map<string, Page>([["/metrics", { serve: metrics, prepare: prepareMetrics }]]);
+  for (const [path, serve] of healthEndpoints({ member, registry, log, refusal }))
+    pages.set(path, { serve, isProbe: true });
+  return pages;
 }
 
-/** All pages but those of probes share the time of a turn (loop/README.md). */
-function inOrder(endpoint: Endpoint): Endpoint {
-  return async (request, response, query) =>
-    processLoop.begin({ peer: formatRemoteAddress(request.socket) }, () =>
-      response.destroyed ? undefined : endpoint(request, response, query),
-    );
+async function servePage(page: Page, ...asked: Parameters<Endpoint>): Promise<void> {
+  const [request, response] = asked;
+  const { serve, prepare, isProbe } = typeof page === "function" ? { serve: page } : page;
+  if (prepare !== undefined) await prepare();
+  if (isProbe) return serve(...asked);
+  return processLoop.begin({ peer: formatRemoteAddress(request.socket) }, () =>
+    response.destroyed ? undefined : serve(...asked),
+  );
 }
 
-function allInOrder(endpoints: ReadonlyMap<string, Endpoint>): readonly (readonly [string, Endpoint])[] {
-  return [...endpoints].map(([path, endpoint]) => [path, inOrder(endpoint)]);
-}
-
-function router(endpoints: ReadonlyMap<string, Endpoint>, log: Logger): HttpHandler {
+function router(pages: ReadonlyMap<string, Page>, log: Logger): HttpHandler {
   return (request, response) => {
     const { path, query } = targetOf(request);
-    const endpoint = endpoints.get(path);
-    if (endpoint === undefined) {
+    const page = pages.get(path);
+    if (page === undefined) {
       respondNotFound(response);
       return;
     }
-    endpoint(request, response, query).catch((error: unknown) => {
+    servePage(page, request, response, query).catch((error: unknown) => {
       log.error("api/http", "request failed", { path, error });
       if (!response.headersSent) respondError(response, 500, "Internal Server Error");
     });

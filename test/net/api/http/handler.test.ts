@@ -144,23 +144,20 @@ test("in a turn without time, pages wait and probes do not", async () => {
   ]);
 });
 
-test("/metrics answers a client that closes its side while the page is prepared, as `nc -N` does", async () => {
-  await start();
-  let closed: Promise<unknown>;
-  const handler = createHttpHandler(fakeMember(state), registry, {
-    ...options,
-    prepareMetrics: async () => void (await closed),
-  });
-  const own = await startServer({
-    http: (incoming, response) => {
-      closed = once(incoming.socket as Socket, "end");
-      handler(incoming, response);
-    },
-  });
-  const answer = await text(connectTcp(own.port, "127.0.0.1").end("GET /metrics HTTP/1.0\r\n\r\n"));
-  await own.close();
-  expect(answer).toMatch(/^HTTP\/1\.1 200 /);
-});
+test.for(["/metrics", "/version", "/debug/vars", "/health"])(
+  "%s answers a client that closes its side while the page waits, as `nc -N` does",
+  async (path) => {
+    await start();
+    const handler = createHttpHandler(fakeMember(state), registry, options);
+    const own = await startServer({
+      http: (incoming, response) =>
+        (incoming.socket as Socket).once("end", () => setImmediate(handler, incoming, response)),
+    });
+    const answer = await text(connectTcp(own.port, "127.0.0.1").end(`GET ${path} HTTP/1.0\r\n\r\n`));
+    await own.close();
+    expect(answer).toMatch(/^HTTP\/1\.1 200 /);
+  },
+);
 
 describe("/health, as a load balancer sees it", () => {
   test("healthy", async () => {
