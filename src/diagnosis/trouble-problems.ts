@@ -4,7 +4,7 @@ import { cpuBoundArchive } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
-type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
+type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown" };
 
 export interface TroubleProblem extends Problem {
   readonly kind: Kind["$case"];
@@ -29,8 +29,8 @@ export function troubleProblems(members: readonly MemberView[]): readonly Troubl
   // Only the leader of a standby knows why it does not get on.
   const leaderFirst = members.toSorted((a, b) => Number(b.status?.isLeader) - Number(a.status?.isLeader));
   for (const member of leaderFirst)
-    for (const kind of kindsIn(member.status)) {
-      const { about, ...problem } = problemOf(kind, shownName(member), own);
+    for (const { kind, words } of troublesIn(member.status)) {
+      const { about, ...problem } = problemOf(kind, words, shownName(member), own);
       const key = `${kind.$case} ${about}`;
       if (!found.has(key)) found.set(key, { ...problem, kind: kind.$case });
     }
@@ -49,7 +49,7 @@ export function isTwin(status: Pick<MemberStatus, "troubles"> | undefined, id: b
 }
 
 export function isApart(status: MemberStatus): boolean {
-  return kindsIn(status).some(({ $case }) => $case === "apart");
+  return status.troubles.some(({ kind }) => kind?.$case === "apart");
 }
 
 /** True if a member lags on a full disk. It answers, but helps no quorum. */
@@ -58,17 +58,23 @@ export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefine
   return kinds.includes("disk") && kinds.includes("degraded");
 }
 
-function kindsIn(status: MemberStatus | undefined): readonly Kind[] {
+/** The last troubles have their words in the last errors. */
+function troublesIn(status: MemberStatus | undefined): readonly { kind: Kind; words: string | undefined }[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;
-  // A later release can have another kind.
-  return troubles.map(
-    ({ kind }, at) => kind ?? { $case: "unknown", value: errors.at(at - troubles.length) ?? "" },
-  );
+  return troubles.map(({ kind }, at) => ({
+    kind: kind ?? { $case: "unknown" },
+    words: errors.at(at - troubles.length),
+  }));
 }
 
 /** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */
-function problemOf(kind: Kind, name: string, own: string): Problem & { readonly about: string } {
+function problemOf(
+  kind: Kind,
+  words: string | undefined,
+  name: string,
+  own: string,
+): Problem & { readonly about: string } {
   switch (kind.$case) {
     case "apart":
       return {
@@ -156,10 +162,12 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
     case "clock":
     case "quota":
       return { about: "", ...failoverRisk(kind.$case, kind.value, name) };
-    case "unknown":
+    default:
+      // A later release can have another kind. Protobuf drops it, but the dashboard's JSON keeps its name.
+      kind.$case satisfies "unknown";
       return {
-        about: kind.value,
-        text: `${name} says: ${kind.value}`,
+        about: words ?? name,
+        text: words === undefined ? `${name} reports a problem` : `${name} says: ${words}`,
         advice: "It has a later release than this program, and the program of that release knows more",
       };
   }

@@ -91,7 +91,12 @@ test("a trouble that is no error is shown, and does not shift the words of the o
   expect(advice).toContain("m1 says: the moon is full");
 });
 
-test("in an upgrade, the words of a later member are shown", () => {
-  const later = { errors: ["memberID:1 alarm:X ", "the moon is full"], troubles: [{ kind: undefined }] };
-  expect(adviceFor(later)).toContain("m1 says: the moon is full");
+test.for([
+  ["protobuf, as why and top read it", undefined],
+  ["JSON, as the dashboard reads it", { $case: "moon", value: { phase: 1 } } as unknown as TroubleKind],
+] as const)("in an upgrade, a kind of a later member is shown from %s", ([, kind]) => {
+  const troubles = [{ kind }];
+  const errors = ["memberID:1 alarm:X ", "the moon is full"];
+  expect(adviceFor({ errors, troubles })).toContain("m1 says: the moon is full");
+  expect(adviceFor({ troubles })).toContain("m1 reports a problem. It has a later release");
 });
