@@ -44,7 +44,7 @@ export const usage = `npm run bench -- [options]
 The table of rows beside an etcd: the one in PATH, or that of the variable QUORATE_COMPAT_ETCD.
   --runs N           interleaved runs of each row (5; 1 with --quick); at a moderate load, a run is ten turns of half a second
   --quick            short runs, nothing with a million keys
-  --only PATTERN     rows whose id matches (a regular expression); --list shows the ids
+  --only PATTERN     rows whose id matches (a regular expression); --list shows the ids; also with --published
   --published        the rows of docs/reference/performance.md, in about 25 minutes with --runs 3
   --moderate         only the rows at a moderate load, in which the servers take turns; also with --published
   --warm             only the first rows, on clusters that have run for ten minutes; about 20 minutes with --runs 3
@@ -70,7 +70,12 @@ Instead of the table:
 
 const runsDefault = 5;
 const gateRuns = 3;
-const publishedRows = new RegExp(`^(${published.map(({ id }) => id).join("|")})$`);
+
+/** Matches the published rows that `only` matches. */
+function publishedRows(only: RegExp): RegExp {
+  const ids = published.map(({ id }) => id).filter((id) => only.test(id));
+  return new RegExp(`^(${ids.join("|")})$`);
+}
 
 /** `--against` may stand without a commit. */
 function withRelease(args: readonly string[]): string[] {
@@ -114,7 +119,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
   if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs} is not a count`);
   if (values.against !== undefined && values["write-docs"])
     throw new Error("the docs have figures beside etcd, not beside a commit");
-  if (values.published && values.only !== undefined) throw new Error("choose one: --published, --only");
+  const only = new RegExp(values.only ?? positionals[0] ?? "");
   const docsAlone = values["write-docs"] && args.length === 1;
   const modes = (
     ["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
@@ -127,7 +132,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     quick: values.quick,
     moderate: values.moderate,
     warm: values.warm,
-    only: values.published ? publishedRows : new RegExp(values.only ?? positionals[0] ?? ""),
+    only: values.published ? publishedRows(only) : only,
     client: values.client,
     directory: values.dir,
     server: values.server,

@@ -8,7 +8,14 @@ import { startHolding, startTurns } from "../harness/generator.js";
 import { addFigures, type Bench, type Clusters, fill, loadOf, startClusters } from "../harness/measure.js";
 import { type BenchCluster, type Launches, sumOf } from "../harness/servers.js";
 import { mountSlowDisk } from "../harness/slow-disk.js";
-import { type Contender, type TurnFigures, takeTurns, turnMs } from "../harness/turns.js";
+import {
+  type Contender,
+  inRandomOrder,
+  settle,
+  type TurnFigures,
+  takeTurns,
+  turnMs,
+} from "../harness/turns.js";
 import { newResult, type RowResult } from "../report/results.js";
 import type { Setup, SteadyRow, Work } from "./steady-rows.js";
 
@@ -18,9 +25,9 @@ const restMs = { full: 10_000, quick: 2_000 } as const;
 const ageMs = { full: 600_000, quick: 4_000 } as const;
 /** A warm-up has so many requests of a row's first load, and at least those of `msMin`. */
 const warmUp = { full: { requests: 6_000, msMin: 10_000 }, quick: { requests: 200, msMin: 0 } } as const;
-/** Rounds that are not counted, while the servers finish the work of the setup. */
+/** Rounds that are not counted. A moderate load runs other code than a warm-up, and V8 compiles it first. */
 const leadInRounds = 2;
-/** The same for rows that count their first request. */
+/** Rows that count their first request wait this long for the work of the start. */
 const startMs = 2_000;
 /** Background work after the puts has ended then. */
 const peaceMs = 12_000;
@@ -64,7 +71,9 @@ async function measureOnNewClusters(bench: Bench, launches: Launches, row: Stead
   await using disk = mounted;
   const runsPerCluster = typeof state === "string" ? runsPerClusterMax : 1;
   for (let left = runs; left > 0; left -= runsPerCluster) {
-    await using clusters = await startClusters(bench, launches, setup.members, { ...setup, disk });
+    // This is also the order in which they are filled and warmed.
+    const shuffled = Object.fromEntries(inRandomOrder(Object.entries(launches)));
+    await using clusters = await startClusters(bench, shuffled, setup.members, { ...setup, disk });
     await fillStores(bench, clusters, [row]);
     await measureRow(bench, clusters, row, Math.min(left, runsPerCluster), result);
   }
@@ -163,7 +172,9 @@ async function underLoad(
   const { requests, msMin } = warmUp[sizeOf(bench)];
   const warmUpMs =
     state === "warm" && !isAged ? Math.max(msMin, Math.round((1_000 * requests) / loads[0]!.rate)) : 0;
-  await using works = await startAll(clusters.map((cluster) => startWork(bench, cluster, row, warmUpMs)));
+  await using works = await startEach(clusters, (cluster) => startWork(bench, cluster, row, warmUpMs));
+  if (typeof state === "string" && !(await settle(works)))
+    bench.say(`${row.id}: a cluster is still busy with its setup, which distorts the figures`);
   const loops = Array.from({ length: busyLoops }, () => new TestProcess(process.execPath, ["-e", busyLoop]));
   try {
     await (typeof state === "string" ? takeTurns(works, leadInRounds) : delay(startMs));
@@ -198,11 +209,16 @@ async function startWork(
   };
 }
 
-/** A failure ends the benchmark, and with it the generators that have started. */
-async function startAll<Item extends AsyncDisposable>(
-  starting: readonly Promise<Item>[],
+/**
+ * One at a time: warm-ups beside each other would starve the members of CPU time, and they would react to that. A failure ends the
+ * benchmark, and with it the generators that have started.
+ */
+async function startEach<Item extends AsyncDisposable>(
+  clusters: readonly BenchCluster[],
+  start: (cluster: BenchCluster) => Promise<Item>,
 ): Promise<readonly Item[] & AsyncDisposable> {
-  const items = await Promise.all(starting);
+  const items: Item[] = [];
+  for (const cluster of clusters) items.push(await start(cluster));
   const disposeAll = async () => void (await Promise.all(items.map((item) => item[Symbol.asyncDispose]())));
   return Object.assign(items, { [Symbol.asyncDispose]: disposeAll });
 }

@@ -266,6 +266,11 @@ describe("the document", () => {
     expect(new Set(selected)).toEqual(new Set(published.map(({ id }) => id)));
   });
 
+  test("--only selects among the published rows", () => {
+    const { only } = parseOptions(["--published", "--only", "^commit-2ms"], "/tmp");
+    expect(rows.map(({ id }) => id).filter((id) => only.test(id))).toEqual(["commit-2ms-follower"]);
+  });
+
   test("a target for our own figure does not look at that of etcd", () => {
     const target: Target = { metric: "written", bound: 2.5, absolute: true };
     const row = (ours: number): RowResult => ({

@@ -5,7 +5,7 @@ import { buildGenerator, startTurns } from "../../bench/harness/generator.js";
 import { loadOf } from "../../bench/harness/measure.js";
 import { startBenchCluster } from "../../bench/harness/servers.js";
 import { mountSlowDisk } from "../../bench/harness/slow-disk.js";
-import { type Contender, takeTurns } from "../../bench/harness/turns.js";
+import { type Contender, settle, takeTurns } from "../../bench/harness/turns.js";
 import { parseOptions } from "../../bench/options.js";
 import { rows } from "../../bench/suites/rows.js";
 import { hasFloor } from "../../bench/suites/steady-suite.js";
@@ -48,6 +48,21 @@ describe("turns", () => {
     const rounds = Array.from({ length: 300 }, (_, round) => order.slice(3 * round, 3 * round + 3).join(""));
     expect([...new Set(rounds)].sort()).toEqual(["012", "021", "102", "120", "201", "210"]);
   });
+
+  test.for([
+    [0, true, 1],
+    [3, true, 4],
+    [100, false, 20],
+  ] as const)(
+    "they begin when the last server rests, which is busy for %i turns",
+    async ([busyTurns, ...expected]) => {
+      let turns = 0;
+      const resting = { cpuSeconds: () => 0.03 * turns };
+      const compiling = { cpuSeconds: () => 0.5 * Math.min(turns, busyTurns) };
+      const hasSettled = await settle([resting, compiling], async () => void turns++);
+      expect([hasSettled, turns]).toEqual(expected);
+    },
+  );
 
   test("equal servers agree within 3 % on a host that becomes three times slower", async () => {
     const [one, other] = await takeTurns(host([1, 1], (turn) => 1 + turn / 60).contenders, 60);
