@@ -183,7 +183,7 @@ else {
       await succeed(root, "cp", file, join(root, "quorate.deb"));
       mkdirSync(join(root, "var/lib/etcd"));
       writeFileSync(join(root, "var/lib/etcd/file"), "of etcd");
-      await dpkg("--install", "/quorate.deb");
+      expect(await dpkg("--install", "/quorate.deb")).toContain('"quorate setup"');
       for (const name of ["etcd", "etcdctl", "etcdutl"])
         expect(existsSync(join(root, "usr/bin", name))).toBe(false);
 
