@@ -31,7 +31,9 @@ test("each command of the page works, and the audit log then tells who did what"
     text
       .replaceAll(":2379", `:${client}`)
       .replaceAll(":2380", `:${peer}`)
-      .replaceAll(/\b(?:(?:ca|server|client)\.(?:crt|key)|audit\.log)\b/g, (name) => join(folder.path, name)),
+      .replaceAll(/\b(?:(?:peer-ca|ca|server|client)\.(?:crt|key)|audit\.log)\b/g, (name) =>
+        join(folder.path, name),
+      ),
   );
   const options = { cwd: folder.path };
   const server = new TestProcess(join(repositoryRoot, program!), flags, options);
