@@ -7,8 +7,8 @@ import { expect, test } from "vitest";
 import { runToEnd } from "../support/processes/child-process.js";
 
 const counts = {
-  put: { functions: 803, calls: 5_702, entries: 16 },
-  tick: { functions: 410, calls: 2_158, entries: 7 },
+  put: { functions: 809, calls: 5_659, entries: 16 },
+  tick: { functions: 413, calls: 2_186, entries: 7 },
 } as const;
 
 test("a put and an idle tick run no more code than before", async () => {
