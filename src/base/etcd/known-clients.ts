@@ -17,6 +17,13 @@ const npmEtcd3 = (call: ClientCall) => call.metadata("user-agent")?.includes("gr
 const quorate = (call: ClientCall) => call.way === "grpc" && call.metadata("user-agent") === undefined;
 /** Its streams and waiting calls, which require a leader. */
 const quorateStream = (call: ClientCall) => quorate(call) && call.metadata("hasleader") === "true";
+const grpcLibrary = (call: ClientCall) => call.metadata("user-agent")?.includes("grpc-") === true;
+const grpcWebProxy = (call: ClientCall) => call.metadata("x-grpc-web") !== undefined;
+/** In its WebSocket, a page has no say in the headers. One of these is left even if the user has changed the browser's name. */
+const browser = (call: ClientCall) =>
+  call.metadata("user-agent")?.includes("Mozilla/") === true ||
+  call.metadata("accept-language") !== undefined ||
+  call.metadata("sec-fetch-site") !== undefined;
 
 const traits = {
   /** It repeats a unary call or a keep-alive at its next endpoint after `noConnection`. */
@@ -41,6 +48,10 @@ const traits = {
   hasCircuitBreaker: [npmEtcd3],
   /** `etcdctl endpoint health` reads the key "health", and takes PermissionDenied for success. */
   readsHealthKey: [go],
+  /** Its gRPC calls pass on any `origin`. A page cannot send these signs to a member, because no preflight allows them. */
+  passesOriginOn: [grpcLibrary, grpcWebProxy],
+  /** It shows its certificate for the WebSocket of any page. */
+  runsPages: [browser],
 } as const;
 
 export function clientHas(call: ClientCall, trait: keyof typeof traits): boolean {

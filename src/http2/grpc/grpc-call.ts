@@ -99,14 +99,9 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   get certificateCommonName(): string | undefined {
     // None of our pages uses gRPC.
-    return requesterName(this.session.identity, this.pageOrigin);
-  }
-
-  /** Libraries and proxies for gRPC-Web pass on any `origin`. A page cannot send their headers here, because no preflight allows them. */
-  private get pageOrigin(): string | undefined {
     const origin = this.metadata("origin");
-    if (origin === undefined || this.metadata("x-grpc-web") !== undefined) return undefined;
-    return this.metadata("user-agent")?.includes("grpc-") ? undefined : origin;
+    const isPage = origin !== undefined && !clientHas(this, "passesOriginOn");
+    return requesterName(this.session.identity, isPage ? origin : undefined);
   }
 
   get account(): MemoryAccount {

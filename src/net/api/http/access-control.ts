@@ -12,6 +12,7 @@
  */
 
 import type { TLSSocket } from "node:tls";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { Logger } from "../../../base/logger.js";
 import { shell } from "../../../base/text/printed-text.js";
 import { protocolToken, respondError, targetOf } from "../../../http2/http/respond.js";
@@ -109,12 +110,9 @@ function asksForWebSocket({ headers }: HttpRequest): boolean {
   return headers["sec-websocket-key"] !== undefined;
 }
 
-/** A page has no say in the headers of a WebSocket. One of these three is left even if the browser's user has changed its name. */
 function isSocketOfLibrary(request: HttpRequest): boolean {
-  const { "user-agent": agent = "", "accept-language": language, "sec-fetch-site": site } = request.headers;
-  return (
-    asksForWebSocket(request) && !agent.includes("Mozilla/") && language === undefined && site === undefined
-  );
+  const metadata = (name: string) => request.headers[name]?.toString();
+  return asksForWebSocket(request) && !clientHas({ way: "json", metadata }, "runsPages");
 }
 
 function isForeign(request: HttpRequest, origin: string, allowed: ReadonlySet<string>): boolean {
