@@ -107,9 +107,9 @@ export class WritesInFlight implements Capacity<Proposal> {
     });
   }
 
-  /** A new leader is at another distance, and the wait for its election says nothing about the load. */
+  /** A new leader is at another distance, and only a small window shows it: behind a full one, the queue would be taken for distance. */
   restart(nowMs: number): void {
-    this.window = { ...firstWindow(), cost: this.window.cost };
+    this.window = firstWindow();
     this.round = roundFrom(nowMs);
   }
 
