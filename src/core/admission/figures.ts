@@ -8,7 +8,7 @@ export const admissionFigures = {
   costMin: 64 * kib,
   /** The delay that queueing in the log may add: half a heartbeat interval. A distant or slow cluster may double its delay. */
   queueMs: 50,
-  /** A window that is not in use is ready for a burst at this rate: 1,250 small writes a second, so at least 62 of them. */
+  /** Distance and slow disks do not hold up a burst at this rate: 1,250 small writes a second. The first window has 62 of them. */
   burstCostPerMs: 5 * kib,
   /**
    * A write that has waited for this part of its time gets at least this window. Patient clients gather at the member with the smallest

@@ -2,7 +2,10 @@
  * Decides how much one member may have on its way through the log. The bound follows the delay of its writes above the delay without a queue,
  * as in TCP Vegas. So a distant or slow cluster keeps its throughput, and a saturated one keeps a short queue.
  *
- * Example: the best delay is 4 ms, so the target is 54 ms. After a round at 27 ms the window doubles. After two at 81 ms it is halved.
+ * - Two rounds in a row above the target halve the window. That empties the queue, and so shows the best delay again.
+ * - Otherwise the window is what was in use, times target / delay, and at most twice that. Without use, it falls back to its first size.
+ *
+ * Example: the best delay is 4 ms, so the target is 54 ms. A round of 100 writes at 36 ms gives a window of 150. Two at 81 ms give one of 50.
  */
 import { assert } from "../../base/assert.js";
 import { admissionFigures as figures } from "./figures.js";
@@ -35,40 +38,36 @@ export interface Round {
 }
 
 export function firstWindow(): Window {
-  return {
-    cost: figures.burstCostPerMs * figures.queueMs,
-    bestMs: Infinity,
-    leastMs: Infinity,
-    lastMs: 0,
-    delayMs: 0,
-  };
+  return { cost: burstCostOf(figures.queueMs), bestMs: Infinity, leastMs: Infinity, lastMs: 0, delayMs: 0 };
 }
 
 export function nextWindow(window: Window, round: Round): Window {
   const delayMs = Math.min(window.lastMs, round.delayMs);
-  // Under load, each member would take the queue of the others for distance, and all would raise their targets in turn.
+  const leastMs = Math.min(window.leastMs, round.delayMs);
+  // Only a quiet cluster shows a longer best delay. Under load, each member would take the queue of the others for distance.
   const bestMs = Math.min(round.delayMs, isQuiet(round) ? Math.max(window.bestMs, delayMs) : window.bestMs);
   // A write waits for the sync under way, and then for its own.
   const syncsMs = 2 * round.diskMs;
-  const leastMs = Math.min(window.leastMs, round.delayMs);
-  const targetMs = targetOf(Math.max(bestMs, syncsMs));
-  const burstCost = figures.burstCostPerMs * targetOf(Math.max(leastMs, syncsMs));
+  const baseMs = Math.max(bestMs, syncsMs);
+  const targetMs = baseMs + Math.max(figures.queueMs, baseMs);
   const usedCost = Math.min(window.cost, round.peakCost);
   const fit = targetMs / round.delayMs;
+  // With distance or slow disks, doubling up to what a burst needs would take seconds.
+  const readyCost = Math.max(
+    Math.min(window.cost, firstWindow().cost),
+    burstCostOf(Math.max(leastMs, syncsMs)),
+  );
 
-  let cost: number;
-  // Too slow: half empties the queue, which shows the best delay again.
-  if (delayMs > targetMs) cost = Math.max(usedCost / 2, fit * fairCostOf(round), figures.costMin);
-  // Hardly in use: it is ready for a burst.
-  else if (2 * usedCost < window.cost) cost = Math.max(2 * usedCost, burstCost);
-  // In use: it grows towards the target. With slow disks, rounds are too long to wait for that.
-  else cost = Math.max(window.cost, usedCost * Math.min(fit, 2), figures.burstCostPerMs * syncsMs);
+  const cost =
+    delayMs > targetMs
+      ? Math.max(usedCost / 2, fit * fairCostOf(round), figures.costMin)
+      : Math.max(usedCost * Math.max(1, Math.min(fit, 2)), readyCost);
   assert(cost >= figures.costMin, "some writes are always admitted");
   return { cost, bestMs, leastMs, lastMs: round.delayMs, delayMs };
 }
 
-function targetOf(baseMs: number): number {
-  return baseMs + Math.max(figures.queueMs, baseMs);
+function burstCostOf(delayMs: number): number {
+  return figures.burstCostPerMs * delayMs;
 }
 
 /** Half an equal part of what the cluster has in flight. A member keeps that part of the throughput beside others that hold back less. */

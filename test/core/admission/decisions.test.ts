@@ -47,9 +47,10 @@ test.for([
   ["is halved by a lasting queue", 10, 100, 100, 300, 900, 150, 10],
   ["keeps a share beside a member without a window", 10, 600, 600, 20, 6_000, 100, 10],
   ["never closes", 10, 6_000, 6_000, 20, 600, 16, 10],
-  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 75, 90],
+  ["learns a longer delay in a quiet cluster", 10, 90, 90, 16, 48, 62.5, 90],
   ["learns a shorter one at any load", 200, 400, 100, 300, 900, 600, 100],
-  ["is ready for a burst while it is unused", 200, 200, 200, 1, 1, 500, 200],
+  ["falls back to its first size while it is unused", 10, 10, 10, 1, 1, 62.5, 10],
+  ["is ready for a burst in a distant cluster", 200, 200, 200, 1, 1, 250, 200],
 ] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
   const meanCost = 4_096;
   const window = { cost: 300 * meanCost, bestMs, leastMs: bestMs, lastMs, delayMs: 0 };
@@ -75,4 +76,11 @@ test.for([
   const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
   const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
   expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
+});
+
+test("a window that a thin link has shrunk stays small while it is hardly in use", () => {
+  const meanCost = 4_096;
+  const window = { cost: 20 * meanCost, bestMs: 100, leastMs: 1, lastMs: 100, delayMs: 100 };
+  const round = { delayMs: 100, peakCost: meanCost, meanCost, clusterWrites: 1, voterCount: 3, diskMs: 1 };
+  expect(nextWindow(window, round).cost).toBe(window.cost);
 });
