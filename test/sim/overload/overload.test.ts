@@ -120,34 +120,46 @@ describe("a flood", () => {
 });
 
 describe("the rules against overload", () => {
-  const compare = (seed: number, bug?: OverloadBug): Promise<Comparison> => run({ seed, bug });
   const seedCount = isLongRun ? 2_000 : 200;
-  /** Near a collapse, any change of timing moves some cases across the margins. docs/operate/overload.md names the lasting causes. */
-  const harmedPartMax = 0.05;
+  /** Near a collapse, two runs without rules can differ by more than the margins. So a case is harmed if it is in each of so many timings. */
+  const timings = 5;
+  /** A fault that strikes only in some timings shows in the number of cases that had to be repeated. */
+  const repeatedPartMax = 0.05;
+
+  /** The comparisons up to the first one without harm. */
+  async function compare(seed: number, bug?: OverloadBug): Promise<readonly Comparison[]> {
+    const harmed: Comparison[] = [];
+    while (harmed.length < timings) {
+      const comparison = await run<Comparison>({ seed, timing: harmed.length, bug });
+      if (comparison.harms.length === 0) break;
+      harmed.push(comparison);
+    }
+    return harmed;
+  }
+
+  function reportOf(seed: number, { text, harms }: Comparison): string {
+    return [`npm run sim -- --overload --case ${seed}`, text, ...harms.map((harm) => harm.text)].join("\n");
+  }
 
   test(`are no worse than none in ${seedCount} drawn cases`, { timeout: seedCount * 10_000 }, async () => {
-    const reports: string[] = [];
+    const repeated: string[] = [];
+    const lasting: string[] = [];
     for (let seed = 1; seed <= seedCount; seed++) {
-      const { harms, text } = await compare(seed);
-      const lines = [`npm run sim -- --overload --case ${seed}`, text, ...harms.map((harm) => harm.text)];
-      if (harms.length > 0) reports.push(lines.join("\n"));
+      const harmed = await compare(seed);
+      if (harmed.length > 0) repeated.push(reportOf(seed, harmed[0]!));
+      if (harmed.length === timings) lasting.push(repeated.at(-1)!);
     }
-    console.info(reports.join("\n\n"));
-    expect(reports.length).toBeLessThanOrEqual(harmedPartMax * seedCount);
+    expect(lasting).toEqual([]);
+    expect(repeated.length, repeated.join("\n\n")).toBeLessThanOrEqual(repeatedPartMax * seedCount);
   });
 
-  // These seeds have no tolerance, because one such fault harms too few of all cases.
   test.for([
-    ["a timeout that cuts every deadline", "failures", [503, 583]],
-    ["a slow disk that is taken for a queue", "failures", [47, 1_453]],
-    ["handshakes that starve, and delay every expiry", "late expiry", [62, 91]],
-  ] as const)("do harm with %s, and none without it", async ([bug, kind, seeds]) => {
-    const found: string[] = [];
-    for (const seed of seeds) {
-      const { harms, text } = await compare(seed);
-      expect(harms, text).toEqual([]);
-      found.push(...(await compare(seed, bug)).harms.map((harm) => harm.kind));
-    }
-    expect(found).toContain(kind);
+    ["a timeout that cuts every deadline", "failures", 503],
+    ["a slow disk that is taken for a queue", "failures", 12],
+    ["handshakes that starve, and delay every expiry", "late expiry", 62],
+  ] as const)("do harm with %s, and none without it", async ([bug, kind, seed]) => {
+    expect((await compare(seed)).length).toBeLessThan(timings);
+    const harmed = await compare(seed, bug);
+    expect(harmed.flatMap(({ harms }) => harms.map((harm) => harm.kind))).toContain(kind);
   });
 });

@@ -39,9 +39,12 @@ export interface Comparison {
   readonly text: string;
 }
 
-/** Only the run with rules has the `bug`. Rejects if a member fails. Only one simulation may run at a time. */
-export async function compareCase(seed: number, bug?: OverloadBug): Promise<Comparison> {
-  const loadCase = loadCaseOf(seed);
+/**
+ * Only the run with rules has the `bug`. Each `timing` has the same clients and conditions, but other dice for arrivals, disks and network.
+ * Rejects if a member fails. Only one simulation may run at a time.
+ */
+export async function compareCase(seed: number, bug?: OverloadBug, timing = 0): Promise<Comparison> {
+  const loadCase = { ...loadCaseOf(seed), seed: seed + timing * 1e6 };
   const withRules = await planted(bug, () => simulateCase(loadCase, true));
   const text = `${describeCase(loadCase)}\nwith rules: ${describeSeen(withRules)}`;
   if (!mayBeHarmed(withRules)) return { harms: [], text };

@@ -7,13 +7,13 @@ import { compareCase } from "./simulate-case.js";
 import { simulateOverload } from "./simulate-overload.js";
 
 export type OverloadJob = { readonly bug?: OverloadBug | undefined } & (
-  | { readonly seed: number }
+  | { readonly seed: number; readonly timing: number }
   | { readonly flood: Partial<OverloadOptions> }
 );
 
 serveJobs<OverloadJob, object>((job) =>
   ("flood" in job
     ? planted(job.bug, () => simulateOverload(job.flood))
-    : compareCase(job.seed, job.bug)
+    : compareCase(job.seed, job.bug, job.timing)
   ).catch((error: Error) => ({ error: error.stack })),
 );
