@@ -48,7 +48,7 @@ const traits = {
   hasCircuitBreaker: [npmEtcd3],
   /** `etcdctl endpoint health` reads the key "health", and takes PermissionDenied for success. */
   readsHealthKey: [go],
-  /** Its gRPC calls pass on any `origin`. A page cannot send these signs to a member, because no preflight allows them. */
+  /** Its gRPC calls pass on any `origin`. A page cannot send these signs to another origin, because no preflight allows them. */
   passesOriginOn: [grpcLibrary, grpcWebProxy],
   /** It shows its certificate for the WebSocket of any page. */
   runsPages: [browser],

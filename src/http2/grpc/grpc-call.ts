@@ -100,8 +100,11 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   get certificateCommonName(): string | undefined {
     // None of our pages uses gRPC.
     const origin = this.metadata("origin");
-    const isPage = origin !== undefined && !clientHas(this, "passesOriginOn");
-    return requesterName(this.session.identity, isPage ? origin : undefined);
+    const { identity } = this.session;
+    // A page whose name was rebound to this member needs no preflight, so it can send any sign.
+    const isPage =
+      origin !== undefined && (!clientHas(this, "passesOriginOn") || identity.namesOtherHost?.());
+    return requesterName(identity, isPage ? origin : undefined);
   }
 
   get account(): MemoryAccount {

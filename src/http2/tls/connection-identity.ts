@@ -3,14 +3,17 @@
  * socket says about its certificate later is unverified, so nothing else asks it.
  */
 import type { X509Certificate } from "node:crypto";
+import type { TLSSocket } from "node:tls";
 import { assert } from "../../base/assert.js";
-import { commonNameOf } from "./certificate-name.js";
+import { commonNameOf, isValidForHost } from "./certificate-name.js";
 
 export interface ConnectionIdentity {
   /** The client's certificate, verified and admitted. Undefined without TLS, and on a listener that requires none. */
   readonly certificate: X509Certificate | undefined;
   /** Undefined without a certificate, or if it has no common name. */
   readonly commonName: string | undefined;
+  /** True if the client has asked for a host name that the server's certificate lacks, as a browser does after DNS rebinding. */
+  readonly namesOtherHost?: () => boolean;
 }
 
 const unidentified: ConnectionIdentity = Object.freeze({ certificate: undefined, commonName: undefined });
@@ -34,7 +37,18 @@ export function requesterName(
 }
 
 /** Only for server-tls.ts, before anything is read from `socket`. */
-export function recordVerifiedCertificate(socket: object, certificate: X509Certificate): void {
+export function recordVerifiedCertificate(socket: TLSSocket, certificate: X509Certificate): void {
   assert(!identities.has(socket), "a connection is identified once");
-  identities.set(socket, Object.freeze({ certificate, commonName: commonNameOf(certificate) }));
+  const commonName = commonNameOf(certificate);
+  identities.set(
+    socket,
+    Object.freeze({ certificate, commonName, namesOtherHost: () => namesOtherHost(socket) }),
+  );
+}
+
+function namesOtherHost(socket: TLSSocket): boolean {
+  const { servername } = socket as { readonly servername?: string | false | null };
+  if (!servername) return false;
+  const own = socket.getX509Certificate();
+  return own === undefined || !isValidForHost(own, servername, "etcd");
 }

@@ -229,3 +229,18 @@ test("a page that may call does not get the name by gRPC either, but a library o
     expect(headers).toHaveProperty("access-control-allow-headers", expect.not.stringMatching(`${name}|\\*`));
   }
 });
+
+test("a page whose name was rebound cannot pass for a proxy of gRPC-Web", async () => {
+  const range = RangeRequest.encode(newMessage(RangeRequest, { key: utf8Bytes("a") })).finish();
+  const read = async (servername: string, metadata: Headers) => {
+    // The browser's user has dismissed the warning about the server's certificate.
+    const tls = { ...root!, servername, rejectUnauthorized: false };
+    const channel = await openChannel(new URL(server.endpoint).host, { tls });
+    onTestFinished(() => channel.close());
+    return channel.unary("/etcdserverpb.KV/Range", range, { timeoutMs: undefined, metadata });
+  };
+  const marked = { origin: foreign, "x-grpc-web": "1" };
+  await expect(read("evil.example", marked)).rejects.toThrow(noUser);
+  await read("balancer.example", marked);
+  await read("evil.example", {});
+});
