@@ -85,7 +85,13 @@ export async function readInput(
 }
 
 /** Errors: CliFailure unless a key below `prefix` that the input lacks is meant to be missing. */
-export function checkComplete({ exported }: Input, prefix: string, isAssumed: boolean): void {
+export function checkComplete({ exported, pairs }: Input, prefix: string, isAssumed: boolean): void {
+  // The export of a mistyped prefix is complete too, and so is one from after a wrong delete.
+  if (pairs.count === 0 && !isAssumed)
+    throw new CliFailure(
+      ExitCode.InvalidInput,
+      "the input has no keys, so --delete would delete all keys of the destination. Check the prefix and the time of the export. If you mean that, add --assume-complete",
+    );
   if (exported.length === 0 ? isAssumed : exported.some((each) => prefix.startsWith(each))) return;
   const text =
     exported.length === 0

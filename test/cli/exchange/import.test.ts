@@ -43,6 +43,7 @@ describe.each(servers)("at a member of %s", (_name, start) => {
   const whole = exportOf("app/", { "app/a": "1" });
   test.each([
     ["an empty pipe", "", ["--assume-complete"], "The input is empty"],
+    ["an export without keys", exportOf("app/", {}), [], "the input has no keys"],
     ["a cut export", whole.replace(/.*\n$/, ""), ["--assume-complete"], "is cut off"],
     ["a file that may be cut", linesOf({ "app/a": "1" }), [], "add --assume-complete"],
     ["an export of less", exportOf("app/a", { "app/a": "1" }), [], 'an export of "app/a"'],
@@ -56,13 +57,13 @@ describe.each(servers)("at a member of %s", (_name, start) => {
     expect(await site.stored()).toEqual({ "app/b": "1" });
   });
 
-  test("a table deletes only if asked to, and an export without keys empties its prefix", async () => {
+  test("a table, or an export without keys, deletes only if asked to", async () => {
     await site.fill({ "app/b": "1" });
     await site.import("key,value\r\napp/a,1");
     expect(await site.stored()).toEqual({ "app/a": "1", "app/b": "1" });
     await site.import("key,value\r\napp/a,1", ...replacing, "--assume-complete");
     expect(await site.stored()).toEqual({ "app/a": "1" });
-    await site.import(exportOf("", {}), ...replacing);
+    await site.import(exportOf("", {}), ...replacing, "--assume-complete");
     expect(await site.stored()).toEqual({});
   });
 

@@ -122,6 +122,7 @@ describe("a member with backups", () => {
 
     const [from, to] = [prefix, destination].map((each) => exactText(bytes(each)));
     const flags = [`--prefix=${from}`, `--dest-prefix=${to}`, "--delete"];
+    if (good.length === 0) flags.push("--assume-complete");
     const saved = resaved(random, file);
     const lineEnd = file.lastIndexOf("\n", random.below(file.length - 1)) + 1;
     for (const cut of [saved.subarray(0, random.below(saved.length - 4)), file.slice(0, lineEnd)])

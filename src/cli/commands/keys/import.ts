@@ -38,7 +38,7 @@ then keep the lease that they have, or get the one that they had. If that has en
     textFlag("prefix", "import only the keys that begin with this"),
     textFlag("dest-prefix", "write the keys with this in place of --prefix"),
     switchFlag("delete", "delete the keys that the input lacks, below --dest-prefix or else --prefix"),
-    switchFlag("assume-complete", "allow --delete for an input that is not an export, such as your own file"),
+    switchFlag("assume-complete", "allow --delete for an input that has no keys, or is not an export"),
     switchFlag("with-leased", "also write keys that had or have a lease"),
   ],
   drawsScreen: true,
