@@ -2,7 +2,7 @@
  * Writes files that must last. After a crash, a power failure or a full disk, such a file has its old content or the new one, as a
  * whole. The new content goes to `<path>.part` first. So only one call at a time may write a file.
  */
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, type Stats, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { renameDurably, syncDirectoryNow } from "./directory.js";
@@ -18,11 +18,14 @@ interface FileOptions {
 
 const privateMode = 0o600;
 
-/** Errors: those of the system and of `content`. Then the file is as before, and nothing else is left. */
+/**
+ * The file gets the mode of `like`, and its owner where the system allows that. Errors: those of the system and of `content`. Then the file
+ * is as before, and nothing else is left.
+ */
 export async function replaceFile(
   path: string,
   content: string | Uint8Array | AsyncIterable<Uint8Array>,
-  { mode = privateMode }: FileOptions = {},
+  { mode = privateMode, like }: FileOptions & { readonly like?: Stats | undefined } = {},
 ): Promise<void> {
   const unfinished = path + unfinishedEnding;
   try {
@@ -30,6 +33,14 @@ export async function replaceFile(
     try {
       if (typeof content === "string" || content instanceof Uint8Array) await file.writeFile(content);
       else await writeStream(file.fd, content);
+      if (like !== undefined) {
+        // Only root may give a file away, and some file systems have neither owners nor modes.
+        await file
+          .chown(like.uid, like.gid)
+          .catch(() => file.chown(-1, like.gid))
+          .catch(() => {});
+        await file.chmod(like.mode & 0o777).catch(() => {});
+      }
       await file.sync();
     } finally {
       await file.close();

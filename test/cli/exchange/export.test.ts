@@ -1,5 +1,5 @@
 /** If these fail, an export mixes revisions, or one that has failed looks complete. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { chmodSync, chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
@@ -83,6 +83,11 @@ describe.each(servers)("at a member of %s", (name, start) => {
     expect(readdirSync(directory)).toEqual(["app.jsonl"]);
     expect(readFileSync(path, "utf8")).toBe(exportOf("app/", pairs));
     expect((await site.quorate(["import", path])).out).toContain("100 equal");
+    chmodSync(path, 0o666);
+    if (process.getuid?.() === 0) chownSync(path, 1234, 1234);
+    const { mode, uid, gid } = statSync(path);
+    await site.quorate(["export", "app/", "-o", path]);
+    expect(statSync(path)).toMatchObject({ mode, uid, gid });
   });
 
   test("a reader that closes the pipe ends it quietly, and without success", async () => {

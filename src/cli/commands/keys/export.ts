@@ -1,5 +1,5 @@
 /** `export`: writes the keys of a prefix at one revision, from a cluster, a snapshot or backups. */
-import { realpathSync, rmSync, statSync } from "node:fs";
+import { realpathSync, rmSync, type Stats, statSync } from "node:fs";
 import { utf8Bytes } from "../../../base/bytes.js";
 import { beginLine, endLine, toLine } from "../../../base/exchange/format.js";
 import { fileErrorText } from "../../../base/file-error.js";
@@ -106,7 +106,7 @@ async function* chunksOf(
 
 interface Output {
   readonly path: string;
-  readonly mode: number;
+  readonly existing?: Stats;
 }
 
 /** A new file is private, because values are often secrets. Undefined for standard output. Errors: CliFailure. */
@@ -114,12 +114,12 @@ function outputOf(flags: FlagValues): Output | undefined {
   const path = flags.string("output");
   if (path === "" || path === "-") return undefined;
   const existing = statsOf(path);
-  if (existing === undefined) return { path, mode: 0o600 };
+  if (existing === undefined) return { path };
   if (!existing.isFile()) throw badArguments(`--output ${path} is not a regular file`);
   const source = statsOf(flags.string("from"));
   if (source?.ino === existing.ino && source.dev === existing.dev)
     throw badArguments("--output would replace the snapshot of --from");
-  return { path: realpathSync(path), mode: existing.mode & 0o777 };
+  return { path: realpathSync(path), existing };
 }
 
 /** Whatever is wrong with the path is reported when it is opened. */
@@ -132,7 +132,11 @@ function statsOf(path: string) {
 }
 
 /** Errors: CliFailure, and those of `chunks`. */
-async function save({ path, mode }: Output, chunks: AsyncIterable<Uint8Array>, host: CliHost): Promise<void> {
+async function save(
+  { path, existing }: Output,
+  chunks: AsyncIterable<Uint8Array>,
+  host: CliHost,
+): Promise<void> {
   const signal = host.untilInterrupted();
   async function* untilSignal(): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of chunks) {
@@ -144,7 +148,7 @@ async function save({ path, mode }: Output, chunks: AsyncIterable<Uint8Array>, h
   const removePart = (): void => rmSync(path + unfinishedEnding, { force: true });
   process.once("exit", removePart);
   try {
-    await replaceFile(path, untilSignal(), { mode });
+    await replaceFile(path, untilSignal(), { like: existing });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new CliFailure(ExitCode.Error, `write ${path}: ${fileErrorText(error)}`);
