@@ -24,3 +24,8 @@ test("the npm package has each file that its manual links to", () => {
   });
   expect(missing).toEqual([]);
 });
+
+test("the manual links to nothing in src, which the archive lacks", () => {
+  const linksToSource = (page: string) => /\]\((\.\.\/)+src\//.test(readFileSync(join(root, page), "utf8"));
+  expect(projectFiles("docs/*.md").filter(linksToSource)).toEqual([]);
+});
