@@ -109,7 +109,8 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   /** A new leader is at another distance, and only a small window shows it: behind a full one, the queue would be taken for distance. */
   restart(nowMs: number): void {
-    this.window = firstWindow();
+    // During a flood over thin links, a new `leastMs` would contain their backlog, and keep the window open.
+    this.window = { ...firstWindow(), leastMs: this.window.leastMs };
     this.round = roundFrom(nowMs);
   }
 
