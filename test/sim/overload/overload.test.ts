@@ -154,12 +154,13 @@ describe("the rules against overload", () => {
   });
 
   test.for([
-    ["a timeout that cuts every deadline", "failures", 503],
+    ["a timeout that cuts every deadline", "failures", 583],
     ["a slow disk that is taken for a queue", "failures", 12],
     ["handshakes that starve, and delay every expiry", "late expiry", 62],
   ] as const)("do harm with %s, and none without it", async ([bug, kind, seed]) => {
     expect((await compare(seed)).length).toBeLessThan(timings);
     const harmed = await compare(seed, bug);
+    expect(harmed).toHaveLength(timings);
     expect(harmed.flatMap(({ harms }) => harms.map((harm) => harm.kind))).toContain(kind);
   });
 });
