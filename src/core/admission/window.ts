@@ -15,7 +15,7 @@ export interface Window {
   readonly cost: number;
   /** The delay without a queue. It is infinite before the first round. */
   readonly bestMs: number;
-  /** The shortest delay under any leader. Unlike `bestMs`, it has none of the time that a thin link needs for large writes. */
+  /** The shortest delay so far. Unlike `bestMs`, it has none of the time that a thin link needs for large writes. */
   readonly leastMs: number;
   /** The delay of the last round. */
   readonly lastMs: number;

@@ -107,10 +107,11 @@ export class WritesInFlight implements Capacity<Proposal> {
     });
   }
 
-  /** A new leader is at another distance, and only a small window shows it: behind a full one, the queue would be taken for distance. */
+  /**
+   * The wait for an election says nothing about the load. The window stays, and learns the new leader's distance like any other change. A new
+   * one would take the backlog for that distance.
+   */
   restart(nowMs: number): void {
-    // During a flood over thin links, a new `leastMs` would contain their backlog, and keep the window open.
-    this.window = { ...firstWindow(), leastMs: this.window.leastMs };
     this.round = roundFrom(nowMs);
   }
 

@@ -1,4 +1,4 @@
-/** If this fails, each election during a flood doubles the queue in the log. */
+/** If these fail, an election lengthens the queue in the log during a flood, or slows a cluster down after it. */
 import { expect, test } from "vitest";
 import type { Proposal } from "../../../src/member/requests/proposal.js";
 import { WritesInFlight } from "../../../src/member/requests/writes-in-flight.js";
@@ -18,6 +18,7 @@ function member() {
       flight.start(next, nowMs);
       started.push(next);
     }
+    core.applied += started.length;
     for (const proposal of started) {
       flight.noteApplied(proposal, nowMs + delayMs);
       flight.end(proposal);
@@ -28,18 +29,24 @@ function member() {
   return { flight, round };
 }
 
-test("under a new leader, a member measures its distance with the first window", () => {
-  const { flight, round } = member();
-  const first = round(0);
-  expect(round(10)).toBeGreaterThan(first);
-  flight.restart(20);
-  expect(round(20)).toBe(first);
-});
-
-test("a backlog that a new leader inherits does not open the window as a distance would", () => {
+test("a backlog that a new leader inherits is not taken for its distance", () => {
   const { flight, round } = member();
   round(0);
   flight.restart(10);
-  const first = round(10, 2_000);
-  expect(round(2_020)).toBeLessThanOrEqual(2 * first);
+  const full = round(10, 2_000);
+  expect(round(2_020, 2_000)).toBeLessThanOrEqual(full);
+  expect(round(4_030)).toBeLessThan(full);
+});
+
+test("the wait for an election does not shrink the window", () => {
+  const { flight, round } = member();
+  round(0);
+  const full = round(10, 2_000);
+  const write = { bytes: 0, caller: patientClient } as Proposal;
+  flight.start(write, 2_020);
+  flight.restart(4_000);
+  flight.noteApplied(write, 4_001);
+  flight.end(write);
+  flight.adjust(4_001);
+  expect(round(4_010)).toBe(full);
 });
