@@ -193,7 +193,7 @@ export function machineLine(
   );
   return [
     `${[both.join(" beside "), result.startedAt].filter(Boolean).join(", ")}, load generator ${result.client}.`,
-    `${machine.cores} cores of ${machine.cpu}, ${machine.memoryGb} GB, Linux ${machine.kernel},`,
+    `${machine.cores} cores of \`${machine.cpu}\`, ${machine.memoryGb} GB, Linux ${machine.kernel},`,
     `Node.js ${machine.node}, ${machine.go}; write + fdatasync of 4 KiB: ${formatFigure(sync.p50Micros)} µs`,
     `(p99 ${formatFigure(sync.p99Micros)}); load average before the run ${machine.loadBefore.toFixed(1)},`,
     `after it ${machine.loadAfter.toFixed(1)}.`,
