@@ -163,4 +163,10 @@ describe("the rules against overload", () => {
     expect(harmed).toHaveLength(timings);
     expect(harmed.flatMap(({ harms }) => harms.map((harm) => harm.kind))).toContain(kind);
   });
+
+  // These cases are close to those faults, so they have no tolerance.
+  test.for([503, 583, 47, 1_453, 62, 91])("do no harm in case %i", async (seed) => {
+    const { harms, text } = await run<Comparison>({ seed, timing: 0 });
+    expect(harms, text).toEqual([]);
+  });
 });
