@@ -25,11 +25,12 @@ const privateMode = 0o600;
 export async function replaceFile(
   path: string,
   content: string | Uint8Array | AsyncIterable<Uint8Array>,
-  { mode = privateMode, like }: FileOptions & { readonly like?: Stats | undefined } = {},
+  { like }: { readonly like?: Stats | undefined } = {},
 ): Promise<void> {
   const unfinished = path + unfinishedEnding;
   try {
-    const file = await open(unfinished, "w", mode);
+    // Only a file that this call has made may be given away, not one to which a link leads.
+    const file = await open(unfinished, like === undefined ? "w" : "wx", privateMode);
     try {
       if (typeof content === "string" || content instanceof Uint8Array) await file.writeFile(content);
       else await writeStream(file.fd, content);

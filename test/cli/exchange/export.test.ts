@@ -1,5 +1,15 @@
 /** If these fail, an export mixes revisions, or one that has failed looks complete. */
-import { chmodSync, chownSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
@@ -86,8 +96,13 @@ describe.each(servers)("at a member of %s", (name, start) => {
     chmodSync(path, 0o666);
     if (process.getuid?.() === 0) chownSync(path, 1234, 1234);
     const { mode, uid, gid } = statSync(path);
+    const other = join(directory, "other");
+    writeFileSync(other, "untouched");
+    symlinkSync(other, `${path}.part`);
     await site.quorate(["export", "app/", "-o", path]);
     expect(statSync(path)).toMatchObject({ mode, uid, gid });
+    expect(readFileSync(other, "utf8")).toBe("untouched");
+    rmSync(other);
   });
 
   test("a reader that closes the pipe ends it quietly, and without success", async () => {
