@@ -48,7 +48,11 @@ export function recordVerifiedCertificate(socket: TLSSocket, certificate: X509Ce
 
 function namesOtherHost(socket: TLSSocket): boolean {
   const { servername } = socket as { readonly servername?: string | false | null };
-  if (!servername) return false;
+  return servername ? !isOwnHost(socket, servername) : false;
+}
+
+/** True if the server's certificate on this connection is valid for `host`. After DNS rebinding, a foreign page has another host. */
+export function isOwnHost(socket: TLSSocket, host: string): boolean {
   const own = socket.getX509Certificate();
-  return own === undefined || !isValidForHost(own, servername, "etcd");
+  return own !== undefined && isValidForHost(own, host, "etcd");
 }

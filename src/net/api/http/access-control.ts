@@ -17,8 +17,7 @@ import type { Logger } from "../../../base/logger.js";
 import { shell } from "../../../base/text/printed-text.js";
 import { protocolToken, respondError, targetOf } from "../../../http2/http/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
-import { isValidForHost } from "../../../http2/tls/certificate-name.js";
-import { connectionIdentity, requesterName } from "../../../http2/tls/connection-identity.js";
+import { connectionIdentity, isOwnHost, requesterName } from "../../../http2/tls/connection-identity.js";
 
 export interface AccessOptions {
   /** "*" allows every origin. */
@@ -132,11 +131,10 @@ function isLoadedByOtherSite(request: HttpRequest): boolean {
   return !isLink || /^\/debug\/|%/.test(targetOf(request).path);
 }
 
-/** Anybody on the network can forge a page without TLS. With DNS rebinding, a foreign page has a host that the server's certificate lacks. */
+/** Anybody on the network can forge a page without TLS. */
 function isOwnPage(request: HttpRequest, origin: string, members: readonly string[]): boolean {
   if (members.includes(origin)) return origin.startsWith("https:");
-  const own = isSameOrigin(request, origin) ? (request.socket as TLSSocket).getX509Certificate() : undefined;
-  return own !== undefined && isValidForHost(own, hostNameOf(request), "etcd");
+  return isSameOrigin(request, origin) && isOwnHost(request.socket as TLSSocket, hostNameOf(request));
 }
 
 function isSameOrigin(request: HttpRequest, origin: string): boolean {
