@@ -318,6 +318,7 @@ describe.skipIf(etcdVersion === undefined)(`against any real etcd${anyReason}`, 
       ["header"],
       [],
     ]);
+    expect(JSON.parse(inJson[0]!).revision).toBe(JSON.parse(inJson[1]!).header.revision - 1);
     const both = await run(["put", "k", "v", "--ttl", "300", "--lease", id!, at]);
     expect([both.exitCode, both.error]).toEqual([
       128,

@@ -39,20 +39,24 @@ test.each([{ ttl: 600 }, { ttl: 600n }, { ttl: 600, lease: 0 }])(
   async (options) => {
     await client.kv.put("k", "old");
     const response = await client.kv.put("k", "new", { ...options, prevKv: true });
-    expect([response.ttlSeconds, String(response.prevKv?.value)]).toEqual([600, "old"]);
+    expect([response.grant?.ttlSeconds, String(response.prevKv?.value)]).toEqual([600, "old"]);
     expect(JSON.parse(JSON.stringify(response)).lease).toBe(String(response.lease));
     const { grantedTTL, keys } = await client.leases.timeToLive(response.lease!, { keys: true });
     expect([grantedTTL, keys.map(String)]).toEqual([600n, ["k"]]);
   },
 );
 
-test("a put without a TTL has the protocol's response, and no lease", async () => {
-  expect(await client.kv.put("k", "v", { ttl: undefined })).not.toHaveProperty("lease");
-  expect(await leaseCount()).toBe(0);
-});
+test.each([undefined, 0, 0n])(
+  "a put with the TTL %s has the protocol's response, and no lease",
+  async (ttl) => {
+    expect(put("k", "v", { ttl } as object)).toEqual(put("k", "v"));
+    expect(await client.kv.put("k", "v", { ttl })).not.toHaveProperty("lease");
+    expect(await leaseCount()).toBe(0);
+  },
+);
 
 test("bad options are refused before anything is sent", async () => {
-  const bad = [0, -1, 0n, 1.5, Number.NaN, Infinity, "60s", true].map((ttl) => ({ ttl: ttl as number }));
+  const bad = [-1, -1n, 1.5, Number.NaN, Infinity, "60s", true].map((ttl) => ({ ttl: ttl as number }));
   for (const options of bad) {
     const refusal = { code: GrpcCode.InvalidArgument, message: expect.stringMatching(/^ttl /) };
     await expect(client.kv.put("k", "v", options)).rejects.toMatchObject(refusal);

@@ -63,7 +63,7 @@ export interface PutOptions {
 export interface TtlOptions {
   /**
    * Attach the key to a new lease with this TTL in whole seconds. Nobody renews it; its id is `lease` in the response. `lease`
-   * and `ignoreLease` take precedence. Errors: InvalidArgument below 1.
+   * and `ignoreLease` take precedence. With 0, the key does not expire. Errors: InvalidArgument below 0.
    */
   readonly ttl?: IntegerLike | undefined;
 }
@@ -131,10 +131,11 @@ export function putRequest(key: BytesLike, value: BytesLike, options: PutOptions
   };
 }
 
-/** True if the put needs a new lease. As for `lease`, null means none. */
+/** True if the put needs a new lease. As for `lease`, 0 and null mean none. */
 export function hasTtl(options: PutOptions & TtlOptions): boolean {
   checkPutOptions(options);
-  if ((options.ttl ?? undefined) === undefined) return false;
+  const ttl = options.ttl ?? 0;
+  if (ttl === 0 || ttl === 0n) return false;
   const namesLease = BigInt(options.lease ?? 0) !== 0n || options.ignoreLease === true;
   if (namesLease) warnOfUnusedTtl();
   return !namesLease;

@@ -1,8 +1,9 @@
 /** A put with a TTL: it grants a lease, and writes the key with it. */
-import type { PutResponse } from "../../gen/etcdserver.js";
+import type { LeaseGrantResponse, PutResponse } from "../../gen/etcdserver.js";
 import type { IntegerLike } from "../bytes.js";
 import { awaitWithin, deadlineAfter } from "../connection/call.js";
 import { GrpcCode, QuorateClientError, unsent } from "../errors.js";
+import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
 import type { Leases } from "./lease.js";
 import type { PutOptions, TtlOptions } from "./operation.js";
@@ -10,8 +11,8 @@ import type { PutOptions, TtlOptions } from "./operation.js";
 export interface PutResult extends PutResponse {
   /** Only after a put with `ttl`: the id of the new lease. */
   lease?: bigint;
-  /** Only after a put with `ttl`: the TTL of that lease. The server may have chosen a longer one. */
-  ttlSeconds?: number;
+  /** Only after a put with `ttl`: the response to the grant of that lease. The server may have chosen a longer TTL. */
+  grant?: LeaseGrantResponse & LeaseNames;
 }
 
 /** Errors: `QuorateClientError` InvalidArgument. */
@@ -19,7 +20,10 @@ function checkedTtl({ ttl }: TtlOptions): IntegerLike {
   const seconds = ttl!;
   if (!(typeof seconds === "bigint" || Number.isSafeInteger(seconds)) || seconds <= 0) {
     const given = typeof seconds === "string" ? `the string "${seconds}"` : String(seconds);
-    throw unsent(GrpcCode.InvalidArgument, `ttl is a whole number of seconds above 0, and not ${given}`);
+    throw unsent(
+      GrpcCode.InvalidArgument,
+      `ttl is a whole number of seconds, or 0 for none, and not ${given}`,
+    );
   }
   return seconds;
 }
@@ -34,14 +38,14 @@ export async function putWithTtl(
   const seconds = checkedTtl(options);
   const { signal } = options;
   const deadlineMs = deadlineAfter(timeoutMs);
-  const { id, ttlSeconds } = await leases.grant(seconds, { timeoutMs, signal }).catch(notWritten);
+  const grant = await leases.grant(seconds, { timeoutMs, signal }).catch(notWritten);
   try {
-    const response = await put(id, { ...options, timeoutMs: deadlineMs - performance.now() });
-    return Object.assign(response, { lease: id, ttlSeconds });
+    const response = await put(grant.id, { ...options, timeoutMs: deadlineMs - performance.now() });
+    return Object.assign(response, { lease: grant.id, grant });
   } catch (error) {
     // If the put may have been applied, a revocation could delete the key. A lease that is not revoked expires.
     if (error instanceof QuorateClientError && !error.mayHaveBeenApplied)
-      await awaitWithin(leases.revoke(id), deadlineMs, signal).catch(() => {});
+      await awaitWithin(leases.revoke(grant.id), deadlineMs, signal).catch(() => {});
     throw error;
   }
 }

@@ -97,11 +97,7 @@ $ put <key> <value> --ttl 60`,
     const response = await session
       .client()
       .kv.put(key, bytes, { ...options, ttl, ...session.startClock()() });
-    const { header, lease, ttlSeconds } = response;
-    if (lease !== undefined) {
-      const granted = { header, ID: lease, TTL: BigInt(ttlSeconds!), error: "" };
-      session.printer.print({ kind: "leaseGrant", response: granted });
-    }
+    if (response.grant !== undefined) session.printer.print({ kind: "leaseGrant", response: response.grant });
     session.printer.print({ kind: "put", response });
   },
 };
