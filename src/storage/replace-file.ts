@@ -1,9 +1,6 @@
 /**
  * Writes files that must last. After a crash, a power failure or a full disk, such a file has its old content or the new one, as a
  * whole. The new content goes to `<path>.part` first. So only one call at a time may write a file.
- *
- * That file is always created anew. In a folder that another user can write, a link might otherwise lead the content, or a change of
- * the owner, to any other file.
  */
 import { renameSync, rmSync, type Stats, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
@@ -11,7 +8,7 @@ import { dirname } from "node:path";
 import { renameDurably, syncDirectoryNow } from "./directory.js";
 import { writeStream } from "./write-parts.js";
 
-/** Of a file that is not finished. A crash can leave one, and the next call removes it. */
+/** Of a file that is not finished. A crash can leave one, and the next call writes over it. */
 export const unfinishedEnding = ".part";
 
 interface FileOptions {
@@ -32,8 +29,8 @@ export async function replaceFile(
 ): Promise<void> {
   const unfinished = path + unfinishedEnding;
   try {
-    await rm(unfinished, { force: true });
-    const file = await open(unfinished, "wx", privateMode);
+    // Only a file that this call has made may be given away, not one to which a link leads.
+    const file = await open(unfinished, like === undefined ? "w" : "wx", privateMode);
     try {
       if (typeof content === "string" || content instanceof Uint8Array) await file.writeFile(content);
       else await writeStream(file.fd, content);
@@ -56,16 +53,16 @@ export async function replaceFile(
   }
 }
 
-/** The same for callers that cannot wait. */
+/** The same for callers that cannot wait. With `isShared`, another user may have put a link where the unfinished file goes. */
 export function replaceFileNow(
   path: string,
   content: string | Uint8Array,
-  { mode = privateMode }: FileOptions = {},
+  { mode = privateMode, isShared = false }: FileOptions & { readonly isShared?: boolean } = {},
 ): void {
   const unfinished = path + unfinishedEnding;
   try {
-    rmSync(unfinished, { force: true });
-    writeFileSync(unfinished, content, { mode, flush: true, flag: "wx" });
+    if (isShared) rmSync(unfinished, { force: true });
+    writeFileSync(unfinished, content, { mode, flush: true, flag: isShared ? "wx" : "w" });
     renameSync(unfinished, path);
     syncDirectoryNow(dirname(path));
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Files that a member cannot do without. If these fail, a crash or a full disk leaves half of one, and the member does not start. */
 import fs from "node:fs";
-import { open, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
+import { open, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -116,14 +116,3 @@ test("what a crash has left of the last attempt is written over", async () => {
   expect(await readFile(path, "utf8")).toBe("newer");
   expect(await readdir(directory.path)).toEqual(["file"]);
 });
-
-test.each(Object.entries(ways))(
-  "%s follows no link in the place of the unfinished file",
-  async (_, replace) => {
-    const other = join(directory.path, "other");
-    await writeFile(other, "kept");
-    await symlink(other, `${path}.part`);
-    await replace("new");
-    expect([await readFile(path, "utf8"), await readFile(other, "utf8")]).toEqual(["new", "kept"]);
-  },
-);

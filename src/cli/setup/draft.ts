@@ -172,7 +172,7 @@ function readUnlessLink(path: string): Buffer {
 
 /** Only certificates are public. */
 function writeFile(path: string, bytes: Buffer): void {
-  replaceFileNow(path, bytes, path.endsWith(".crt") ? { mode: 0o644 } : {});
+  replaceFileNow(path, bytes, { isShared: true, ...(path.endsWith(".crt") && { mode: 0o644 }) });
   giveAway(path, undefined);
 }
 

@@ -148,6 +148,7 @@ async function save(
   const removePart = (): void => rmSync(path + unfinishedEnding, { force: true });
   process.once("exit", removePart);
   try {
+    removePart();
     await replaceFile(path, untilSignal(), { like: existing });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
