@@ -1,6 +1,6 @@
 /**
  * Writes files that must last. After a crash, a power failure or a full disk, such a file has its old content or the new one, as a
- * whole. The new content goes to `<path>.part` first. So only one call at a time may write a file.
+ * whole. The new content goes to `<path>.part` first. So only one call at a time may write a file, unless each names its own unfinished one.
  */
 import { renameSync, rmSync, type Stats, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
@@ -18,16 +18,19 @@ interface FileOptions {
 
 const privateMode = 0o600;
 
-/**
- * The file gets the mode of `like`, and its owner where the system allows that. Errors: those of the system and of `content`. Then the file
- * is as before, and nothing else is left.
- */
+interface ReplaceOptions {
+  /** The file gets this one's mode, and its owner where the system allows that. */
+  readonly like?: Stats | undefined;
+  /** Where the content goes first, in the same directory. */
+  readonly unfinished?: string;
+}
+
+/** Errors: those of the system and of `content`. Then the file is as before, and nothing else is left. */
 export async function replaceFile(
   path: string,
   content: string | Uint8Array | AsyncIterable<Uint8Array>,
-  { like }: { readonly like?: Stats | undefined } = {},
+  { like, unfinished = path + unfinishedEnding }: ReplaceOptions = {},
 ): Promise<void> {
-  const unfinished = path + unfinishedEnding;
   try {
     // Only a file that this call has made may be given away, not one to which a link leads.
     const file = await open(unfinished, like === undefined ? "w" : "wx", privateMode);
@@ -40,7 +43,9 @@ export async function replaceFile(
           .chown(like.uid, like.gid)
           .catch(() => file.chown(-1, like.gid))
           .catch(() => {});
-        await file.chmod(like.mode & 0o777).catch(() => {});
+        // The rights of one group are not for another.
+        const kept = (await file.stat()).gid === like.gid ? 0o777 : 0o707;
+        await file.chmod(like.mode & kept).catch(() => {});
       }
       await file.sync();
     } finally {

@@ -36,7 +36,7 @@ function replaceMethod<Name extends string>(
 }
 
 /** The methods of all open files. */
-async function fileMethods(): Promise<Record<"sync" | "writeFile", unknown>> {
+async function fileMethods(): Promise<Record<"sync" | "writeFile" | "chown", unknown>> {
   const file = await open(directory.path, "r");
   await file.close();
   return Object.getPrototypeOf(file);
@@ -115,4 +115,12 @@ test("what a crash has left of the last attempt is written over", async () => {
   replaceFileNow(path, "newer");
   expect(await readFile(path, "utf8")).toBe("newer");
   expect(await readdir(directory.path)).toEqual(["file"]);
+});
+
+test("a file that cannot keep its group gives the new group no rights", async () => {
+  await writeFile(path, "old");
+  const old = await stat(path);
+  replaceMethod(await fileMethods(), "chown", () => () => Promise.reject(new Error("EPERM")));
+  await replaceFile(path, "new", { like: Object.assign(old, { mode: 0o664, gid: old.gid + 1 }) });
+  expect((await stat(path)).mode & 0o777).toBe(0o604);
 });

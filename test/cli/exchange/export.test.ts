@@ -103,6 +103,16 @@ describe.each(servers)("at a member of %s", (name, start) => {
     expect(statSync(path)).toMatchObject({ mode, uid, gid });
     expect(readFileSync(other, "utf8")).toBe("untouched");
     rmSync(other);
+    rmSync(`${path}.part`);
+  });
+
+  test("exports that overlap each leave a whole file", async () => {
+    const path = join(directory, "keys.jsonl");
+    await site.quorate(["export", "app/", "-o", path]);
+    const whole = readFileSync(path, "utf8");
+    const results = await Promise.all([1, 2, 3].map(() => site.quorate(["export", "app/", "-o", path])));
+    expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0]);
+    expect(readFileSync(path, "utf8")).toBe(whole);
   });
 
   test("a reader that closes the pipe ends it quietly, and without success", async () => {

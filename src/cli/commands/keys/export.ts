@@ -1,4 +1,5 @@
 /** `export`: writes the keys of a prefix at one revision, from a cluster, a snapshot or backups. */
+import { randomUUID } from "node:crypto";
 import { realpathSync, rmSync, type Stats, statSync } from "node:fs";
 import { utf8Bytes } from "../../../base/bytes.js";
 import { beginLine, endLine, toLine } from "../../../base/exchange/format.js";
@@ -144,12 +145,13 @@ async function save(
       yield chunk;
     }
   }
+  // Exports to one file can overlap, as when a scheduled one runs late.
+  const unfinished = `${path}.${randomUUID().slice(0, 8)}${unfinishedEnding}`;
   // While backups are read, a signal ends the process at once.
-  const removePart = (): void => rmSync(path + unfinishedEnding, { force: true });
+  const removePart = (): void => rmSync(unfinished, { force: true });
   process.once("exit", removePart);
   try {
-    removePart();
-    await replaceFile(path, untilSignal(), { like: existing });
+    await replaceFile(path, untilSignal(), { like: existing, unfinished });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new CliFailure(ExitCode.Error, `write ${path}: ${fileErrorText(error)}`);
