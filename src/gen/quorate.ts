@@ -319,7 +319,7 @@ export interface StoreHistory {
     | undefined;
   /**
    * Set by the standby of a backup directory: the primary's id of this timeline, or of a data directory while it has none, and the
-   * series of backups that the standby has read. A store that release 0.3.0 has written lacks both, so no log entry may depend on them.
+   * series of backups that the standby has read. Older stores lack both, so no log entry may depend on them.
    */
   sourceId?: string | undefined;
   series?: string | undefined;
