@@ -26,7 +26,7 @@ export const plantedLeaseBugs = [
 ] as const;
 
 /** The members of LeaderLeases that planted bugs replace. Types catch a renamed public method, which would hide a bug. */
-interface LeaderLeasesInside extends Pick<LeaderLeases, "adopt" | "isSure" | "propose" | "renew"> {
+interface LeaderLeasesInside extends Pick<LeaderLeases, "adopt" | "isSure" | "renew" | "watchRole"> {
   table: LeaseTable;
   holding: Map<unknown, unknown>;
   stepDown(): void;
@@ -75,14 +75,14 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
     core: (core) => {
       const leaderLeases = leaderLeasesOf(core);
       const stepDown = leaderLeases.stepDown.bind(leaderLeases);
-      const propose = leaderLeases.propose.bind(leaderLeases);
+      const watchRole = leaderLeases.watchRole.bind(leaderLeases);
       let left: readonly Lease[] = [];
       leaderLeases.stepDown = () => {
         left = countdownsInside(leaderLeases.table.countdowns).expired.map(({ lease }) => lease);
         stepDown();
       };
-      leaderLeases.propose = () => {
-        propose();
+      leaderLeases.watchRole = () => {
+        watchRole();
         if (left.length === 0 || core.raft.state.leader === 0n) return;
         core.raft.propose(
           left.map(({ id }) =>
