@@ -19,6 +19,7 @@ import { exportOf, numbered, Site, servers } from "./site.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-export-"));
 afterAll(() => rmSync(directory, { recursive: true }));
+const program = join(import.meta.dirname, "../../../bin/quorate");
 
 test.each([
   [[], "needs one prefix"],
@@ -115,9 +116,17 @@ describe.each(servers)("at a member of %s", (name, start) => {
     expect(readFileSync(path, "utf8")).toBe(whole);
   });
 
+  test("--output /dev/stdout does not replace the file that standard output is appended to", async () => {
+    const log = join(directory, "log");
+    writeFileSync(log, "earlier\n");
+    const script = `"$0" export app/ --endpoints=${site.server.endpoint} -o /dev/stdout >> "$1"`;
+    await runToEnd("bash", ["-c", script, program, log]);
+    expect(readFileSync(log, "utf8")).toBe(`earlier\n${(await site.quorate(["export", "app/"])).out}`);
+    rmSync(log);
+  });
+
   test("a reader that closes the pipe ends it quietly, and without success", async () => {
     await site.fill(numbered(100, "x".repeat(10_000)));
-    const program = join(import.meta.dirname, "../../../bin/quorate");
     const script = `set -o pipefail; "$0" export app/ --endpoints=${site.server.endpoint} --command-timeout=60s | head -c 9`;
     const outcome = await runToEnd("bash", ["-c", script, program]);
     expect(outcome).toMatchObject({ code: 141, stderr: "" });

@@ -1,6 +1,6 @@
 /** `export`: writes the keys of a prefix at one revision, from a cluster, a snapshot or backups. */
 import { randomUUID } from "node:crypto";
-import { realpathSync, rmSync, type Stats, statSync } from "node:fs";
+import { fstatSync, realpathSync, rmSync, type Stats, statSync } from "node:fs";
 import { utf8Bytes } from "../../../base/bytes.js";
 import { beginLine, endLine, toLine } from "../../../base/exchange/format.js";
 import { fileErrorText } from "../../../base/file-error.js";
@@ -116,10 +116,12 @@ function outputOf(flags: FlagValues): Output | undefined {
   if (path === "" || path === "-") return undefined;
   const existing = statsOf(path);
   if (existing === undefined) return { path };
-  if (!existing.isFile()) throw badArguments(`--output ${path} is not a regular file`);
-  const source = statsOf(flags.string("from"));
-  if (source?.ino === existing.ino && source.dev === existing.dev)
+  const isOutput = (other?: Stats): boolean => other?.ino === existing.ino && other.dev === existing.dev;
+  if (isOutput(statsOf(flags.string("from"))))
     throw badArguments("--output would replace the snapshot of --from");
+  // /dev/stdout leads to a file that others write too, such as a log.
+  if (isOutput(fstatSync(1))) return undefined;
+  if (!existing.isFile()) throw badArguments(`--output ${path} is not a regular file`);
   return { path: realpathSync(path), existing };
 }
 
