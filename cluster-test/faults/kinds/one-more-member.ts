@@ -73,8 +73,13 @@ async function repeat(
       members,
     );
   };
-  while ((await unlessRefused(attempt)) !== true) {
-    if (performance.now() > deadline) throw new Error(`${plan.name} could not be ${what}`);
+  let refusal: unknown;
+  const noteRefusal = (error: unknown): never => {
+    refusal = error;
+    throw error;
+  };
+  while ((await unlessRefused(() => attempt().catch(noteRefusal))) !== true) {
+    if (performance.now() > deadline) throw new Error(`${plan.name} could not be ${what}: ${refusal}`);
     await delay(retryMs);
   }
 }

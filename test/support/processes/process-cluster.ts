@@ -69,6 +69,7 @@ export class ProcessCluster {
   private readonly endedErrors: string[] = [];
   private readonly clients: QuorateClient[] = [];
   private readonly relays: RelayThread[] = [];
+  private readonly guests: TestProcess[] = [];
   private environment: Environment = {};
   private operator: AuthOptions | undefined;
 
@@ -203,10 +204,18 @@ export class ProcessCluster {
     return started;
   }
 
-  /** Starts a member that the caller ends itself. `knownUrls`: the peer URLs in the cluster's list, which must have this one. */
+  /** Starts a member that runs until the caller or `destroy` ends it. `knownUrls`: the peer URLs in the cluster's list, which must have this one. */
   startGuest(guest: MemberPlan, knownUrls: readonly string[]): TestProcess {
     const members = [...this.plans, guest].filter((member) => knownUrls.includes(advertisedPeerUrl(member)));
-    return this.spawn(this.binary(0), guest, members, ["--initial-cluster-state", "existing"], {}).process;
+    const { process } = this.spawn(
+      this.binary(0),
+      guest,
+      members,
+      ["--initial-cluster-state", "existing"],
+      {},
+    );
+    this.guests.push(process);
+    return process;
   }
 
   /** Starts a member that has ended. One that runs stays: two faults may end together. `args` and `env` apply to this start only. */
@@ -339,6 +348,7 @@ export class ProcessCluster {
   async destroy(): Promise<void> {
     for (const client of this.clients) await client.close();
     await this.killAll();
+    await Promise.all(this.guests.map((guest) => guest.kill()));
     await Promise.all(this.relays.map((relay) => relay.stop()));
     this.certificates?.close();
     try {
