@@ -96,6 +96,9 @@ export interface Reply {
     | //
     /** For a caller that the called member cannot call. */
     { $case: "message"; value: Message }
+    | //
+    /** From a relay that stops, after the first reply: the caller should end the call, and take another route. Ignored before release 0.6. */
+    { $case: "relayStops"; value: boolean }
     | undefined;
 }
 
@@ -1029,6 +1032,9 @@ export const Reply: MessageFns<Reply> = {
       case "message":
         Message.encode(message.content.value, writer.uint32(18).fork()).join();
         break;
+      case "relayStops":
+        writer.uint32(24).bool(message.content.value);
+        break;
     }
     return writer;
   },
@@ -1060,6 +1066,14 @@ export const Reply: MessageFns<Reply> = {
             }
 
             message.content = { $case: "message", value: Message.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.content = { $case: "relayStops", value: reader.bool() };
             continue;
           }
         }

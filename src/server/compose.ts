@@ -1,6 +1,7 @@
 /** Starts a server: the member on its data, then what works beside it, then its ports. A stop closes them in reverse order. */
 
 import { randomBytes } from "node:crypto";
+import { atMost } from "../base/async/at-most.js";
 import { Later } from "../base/async/later.js";
 import { onAbort } from "../base/async/on-abort.js";
 import { readOrElse } from "../base/async/one-at-a-time.js";
@@ -34,6 +35,7 @@ import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import { OpenedParts } from "./opened-parts.js";
 import { dataSizes } from "./process/member-memory.js";
+import { nodeClock } from "./process/node-clock.js";
 import { prepareResources } from "./process/resources.js";
 import { safeguardsOf } from "./safeguards.js";
 import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
@@ -163,9 +165,8 @@ async function openAll(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
     tokensOf(member, new SharedSessions(config.member, { ...context, member })),
   );
-  const { router, redirectCalls } = opened.add(
-    openRouting(config, member, { ...common, ...dialers, tokens }),
-  );
+  const routing = opened.add(openRouting(config, member, { ...common, ...dialers, tokens }));
+  const { router } = routing;
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
   const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
   // A failure or a stop ends a wait; the caller handles both.
@@ -218,14 +219,14 @@ async function openAll(
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
-      redirectCalls();
+      routing.redirectCalls();
       member.refuseNewRequests();
       // The others have sent the last answers, and end their links.
       clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
       return afterRemoval(config, member, common);
     }),
     stop: async () => {
-      await sendClientsAway(member, { listeners, clock, redirectCalls });
+      await sendClientsAway(member, { listeners, clock, routing });
       await opened.close();
     },
     abort: async () => {
@@ -246,20 +247,24 @@ async function becomeReady(member: RunningMember, allHooks: readonly ExtensionHo
   for (const hooks of allHooks) await hooks.ready?.();
 }
 
-/** The clients still get the answers of their open requests. */
+/** The clients still get the answers of their open requests, also those of members that forward calls to this one, or use it as a relay. */
 async function sendClientsAway(
-  member: RunningMember,
+  member: RunningServer["member"],
   {
     listeners,
     clock,
-    redirectCalls,
-  }: Pick<Routing, "redirectCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
+    routing,
+  }: { readonly listeners: Listeners; readonly clock: Clock; readonly routing: Routing },
 ): Promise<void> {
-  const cancelRedirects = clock.after(redirectAfterMs, redirectCalls);
   const cancelRefusal = clock.after(refuseAfterMs, () => member.refuseNewRequests());
   // At the same time, so that the other members get the requests that come during the leadership transfer.
-  await Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
-  cancelRedirects();
+  const ownLeft = Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
+  const othersLeft = atMost(redirectAfterMs, ownLeft, clock).then(() => {
+    routing.redirectCalls();
+    return Promise.all([routing.router.forwardedAnswered(), member.parts.peers.relayedStreams.drain()]);
+  });
+  // In real time, as for the own clients: the clock of a test may stand still.
+  await Promise.all([ownLeft, atMost(servedMsMax, othersLeft, nodeClock)]);
   cancelRefusal();
 }
 

@@ -35,6 +35,7 @@ import { twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
+import { RelayedStreams } from "./relayed-streams.js";
 import type { Relaying } from "./routed-link.js";
 import type { CalledLinks } from "./service.js";
 
@@ -70,6 +71,7 @@ export interface PeerLinksDeps<Other extends Link> {
 }
 
 export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relaying {
+  readonly relayedStreams = new RelayedStreams();
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();

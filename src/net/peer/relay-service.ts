@@ -5,7 +5,7 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import type { PeerRpc } from "../../core/ports/peer-rpcs.js";
-import { PeersDefinition } from "../../gen/peer.js";
+import { PeersDefinition, Reply } from "../../gen/peer.js";
 import type { GrpcClientStream } from "../../http2/client/client.js";
 import { LostStatus } from "../../http2/client/client-call.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
@@ -21,6 +21,7 @@ import {
 import { echoPath, type PeerChannel, raftPath } from "./lane.js";
 import { type LaneName, passedMetadata, readCaller, readLane, readRelayedPath } from "./metadata.js";
 import { checkListedPeer, type PeerCheckDeps } from "./peer-check.js";
+import type { RelayedStreams } from "./relayed-streams.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath } from "./snapshots.js";
 
@@ -35,12 +36,15 @@ const relayedPaths: ReadonlySet<string> = new Set([
   ...(Object.keys(rpcCodecs) as PeerRpc[]).map((rpc) => pathOf(PeersDefinition, rpc)),
 ]);
 
+const relayStops = Reply.encode({ content: { $case: "relayStops", value: true } }).finish();
+
 export interface RelayChannels {
   /** This member's own connection to `peer`, if both take part in relaying. */
   relayChannel(peer: MemberId, lane: LaneName): PeerChannel | undefined;
 }
 
 export interface RelayLinks extends RelayChannels {
+  readonly relayedStreams: RelayedStreams;
   /** This member begins to relay messages. Call the result when that has ended. */
   noteRelaying(from: MemberId, to: MemberId): () => void;
 }
@@ -85,12 +89,15 @@ function pass({ from, to, requests, call, sink }: RelayedCall, deps: RelayDeps):
   const { directory, links, memberId } = deps;
   const path = readRelayedPath(call);
   if (!relayedPaths.has(path)) throw new RpcStatus(StatusCode.InvalidArgument, "this call is not relayed");
+  if (links.relayedStreams.isDraining) throw unavailable("the relay stops");
   const areMembers = (): boolean => directory.isMember(from) && directory.isMember(to);
   const channel = areMembers() ? links.relayChannel(to, readLane(call)) : undefined;
   if (channel === undefined) throw unavailable(`the relay has no link to member ${to.toString(16)}`);
-  return new Promise((resolve, reject) => {
+  let isAccepted = false;
+  const passing = new Promise<void>((resolve, reject) => {
     let resume = (): void => {};
     const onMessage = (bytes: Uint8Array): void => {
+      isAccepted = true;
       if (sink.write([bytes])) return;
       stream.pause();
       sink.drained().then(
@@ -122,6 +129,12 @@ function pass({ from, to, requests, call, sink }: RelayedCall, deps: RelayDeps):
       () => stream.end(),
       () => stream.cancel(),
     );
+  });
+  if (path !== raftPath) return passing;
+  return links.relayedStreams.track(passing, () => {
+    // Before the first reply, the sender has sent nothing.
+    if (isAccepted) sink.write([relayStops]);
+    else call.abort(unavailable("the relay stops"));
   });
 }
 

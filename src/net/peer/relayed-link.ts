@@ -31,7 +31,7 @@ export function throughRelay(channel: PeerChannel, lane: LaneName): PeerChannel 
 export interface RelayedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "metrics" | "meet" | "pool"> {
   readonly channels: Readonly<Record<LaneName, PeerChannel>>;
-  /** A call for messages has ended. Not called after `close`. */
+  /** A call for messages has ended, or the relay stops. Not called after `close`. */
   readonly broke: () => void;
 }
 
@@ -93,8 +93,11 @@ export class RelayedLink implements Carrier {
     );
     const stream: GrpcClientStream = channels[lane].openStream(raftPath, introductionMetadata(introduction), {
       onMessage: (bytes) => {
-        if (held === undefined || this.isClosed) return;
-        checkAccepted(Reply.decode(bytes), meet);
+        if (this.isClosed) return;
+        const reply = Reply.decode(bytes);
+        if (reply.content?.$case === "relayStops") return broke();
+        if (held === undefined) return;
+        checkAccepted(reply, meet);
         for (const message of held) stream.write(message);
         held = undefined;
         this.carriesEntries ||= lane === "long";

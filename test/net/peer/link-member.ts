@@ -35,6 +35,7 @@ import { PeerLinks } from "../../../src/net/peer/peer-links.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { RefusalLog } from "../../../src/net/peer/refusal-log.js";
 import { withRefusals } from "../../../src/net/peer/refusal-status.js";
+import { RelayedStreams } from "../../../src/net/peer/relayed-streams.js";
 import { peerMethods } from "../../../src/net/peer/service.js";
 import { errorMapper } from "../../../src/server/error-mapper.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
@@ -216,6 +217,7 @@ export class Member {
             received: (peer, message) => this.links.received(peer, message),
             relayChannel: (peer, lane) => this.links.relayChannel(peer, lane),
             noteRelaying: (from, to) => this.links.noteRelaying(from, to),
+            relayedStreams: new RelayedStreams(),
             relays,
             leaseExtensionMs: 1_234,
           },

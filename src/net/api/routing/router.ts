@@ -49,6 +49,8 @@ export class Router {
   private isPlain = true;
   private readonly entries = new Map<string, Entry>();
   private readonly deps: CallRouterDeps;
+  /** Of forwarded calls that are under way, and end soon. */
+  private readonly awaitedAnswers = new Set<Promise<unknown>>();
 
   constructor(policies: readonly RoutingPolicy[], deps: Pick<CallRouterDeps, "clock" | "registry">) {
     this.deps = { policies, reviews: new Set(), clock: deps.clock, registry: deps.registry };
@@ -73,13 +75,12 @@ export class Router {
     if (entry === undefined) return undefined;
     const front = { ...this.front(entry), path, requestBytesMax, isForwarded: true };
     switch (front.kind) {
-      case "unary":
-        return {
-          ...front,
-          borrowsRequest: false,
-          handle: async (request: Uint8Array, call: CallContext) =>
-            front.handle(request, await admit(call, entry.row)),
-        };
+      case "unary": {
+        const serve = async (request: Uint8Array, call: CallContext) =>
+          front.handle(request, await admit(call, entry.row));
+        const handle = (request: Uint8Array, call: CallContext) => this.awaited(serve(request, call));
+        return { ...front, borrowsRequest: false, handle: isLongLived(entry.row) ? serve : handle };
+      }
       case "serverStream":
         return {
           ...front,
@@ -94,6 +95,16 @@ export class Router {
             front.handle(requests, await admit(call, entry.row), sink),
         };
     }
+  }
+
+  /** Resolves when the short calls that other members have forwarded until now have their answers. */
+  async forwardedAnswered(): Promise<void> {
+    await Promise.allSettled(this.awaitedAnswers);
+  }
+
+  private awaited(answer: Promise<unknown>): Promise<unknown> {
+    this.awaitedAnswers.add(answer);
+    return answer.finally(() => this.awaitedAnswers.delete(answer));
   }
 
   private review(): void {

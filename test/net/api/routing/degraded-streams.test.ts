@@ -4,15 +4,12 @@ import { type ServerFlags, startCluster, type TestMember } from "../../../../src
 import * as pb from "../../../../src/gen/etcdserver.js";
 import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { noConnection, type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
-import type { RunningServer } from "../../../../src/server/embed.js";
 import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
 import { RawClient, type WatchSession } from "../../../support/clients/watch-session.js";
-import { takeOverHealth } from "./degrade.js";
+import { serverOf, takeOverHealth } from "./degrade.js";
 
 const go = { "client-api-version": "3.7" };
-const serverOf = (member: TestMember): RunningServer =>
-  (member as unknown as { server: RunningServer }).server;
 const idOf = (member: TestMember) => serverOf(member).member.memberId;
 
 /** Three members. `sick` is a follower, and has the streams. */

@@ -11,12 +11,11 @@ import type { CallMetadata } from "../../../../src/http2/client/client.js";
 import { ReadTurns } from "../../../../src/http2/connection/read-turns.js";
 import { noConnection, type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
-import type { RunningServer } from "../../../../src/server/embed.js";
 import { httpGet } from "../../../support/clients/http-get.js";
 import { postJson } from "../../../support/clients/http-post.js";
 import { openChannel } from "../../../support/clients/open-channel.js";
 import { RawClient } from "../../../support/clients/watch-session.js";
-import { takeOverHealth } from "./degrade.js";
+import { serverOf, takeOverHealth } from "./degrade.js";
 
 const go = { "client-api-version": "3.7" };
 const [putPath, rangePath] = ["/etcdserverpb.KV/Put", "/etcdserverpb.KV/Range"];
@@ -24,9 +23,6 @@ const putOf = (key: string) =>
   pb.PutRequest.encode(newMessage(pb.PutRequest, { key: utf8Bytes(key) })).finish();
 const getOf = (key: string, serializable = false) =>
   pb.RangeRequest.encode(newMessage(pb.RangeRequest, { key: utf8Bytes(key), serializable })).finish();
-
-const serverOf = (member: TestMember): RunningServer =>
-  (member as unknown as { server: RunningServer }).server;
 
 /** Counts the reads and writes of clients that `member` begins itself from now on. */
 function countRequests(member: TestMember): () => number {
