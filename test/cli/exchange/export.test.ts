@@ -125,6 +125,18 @@ describe.each(servers)("at a member of %s", (name, start) => {
     rmSync(log);
   });
 
+  test.each(["/dev/stderr 2", "/dev/fd/3 3"])(
+    "--output %s>>log is refused, and keeps the log",
+    async (output) => {
+      const log = join(directory, "log");
+      writeFileSync(log, "earlier\n");
+      const script = `"$0" export app/ --endpoints=${site.server.endpoint} -o ${output}>> "$1"`;
+      const { stderr } = await runToEnd("bash", ["-c", script, program, log]);
+      expect(readFileSync(log, "utf8") + stderr).toMatch(/^earlier\n.*is a file descriptor/);
+      rmSync(log);
+    },
+  );
+
   test("a reader that closes the pipe ends it quietly, and without success", async () => {
     await site.fill(numbered(100, "x".repeat(10_000)));
     const script = `set -o pipefail; "$0" export app/ --endpoints=${site.server.endpoint} --command-timeout=60s | head -c 9`;
