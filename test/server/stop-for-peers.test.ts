@@ -1,10 +1,11 @@
 /** A member that stops finishes what it does for other members. If this fails, a rolling restart fails writes of their clients. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { MemberId } from "../../src/base/brand.js";
 import { connect } from "../../src/client/index.js";
 import { startCluster, type TestMember } from "../../src/embedded/testing.js";
 import type { PeerLink } from "../../src/net/peer/peer-link.js";
 import { serverOf, takeOverHealth } from "../net/api/routing/degrade.js";
+import { postJson } from "../support/clients/http-post.js";
 
 const idOf = (member: TestMember): MemberId => serverOf(member).member.memberId;
 
@@ -61,4 +62,24 @@ test("it passes on the writes that it relays", async () => {
   await expect.poll(() => peers.carriesEntries(idOf(leader))).toBe(true);
   expect(peers.about(idOf(leader)).relay).toBe(idOf(second));
   expect(await errorsOfPuts(first, second)).toEqual([]);
+});
+
+test("it answers a forwarded call of several steps", async () => {
+  const { first, second } = await start();
+  await using client = connect({ endpoints: [first.endpoint] });
+  const lease = await client.leases.grant(60);
+  takeOverHealth(serverOf(first))("lagging", [serverOf(second)]);
+  const proposed = vi.spyOn(serverOf(second).member.requests, "propose");
+  const stopped = new Promise((resolve) => {
+    proposed.mockImplementationOnce((...request) => {
+      resolve(serverOf(second).stop());
+      return serverOf(second).member.requests.propose(...request);
+    });
+  });
+  const { status } = await postJson(`${first.endpoint}/v3/lock/lock`, {
+    name: btoa("lock"),
+    lease: String(lease.id),
+  });
+  expect(status).toBe(200);
+  await stopped;
 });

@@ -89,7 +89,9 @@ function pass({ from, to, requests, call, sink }: RelayedCall, deps: RelayDeps):
   const { directory, links, memberId } = deps;
   const path = readRelayedPath(call);
   if (!relayedPaths.has(path)) throw new RpcStatus(StatusCode.InvalidArgument, "this call is not relayed");
-  if (links.relayedStreams.isDraining) throw unavailable("the relay stops");
+  // An answered probe would make the caller take this relay again.
+  if (links.relayedStreams.isDraining && (path === raftPath || path === echoPath))
+    throw unavailable("the relay stops");
   const areMembers = (): boolean => directory.isMember(from) && directory.isMember(to);
   const channel = areMembers() ? links.relayChannel(to, readLane(call)) : undefined;
   if (channel === undefined) throw unavailable(`the relay has no link to member ${to.toString(16)}`);

@@ -3,7 +3,7 @@
  * senders to end their streams, and passes on all that they have sent until then.
  */
 export class RelayedStreams {
-  /** From then on, this member relays no new call. */
+  /** From then on, this member relays no new stream. */
   isDraining = false;
   private readonly open = new Map<Promise<void>, () => void>();
 

@@ -49,7 +49,7 @@ export class Router {
   private isPlain = true;
   private readonly entries = new Map<string, Entry>();
   private readonly deps: CallRouterDeps;
-  /** Of forwarded calls that are under way, and end soon. */
+  /** Of forwarded calls with a single request that are under way. */
   private readonly awaitedAnswers = new Set<Promise<unknown>>();
 
   constructor(policies: readonly RoutingPolicy[], deps: Pick<CallRouterDeps, "clock" | "registry">) {
@@ -78,15 +78,21 @@ export class Router {
       case "unary": {
         const serve = async (request: Uint8Array, call: CallContext) =>
           front.handle(request, await admit(call, entry.row));
-        const handle = (request: Uint8Array, call: CallContext) => this.awaited(serve(request, call));
-        return { ...front, borrowsRequest: false, handle: isLongLived(entry.row) ? serve : handle };
-      }
-      case "serverStream":
         return {
           ...front,
-          handle: async (request: Uint8Array, call: CallContext, sink: Sink) =>
-            front.handle(request, await admit(call, entry.row), sink),
+          borrowsRequest: false,
+          handle: (request: Uint8Array, call: CallContext) => this.awaited(serve(request, call)),
         };
+      }
+      case "serverStream": {
+        const serve = async (request: Uint8Array, call: CallContext, sink: Sink) =>
+          front.handle(request, await admit(call, entry.row), sink);
+        return {
+          ...front,
+          handle: (request: Uint8Array, call: CallContext, sink: Sink) =>
+            this.awaited(serve(request, call, sink)),
+        };
+      }
       case "bidi":
         return {
           ...front,
@@ -97,12 +103,12 @@ export class Router {
     }
   }
 
-  /** Resolves when the short calls that other members have forwarded until now have their answers. */
+  /** Resolves when the calls that other members have forwarded until now have ended, except for streams in both directions. */
   async forwardedAnswered(): Promise<void> {
     await Promise.allSettled(this.awaitedAnswers);
   }
 
-  private awaited(answer: Promise<unknown>): Promise<unknown> {
+  private awaited<Answer>(answer: Promise<Answer>): Promise<Answer> {
     this.awaitedAnswers.add(answer);
     return answer.finally(() => this.awaitedAnswers.delete(answer));
   }
