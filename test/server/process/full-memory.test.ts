@@ -15,7 +15,6 @@ import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../
 import { requireOurBinary } from "../../support/processes/server-binary.js";
 import { longTest } from "../../support/vitest/long-test.js";
 
-const heapMib = 48;
 const keysPerTxn = 2_000;
 const keyBytes = 600;
 
@@ -33,7 +32,7 @@ afterEach(async () => {
   await plan.directory.remove();
 });
 
-async function start(): Promise<void> {
+async function start(heapMib = 48): Promise<void> {
   const own = plan.members[0]!;
   const args = [...memberArgs(binary, own, plan.members), "--max-txn-ops", String(keysPerTxn)];
   const env = { NODE_OPTIONS: `--max-old-space-size=${heapMib}` };
@@ -90,7 +89,8 @@ longTest(
 );
 
 test("leaked leases are refused before they fill the heap, and then users too, but not the writes of another client", async () => {
-  await start();
+  // Another client has 5 % more of the heap. The member's other use of it must not vary by as much.
+  await start(96);
   const greedy = await User.connect(member.endpoint);
   const leak = inParallel(500_000, 200, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
   await expect(leak).rejects.toThrow("nearly full");
