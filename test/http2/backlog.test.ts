@@ -2,17 +2,21 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { http2Limits } from "../../src/http2/limits.js";
 import { processLoop } from "../../src/loop/process-loop.js";
+import { makeCertificates } from "../support/certificates/certificates.js";
 import { noDeadline, openChannel } from "../support/clients/open-channel.js";
-import { startServer, unary } from "../support/network/grpc-server.js";
+import { startServer, staticTls, unary } from "../support/network/grpc-server.js";
+
+const { ca, server: pair } = makeCertificates();
 
 /** Resolves with the number of shares that the server has asked for, to send one answer. */
-async function sharesFor(endpoint: "client" | "peer", answerBytes: number): Promise<number> {
+async function sharesFor(endpoint: "client" | "peer", answerBytes: number, hasTls = true): Promise<number> {
   const nextShare = vi.spyOn(processLoop, "nextShare");
   onTestFinished(() => nextShare.mockRestore());
   const answer = Buffer.alloc(answerBytes, "some bytes");
-  const server = await startServer({ endpoint, methods: [unary("Answer", () => answer)] });
+  const tls = hasTls ? { ...pair, requestCert: false, ...staticTls } : undefined;
+  const server = await startServer({ endpoint, tls, methods: [unary("Answer", () => answer)] });
   onTestFinished(server.close);
-  const channel = await openChannel(`127.0.0.1:${server.port}`);
+  const channel = await openChannel(`127.0.0.1:${server.port}`, { tls: tls && { ca } });
   onTestFinished(() => channel.close());
   expect(answer.equals(await channel.unary("/test.Test/Answer", new Uint8Array(), noDeadline))).toBe(true);
   return nextShare.mock.calls.length;
@@ -24,6 +28,10 @@ test("the backlog of a client is sent in shares of the turns", async () => {
 
 test("an ordinary answer waits for no share", async () => {
   expect(await sharesFor("client", http2Limits.outputFlushBytes / 2)).toBe(0);
+});
+
+test("a backlog without TLS waits for no share", async () => {
+  expect(await sharesFor("client", http2Limits.burstBytesMax, false)).toBe(0);
 });
 
 test("the backlog of another member waits for no share", async () => {

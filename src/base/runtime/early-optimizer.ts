@@ -1,7 +1,6 @@
 /**
  * Gain: a member is fast after some dozen requests. V8 optimises a function when it has run for a while, which takes an hour at a few
  * requests a second. Only the quick compiler, Maglev, begins earlier. TurboFan would take more CPU time than its code saves at such a load.
- * The price is a tenth of the rate of a first flood of lists (`npm run bench -- --gate --only list-4kb`).
  *
  * Undocumented: V8 reads this threshold each time that it starts to count for a function, so it can change while a program runs.
  * As an argument of Node.js it would also apply to the start, and V8 would reject the code cache of the bundle.

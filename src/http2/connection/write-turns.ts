@@ -1,6 +1,7 @@
 /**
  * Lets clients with a backlog of events or answers share the time of a turn (loop/README.md). TLS needs several ms for each MiB, so every
- * write would otherwise wait for all of them. A connection without a backlog sends at once.
+ * write would otherwise wait for all of them. A connection without a backlog sends at once, and so does one without TLS: there, shares
+ * made no write faster, and split each long answer into more system calls.
  */
 import type { Socket } from "node:net";
 import { processLoop } from "../../loop/process-loop.js";
@@ -19,7 +20,7 @@ export class WriteTurns {
 
   /** Calls `send`, now or in this connection's share of a turn. */
   take(): void {
-    if (!this.hasBacklog) this.send();
+    if (!this.hasBacklog || !("encrypted" in this.socket)) this.send();
     else if (!this.isWaiting) void this.sendInShare();
   }
 
