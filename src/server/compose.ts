@@ -261,7 +261,7 @@ async function sendClientsAway(
   const ownLeft = Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
   const othersLeft = atMost(redirectAfterMs, ownLeft, clock).then(() => {
     routing.redirectCalls();
-    return Promise.all([routing.router.forwardedAnswered(), member.parts.peers.relayedStreams.drain()]);
+    return Promise.all([routing.router.forwardedCalls.drain(), member.parts.peers.relayedStreams.drain()]);
   });
   // In real time, as for the own clients: the clock of a test may stand still.
   await Promise.all([ownLeft, atMost(servedMsMax, othersLeft, nodeClock)]);

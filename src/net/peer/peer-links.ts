@@ -6,6 +6,8 @@
  * rafthttp's "remotes"). A visitor names its own URLs when it calls, and keeps its link while a call stands. It does not count
  * as a member, and is not asked whether another peer is one.
  */
+
+import { OpenCalls } from "../../base/async/open-calls.js";
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
@@ -35,7 +37,6 @@ import { twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
-import { RelayedStreams } from "./relayed-streams.js";
 import type { Relaying } from "./routed-link.js";
 import type { CalledLinks } from "./service.js";
 
@@ -71,7 +72,7 @@ export interface PeerLinksDeps<Other extends Link> {
 }
 
 export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relaying {
-  readonly relayedStreams = new RelayedStreams();
+  readonly relayedStreams = new OpenCalls();
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();

@@ -3,6 +3,7 @@
  * introduction. So the two ends admit or refuse each other as on a direct link. The relay reads no message, and holds none back: when
  * one end does not keep up, it stops reading from the other.
  */
+import type { OpenCalls } from "../../base/async/open-calls.js";
 import type { MemberId } from "../../base/brand.js";
 import type { PeerRpc } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition, Reply } from "../../gen/peer.js";
@@ -21,7 +22,6 @@ import {
 import { echoPath, type PeerChannel, raftPath } from "./lane.js";
 import { type LaneName, passedMetadata, readCaller, readLane, readRelayedPath } from "./metadata.js";
 import { checkListedPeer, type PeerCheckDeps } from "./peer-check.js";
-import type { RelayedStreams } from "./relayed-streams.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath } from "./snapshots.js";
 
@@ -44,7 +44,11 @@ export interface RelayChannels {
 }
 
 export interface RelayLinks extends RelayChannels {
-  readonly relayedStreams: RelayedStreams;
+  /**
+   * Of Raft messages. Nobody repeats a proposal that is lost with its relay. So a member that stops asks the senders to end their streams, and
+   * passes on all that they have sent until then.
+   */
+  readonly relayedStreams: OpenCalls;
   /** This member begins to relay messages. Call the result when that has ended. */
   noteRelaying(from: MemberId, to: MemberId): () => void;
 }

@@ -2,6 +2,7 @@
 
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
+import { OpenCalls } from "../../../src/base/async/open-calls.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
@@ -35,7 +36,6 @@ import { PeerLinks } from "../../../src/net/peer/peer-links.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { RefusalLog } from "../../../src/net/peer/refusal-log.js";
 import { withRefusals } from "../../../src/net/peer/refusal-status.js";
-import { RelayedStreams } from "../../../src/net/peer/relayed-streams.js";
 import { peerMethods } from "../../../src/net/peer/service.js";
 import { errorMapper } from "../../../src/server/error-mapper.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
@@ -217,7 +217,7 @@ export class Member {
             received: (peer, message) => this.links.received(peer, message),
             relayChannel: (peer, lane) => this.links.relayChannel(peer, lane),
             noteRelaying: (from, to) => this.links.noteRelaying(from, to),
-            relayedStreams: new RelayedStreams(),
+            relayedStreams: new OpenCalls(),
             relays,
             leaseExtensionMs: 1_234,
           },

@@ -4,6 +4,7 @@
  */
 import { assert } from "../../../base/assert.js";
 import { Later } from "../../../base/async/later.js";
+import { OpenCalls } from "../../../base/async/open-calls.js";
 import { copyBytes, emptyBytes } from "../../../base/bytes.js";
 import { decodeFailure } from "../../../http2/grpc/grpc-call.js";
 import { newMemory } from "../../../http2/grpc/grpc-framing.js";
@@ -49,8 +50,8 @@ export class Router {
   private isPlain = true;
   private readonly entries = new Map<string, Entry>();
   private readonly deps: CallRouterDeps;
-  /** Of forwarded calls with a single request that are under way. */
-  private readonly awaitedAnswers = new Set<Promise<unknown>>();
+  /** The calls that other members have forwarded to this one, except for streams in both directions. */
+  readonly forwardedCalls = new OpenCalls();
 
   constructor(policies: readonly RoutingPolicy[], deps: Pick<CallRouterDeps, "clock" | "registry">) {
     this.deps = { policies, reviews: new Set(), clock: deps.clock, registry: deps.registry };
@@ -81,7 +82,7 @@ export class Router {
         return {
           ...front,
           borrowsRequest: false,
-          handle: (request: Uint8Array, call: CallContext) => this.awaited(serve(request, call)),
+          handle: (request: Uint8Array, call: CallContext) => this.forwardedCalls.track(serve(request, call)),
         };
       }
       case "serverStream": {
@@ -90,7 +91,7 @@ export class Router {
         return {
           ...front,
           handle: (request: Uint8Array, call: CallContext, sink: Sink) =>
-            this.awaited(serve(request, call, sink)),
+            this.forwardedCalls.track(serve(request, call, sink)),
         };
       }
       case "bidi":
@@ -101,16 +102,6 @@ export class Router {
             front.handle(requests, await admit(call, entry.row), sink),
         };
     }
-  }
-
-  /** Resolves when the calls that other members have forwarded until now have ended, except for streams in both directions. */
-  async forwardedAnswered(): Promise<void> {
-    await Promise.allSettled(this.awaitedAnswers);
-  }
-
-  private awaited<Answer>(answer: Promise<Answer>): Promise<Answer> {
-    this.awaitedAnswers.add(answer);
-    return answer.finally(() => this.awaitedAnswers.delete(answer));
   }
 
   private review(): void {
