@@ -125,7 +125,7 @@ describe.each(servers)("at a member of %s", (name, start) => {
     rmSync(log);
   });
 
-  test.each(["/dev/stderr 2", "/dev/fd/3 3"])(
+  test.each(["/dev/stderr 2", "/dev/fd/3 3", "/proc/thread-self/fd/3 3", '"$1" 2'])(
     "--output %s>>log is refused, and keeps the log",
     async (output) => {
       const log = join(directory, "log");

@@ -110,7 +110,7 @@ interface Output {
   readonly existing?: Stats;
 }
 
-const descriptorPath = /^\/(?:dev\/std(?:in|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
+const descriptorPath = /^\/(?:dev\/stdin|(?:dev|proc\/[^/]+)\/fd\/\d+)$/;
 
 /** A new file is private, because values are often secrets. Undefined for standard output. Errors: CliFailure. */
 function outputOf(flags: FlagValues): Output | undefined {
@@ -123,7 +123,7 @@ function outputOf(flags: FlagValues): Output | undefined {
     throw badArguments("--output would replace the snapshot of --from");
   // /dev/stdout leads to a file that others write too, such as a log.
   if (isOutput(fstatSync(1))) return undefined;
-  if (descriptorPath.test(path))
+  if (isOutput(fstatSync(2)) || descriptorPath.test(path))
     throw badArguments(`--output ${path} is a file descriptor; redirect standard output to it`);
   if (!existing.isFile()) throw badArguments(`--output ${path} is not a regular file`);
   return { path: realpathSync(path), existing };
