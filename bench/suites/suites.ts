@@ -43,6 +43,11 @@ const quickRequests = 5_000;
 const firstRequests = 60_000;
 /** The same for large values. */
 const firstBytes = 500e6;
+/**
+ * The puts before those. V8 optimises a function after some thousand calls, and much of a member's code runs once for each batch.
+ * A flood has few batches, so that code would still be slow in the rows.
+ */
+const smallBatches = { clients: 4, connections: 2, requests: 30_000, durationMs: 15_000 } as const;
 const bytesPerMegabyte = 1e6;
 /** The most that etcd recommends: 50 runs of the row that writes most. */
 const quotaBytes = 8 * 2 ** 30;
@@ -118,6 +123,7 @@ async function measureLoads(
   const extraArgs = ["--quota-backend-bytes", String(quotaBytes)];
   await using clusters = await startClusters(bench, launches, members, { ...rows[0]!, extraArgs });
   if (!bench.options.quick) {
+    await warm(bench, clusters, loadOf(bench.options, { ...smallBatches, keys }));
     const requests = Math.min(firstRequests, Math.ceil(firstBytes / valueBytes));
     // Over a delayed link, few clients would spend the warm-up waiting.
     const clients = linkDelayMs === undefined ? 50 : 300;
