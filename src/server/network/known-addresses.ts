@@ -10,7 +10,7 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { pause, setTimeout } from "../../base/timers.js";
 import { replaceFile } from "../../storage/replace-file.js";
-import { type Resolver, systemResolver } from "../tls/certificate-rules.js";
+import { type Resolver, systemResolver } from "../tls/address-check.js";
 
 /** DNS gets this time, ms. A dead server costs many seconds, and the attempt to connect ends before. */
 const answerMsMax = 500;

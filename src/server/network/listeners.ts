@@ -10,8 +10,8 @@ import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { isUnix, type ServerUrl, socketAddress, usesTls, withPort } from "../flags/urls.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
+import type { Resolver } from "../tls/address-check.js";
 import type { CertificateInventory } from "../tls/certificate-inventory.js";
-import type { Resolver } from "../tls/certificate-rules.js";
 import { type ListenAddress, listenTls } from "../tls/tls.js";
 
 export interface ListenOptions extends Omit<GrpcServerOptions, "tls" | "holdsProcess"> {

@@ -7,32 +7,13 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { reverse } from "node:dns/promises";
 import { hasIssued, sentChain } from "../../base/certificates/certificate-chain.js";
 import { type PemFile, readCertificates } from "../../base/certificates/pem.js";
-import { alternativeNames, commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
+import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import type { TlsConfig } from "../flags/server-config.js";
-import { lookupAll } from "../start/discovery/host-resolver.js";
+import { checkAddress, type Resolver } from "./address-check.js";
 import { WatchedFiles } from "./file-watch.js";
-import { namesInHostsFile } from "./hosts-file.js";
 import { parseRevocationLists } from "./revocation-list.js";
-
-/** DNS lookups. Tests replace them. */
-export interface Resolver {
-  /** The host names of an address. */
-  reverse(address: string): Promise<readonly string[]>;
-  /** The addresses of a host name. */
-  lookup(name: string): Promise<readonly string[]>;
-}
-
-export const systemResolver: Resolver = {
-  // Like Go, ask DNS only if the file lacks the address. `reverse` reads the file too, but omits the first name of a line.
-  async reverse(address) {
-    const names = await namesInHostsFile(address);
-    return names.length > 0 ? names : reverse(address);
-  },
-  lookup: lookupAll,
-};
 
 /** True if both lists are empty, or if one of them has a name of `certificate`. */
 export function isAllowed(
@@ -121,29 +102,4 @@ function withIssuers(
     chain.push(...issuers.filter((issuer) => !chain.includes(issuer)));
   }
   return chain;
-}
-
-/** Rejects if the certificate has host names or addresses and `address` does not belong to any of them. */
-async function checkAddress(
-  certificate: X509Certificate,
-  address: string,
-  resolver: Resolver,
-): Promise<void> {
-  const { addresses, names } = alternativeNames(certificate);
-  if (addresses.length === 0 && names.length === 0) return;
-  if (addresses.length > 0) {
-    if (isValidForHost(certificate, address, "etcd")) return;
-    if (names.length === 0) {
-      throw new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
-    }
-  }
-  // A failed DNS lookup counts as an empty result.
-  const found = await resolver.reverse(address).catch((): string[] => []);
-  if (found.some((name) => isValidForHost(certificate, name, "reverse-lookup"))) return;
-  for (const name of names) {
-    if (name.startsWith("*.")) continue;
-    if ((await resolver.lookup(name).catch((): string[] => [])).includes(address)) return;
-  }
-  const quoted = names.map((name) => JSON.stringify(name)).join(" ");
-  throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
 }

@@ -13,8 +13,9 @@ import { clientContext } from "../../http2/tls/tls-context.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
+import type { Resolver } from "./address-check.js";
 import { type CertificateFile, type CertificateSource, sourceOf } from "./certificate-files.js";
-import { CertificateRules, isAllowed, notAllowedText, type Resolver } from "./certificate-rules.js";
+import { CertificateRules, isAllowed, notAllowedText } from "./certificate-rules.js";
 import { WatchedFiles } from "./file-watch.js";
 
 export interface ListenAddress {
