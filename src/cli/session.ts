@@ -26,6 +26,11 @@ export interface Session {
   logIn(): Promise<void>;
   /** Starts the --command-timeout. The returned function gives the call options with the remaining time. */
   startClock(): () => CallOptions;
+  /**
+   * Time for one member to answer on a new connection: --command-timeout, or a longer --dial-timeout. Where these flags are not set,
+   * it is `usualMs`, by default that of --command-timeout.
+   */
+  answerMs(usualMs?: number): number;
   close(): Promise<void>;
 }
 
@@ -98,10 +103,17 @@ export async function openSession(
       const endMs = performance.now() + commandTimeoutMs;
       return () => ({ timeoutMs: endMs - performance.now() });
     },
+    answerMs: (usualMs) => answerMsOf(flags, usualMs),
     async close() {
       for (const client of clients.values()) await client.close();
     },
   };
+}
+
+function answerMsOf(flags: FlagValues, usualMs = flags.durationMs("command-timeout")): number {
+  const given = (name: string): number | undefined =>
+    flags.changed(name) ? flags.durationMs(name) : undefined;
+  return Math.max(given("command-timeout") ?? usualMs, given("dial-timeout") ?? 0);
 }
 
 function timeoutsOf(flags: FlagValues): ConnectOptions["timeouts"] {

@@ -2,7 +2,14 @@
 
 import { safe } from "../base/go/format.js";
 import { TlsError } from "../client/errors.js";
-import type { BusyName, Member, MemberLoadResponse, QuorateClient, StatusResponse } from "../client/index.js";
+import type {
+  BusyName,
+  CallOptions,
+  Member,
+  MemberLoadResponse,
+  QuorateClient,
+  StatusResponse,
+} from "../client/index.js";
 import {
   alarmsIn,
   type BusyCaller,
@@ -11,11 +18,9 @@ import {
   type MemberStatus,
   type MemberView,
 } from "./cluster-view.js";
+import { type OpenRequest, OpenRequests } from "./open-requests.js";
 import { busiestOf, paceOf, type Work, workBetween } from "./rates.js";
 import { isConflict, isTwin } from "./trouble-problems.js";
-
-/** A member that hangs must not hold up the others. */
-const answerMsMax = 2_000;
 
 export interface TopMember extends MemberView {
   readonly peerUrls: readonly string[];
@@ -36,10 +41,17 @@ type MemberList = readonly Member[];
 /** Each part counts by itself: a learner of etcd refuses the list of members, and still has a status. */
 interface Answer {
   readonly urls: readonly string[];
+  /** The newest log index that was known when the request was sent. */
+  readonly indexBefore: number;
   readonly status: StatusResponse;
   /** Undefined: refused, as by a member of etcd. */
   readonly load: MemberLoadResponse | undefined;
   readonly members: MemberList | RefusedList;
+}
+
+interface Asked {
+  readonly urls: readonly string[];
+  readonly request: OpenRequest<Answer>;
 }
 
 class RefusedList {
@@ -51,56 +63,60 @@ export class ClusterReader {
   private members: MemberList = [];
   private clusterId: bigint | undefined;
   private loads: ReadonlyMap<bigint, MemberLoadResponse> = new Map();
+  private readonly requests = new OpenRequests<Answer>();
+  private shown: TopView | undefined;
 
-  /** `clientOf` returns a client of the given endpoints only. */
+  /** `clientOf` returns a client of the given endpoints only. `timeoutMs`: how long a member has to answer. */
   constructor(
     private readonly endpoints: readonly string[],
     private readonly clientOf: (endpoints: readonly string[]) => QuorateClient,
+    private readonly timeoutMs: number,
   ) {}
 
-  /** Errors: those of the first endpoint, if no member gives a list of the members and none is known from before. */
-  async read(signal: AbortSignal): Promise<TopView> {
-    const answers: Answer[] = [];
-    const asked = new Set<string>();
-    const expired = new Set<string>();
-    const ask = async (urls: readonly string[]): Promise<void> => {
-      for (const url of urls) asked.add(addressOf(url));
-      try {
-        answers.push({ urls, ...(await askMember(this.clientOf(urls), signal)) });
-      } catch (error) {
-        if (error instanceof TlsError && error.problem === "expired")
-          for (const url of urls) expired.add(addressOf(url));
-        throw error;
-      }
+  /**
+   * Waits for each member, except for those whose last request failed. After `due`, it waits only for a first list of the members.
+   * A request that is still open continues, and its member keeps its last result until the request ends.
+   *
+   * Errors: those of the first endpoint, if no member gives a list of the members and none is known from before.
+   */
+  async read(signal: AbortSignal, due?: Promise<void>): Promise<TopView> {
+    const asked: Asked[] = [];
+    const ask = (urls: readonly string[]): void => {
+      const addresses = asked.flatMap((one) => one.urls.map(addressOf));
+      if (urls.length === 0 || urls.some((url) => addresses.includes(addressOf(url)))) return;
+      const indexBefore = this.shown?.newestIndex ?? 0;
+      const request = this.requests.ask(urls.join(), async () => {
+        const options = { timeoutMs: this.timeoutMs, signal };
+        return { urls, indexBefore, ...(await askMember(this.clientOf(urls), options)) };
+      });
+      asked.push({ urls, request });
     };
-    const isNew = (urls: readonly string[]): boolean =>
-      urls.length > 0 && !urls.some((url) => asked.has(addressOf(url)));
-    const askMembers = (): Promise<unknown> => {
-      const silent = this.members.filter(({ ID }) => !answers.some((answer) => idOf(answer) === ID));
-      return Promise.allSettled(
-        silent
-          .map(({ clientURLs }) => clientURLs)
-          .filter(isNew)
-          .map(ask),
-      );
+    const askMembers = (): void => {
+      const answering = answersOf(asked).map(idOf);
+      for (const { ID, clientURLs } of this.members) if (!answering.includes(ID)) ask(clientURLs);
+    };
+    const wait = async (): Promise<void> => {
+      const hopeful = asked.filter(({ request }) => request.last?.status !== "rejected");
+      const ended = Promise.all(hopeful.map(({ request }) => request.ended));
+      await (due === undefined ? ended : Promise.race([ended, due]));
+      this.takeList(answersOf(asked));
     };
 
-    const known = askMembers();
+    for (const { clientURLs } of this.members) ask(clientURLs);
     // They can be other addresses of members, or a proxy.
-    const endpoints = this.endpoints.map((endpoint) => [endpoint]).filter(isNew);
-    const outcomes = await Promise.allSettled(endpoints.map(ask));
-    await known;
-    this.takeList(answers);
-    if (this.members.length === 0) {
-      const failed = outcomes.find((outcome) => outcome.status === "rejected");
-      const lists = answers.map(({ members }) => members);
-      const refused = lists.find((list) => list instanceof RefusedList);
-      throw failed?.reason ?? refused?.reason ?? new Error("the cluster has no members");
+    for (const endpoint of this.endpoints) ask([endpoint]);
+    await wait();
+    while (this.members.length === 0) {
+      const open = asked.filter(({ request }) => request.isOpen);
+      if (open.length === 0) throw failureOf(asked);
+      await Promise.race(open.map(({ request }) => request.ended));
+      this.takeList(answersOf(asked));
     }
     // Those that this look has found.
-    await askMembers();
-    this.takeList(answers);
-    return this.view(answers, expired);
+    askMembers();
+    await wait();
+    this.shown = this.view(asked);
+    return this.shown;
   }
 
   /** A member can have got the data of another cluster. Then it still answers at its address, and even under its id. */
@@ -122,8 +138,9 @@ export class ClusterReader {
     }
   }
 
-  /** `expired`: the addresses whose certificates were refused for their dates. */
-  private view(all: readonly Answer[], expired: ReadonlySet<string>): TopView {
+  private view(asked: readonly Asked[]): TopView {
+    const all = answersOf(asked);
+    const expired = new Set(asked.filter(showsExpiredCertificate).flatMap(({ urls }) => urls.map(addressOf)));
     const own = all.filter((answer) => this.isOwn(answer));
     // A copy of a member has its id, and may have put its client URLs into the member list. It counts only if it was asked on purpose.
     const twins = own.filter((answer) => isTwin(answer.status, idOf(answer)));
@@ -137,7 +154,8 @@ export class ClusterReader {
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
       const before = this.loads.get(member.ID);
-      const work = load && before && workBetween(load, before);
+      const shown = this.shown?.members.find(({ id }) => id === String(member.ID));
+      const work = load && before && (load === before ? shown?.work : workBetween(load, before));
       return {
         id: String(member.ID),
         name: member.name,
@@ -173,7 +191,7 @@ export class ClusterReader {
       members: members.toSorted(byName),
       alarms: alarmsIn(members),
       revision: String(statuses.reduce((newest, { header }) => maxOf(newest, header!.revision), 0n)),
-      newestIndex: Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex))),
+      newestIndex: newestIndexOf(statuses, asked),
       callers: [
         ...prefixes.map(callerOf("prefix")),
         ...users.map(callerOf("user")),
@@ -183,6 +201,31 @@ export class ClusterReader {
       users,
     };
   }
+}
+
+function answersOf(asked: readonly Asked[]): readonly Answer[] {
+  return asked.flatMap(({ request: { last } }) => (last?.status === "fulfilled" ? [last.value] : []));
+}
+
+function showsExpiredCertificate({ request: { last } }: Asked): boolean {
+  return last?.status === "rejected" && last.reason instanceof TlsError && last.reason.problem === "expired";
+}
+
+/** Why nobody has given a list of the members. */
+function failureOf(asked: readonly Asked[]): unknown {
+  const failed = asked.map(({ request }) => request.last).find((last) => last?.status === "rejected");
+  const lists = answersOf(asked).map(({ members }) => members);
+  const refused = lists.find((list) => list instanceof RefusedList);
+  return failed?.reason ?? refused?.reason ?? new Error("the cluster has no members");
+}
+
+/** An answer from an earlier look must not count as lag, so the index stays at what was known when it was asked for. */
+function newestIndexOf(statuses: readonly StatusResponse[], asked: readonly Asked[]): number {
+  const earlier = answersOf(asked.filter(({ request }) => request.isOpen));
+  return Math.min(
+    Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex))),
+    ...earlier.map(({ indexBefore, status }) => Math.max(indexBefore, Number(status.raftIndex))),
+  );
 }
 
 function maxOf(a: bigint, b: bigint): bigint {
@@ -200,8 +243,10 @@ function largestCluster(answers: readonly Answer[]): bigint | undefined {
   return ids.toSorted((a, b) => countOf(b) - countOf(a))[0];
 }
 
-async function askMember(client: QuorateClient, signal: AbortSignal): Promise<Omit<Answer, "urls">> {
-  const options = { timeoutMs: answerMsMax, signal };
+async function askMember(
+  client: QuorateClient,
+  options: CallOptions,
+): Promise<Omit<Answer, "urls" | "indexBefore">> {
   const [status, members, load] = await Promise.all([
     client.maintenance.status(options),
     client.cluster.memberList({ ...options, serializable: true }).then(

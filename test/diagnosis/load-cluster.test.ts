@@ -1,4 +1,5 @@
 /** If this fails, `why` at a healthy member says that "this process" is a copy and must be stopped, and hides all other problems. */
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { ClusterReader } from "../../src/diagnosis/load-cluster.js";
@@ -23,7 +24,7 @@ async function whyAt(endpoint: string): Promise<string> {
       load: { member: async () => undefined },
     } as never;
   };
-  const view = await new ClusterReader([endpoint], clientOf).read(new AbortController().signal);
+  const view = await new ClusterReader([endpoint], clientOf, 5_000).read(new AbortController().signal);
   return problemsOf(view)
     .map(({ text }) => text)
     .join("\n");
@@ -34,4 +35,71 @@ test("a copy of a member speaks only where it is asked", async () => {
   const atMember = await whyAt(urls[0]!);
   expect(atMember).not.toContain(twin.value.text);
   expect(atMember).toContain("No further member may fail");
+});
+
+/** m1 and m2 answer at once, at `state.index`. Each request to the third member stays open until the test ends it. */
+function withSlowMember() {
+  const state = { index: 1n, timeoutsMs: [] as unknown[], open: [] as ((error?: Error) => void)[] };
+  const clientOf = ([url]: readonly string[]) => {
+    const header = newMessage(ResponseHeader, { clusterId: 1n, memberId: BigInt(urls.indexOf(url!) + 1) });
+    const status = async ({ timeoutMs }: { timeoutMs: number }) => {
+      state.timeoutsMs.push(timeoutMs);
+      if (url === urls[2])
+        await new Promise<void>((resolve, reject) =>
+          state.open.push((error) => (error ? reject(error) : resolve())),
+        );
+      return newMessage(StatusResponse, {
+        header,
+        leader: 1n,
+        raftIndex: state.index,
+        raftAppliedIndex: state.index,
+      });
+    };
+    return {
+      maintenance: { status },
+      cluster: { memberList: async () => ({ members }) },
+      load: { member: async () => undefined },
+    } as never;
+  };
+  const reader = new ClusterReader(urls, clientOf, 20_000);
+  const look = async (due?: Promise<void>): Promise<string> => {
+    const view = await reader.read(new AbortController().signal, due);
+    return problemsOf(view)
+      .map(({ text }) => text)
+      .join("\n");
+  };
+  return { state, look };
+}
+
+test("a distant member has the whole timeout to answer", async () => {
+  const { state, look } = withSlowMember();
+  const looking = look();
+  await setImmediate();
+  state.open[0]!();
+  expect(await looking).toBe("");
+  expect(state.timeoutsMs).toEqual([20_000, 20_000, 20_000]);
+});
+
+test("a member that has timed out does not hold up the next look, and counts again once it answers", async () => {
+  const { state, look } = withSlowMember();
+  const looking = look();
+  state.open[0]!(new Error("context deadline exceeded"));
+  expect(await looking).toContain("m3");
+  expect(await look()).toContain("m3");
+  state.open[1]!();
+  await setImmediate();
+  expect(await look(setImmediate())).toBe("");
+});
+
+test("a live screen does not wait for a slow member, and calls it neither down nor lagging before its timeout", async () => {
+  const { state, look } = withSlowMember();
+  const looking = look();
+  state.open[0]!();
+  await looking;
+  state.index = 1_000_000n;
+  expect(await look(setImmediate())).toBe("");
+  expect(await look(setImmediate())).toBe("");
+  expect(state.open).toHaveLength(2);
+  state.open[1]!(new Error("context deadline exceeded"));
+  expect(await look(setImmediate())).toContain("m3");
 });

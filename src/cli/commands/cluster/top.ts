@@ -22,6 +22,8 @@ const intervalSeconds = 2;
 const intervalMsMin = 200;
 /** Rates need two looks. */
 const measuredMs = 1_000;
+/** The screen waits no longer for a slow member. Its answer then appears in a later look. */
+const redrawMsMax = 1_000 * intervalSeconds;
 
 export const topCommand: CommandSpec = {
   use: "top [options]",
@@ -41,10 +43,11 @@ Into a file or a pipe, it prints one table.`,
     const session = await context.session();
     await logIn(session);
     const interrupted = host.untilInterrupted();
-    const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
+    const reader = readerOf(session);
     const { screen } = host;
     if (screen !== undefined && !flags.bool("once")) {
-      await showTop(host, screen, { intervalMs, look: (signal) => reader.read(signal), interrupted });
+      const look = (signal: AbortSignal) => reader.read(signal, pause(redrawMsMax, signal, false));
+      await showTop(host, screen, { intervalMs, look, interrupted });
       return;
     }
     const repeats = flags.changed("interval") && !flags.bool("once");
@@ -57,6 +60,7 @@ export const whyCommand: CommandSpec = {
   use: "why",
   description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
 member that lags or is unreachable, a full store, a certificate that expires soon. It measures for a second. Works without a majority.
+Each member has --command-timeout to answer.
 
 It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.`,
   reportsLogIn: true,
@@ -89,27 +93,29 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
   },
 };
 
+function readerOf(session: Session): ClusterReader {
+  return new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints), session.answerMs());
+}
+
 async function diagnose(
   session: Session,
   signal: AbortSignal,
 ): Promise<Pick<TopView, "members"> & { readonly problems: readonly Problem[] }> {
-  const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
+  const reader = readerOf(session);
+  const probe = { timeoutMs: session.answerMs(measuredMs), signal };
   let first: TopView;
   try {
     await logIn(session);
     first = await reader.read(signal);
   } catch (error) {
-    const problems = await waitingProblems(session, session.endpoints, { timeoutMs: measuredMs, signal });
+    const problems = await waitingProblems(session, session.endpoints, probe);
     if (problems.length === 0) throw withExpiry(error, session);
     return { problems, members: [] };
   }
   const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));
   const all = [...session.endpoints, ...first.members.flatMap(({ urls }) => urls)];
   const others = all.filter((url) => !answering.includes(url));
-  const [waiting] = await Promise.all([
-    waitingProblems(session, others, { timeoutMs: measuredMs, signal }),
-    pause(measuredMs, signal),
-  ]);
+  const [waiting] = await Promise.all([waitingProblems(session, others, probe), pause(measuredMs, signal)]);
   signal.throwIfAborted();
   const view = await reader.read(signal);
   return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
