@@ -6,6 +6,7 @@ import { X509Certificate } from "node:crypto";
 import { type ClientRequest, type RequestOptions, request as requestHttp } from "node:http";
 import { connect as connectNet, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from "node:tls";
+import { chainFault, sentChain } from "../../base/certificates/certificate-chain.js";
 import { wrongHostError } from "../../base/certificates/tls-error.js";
 import { whenConnected } from "../../base/dial.js";
 import type { SocketAddress } from "../server/server-contract.js";
@@ -27,8 +28,11 @@ export interface ServerTrust {
   readonly trusted: readonly X509Certificate[] | undefined;
   /** Gets a sentence about a certificate that is accepted here, but that etcd would refuse. */
   readonly warn: (text: string) => void;
-  /** A further check of a certificate that is trusted and valid for the host. Throws an Error to refuse it. */
-  readonly admit?: (certificate: X509Certificate) => void;
+  /**
+   * A further check of a certificate that is trusted and valid for the host. Throws an Error to refuse it. `chain` gives the
+   * certificate and its issuers, and may be called once.
+   */
+  readonly admit?: (certificate: X509Certificate, chain: () => readonly X509Certificate[]) => void;
 }
 
 /** For `ServerTrust.warn`: one warning for each host, not for each connection. */
@@ -56,9 +60,24 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
         `etcd would refuse the certificate of ${host}: the host matches only its common name or a partial wildcard. Add the host to its subjectAltName`,
       );
     }
-    admit?.(certificate);
+    admit?.(certificate, () => (socket.authorized ? verifiedChain(socket, trusted) : sentChain(certificate)));
   };
   return { ...common, rejectUnauthorized: true, verify };
+}
+
+/**
+ * The chain of a server that OpenSSL has accepted. Node.js 20 leaks 4 KiB at each `getPeerX509Certificate`, and a member dials every
+ * second while it is refused. `getPeerCertificate` does not leak, but it links certificates by their names alone, so its path counts
+ * only if it is valid.
+ */
+function verifiedChain(socket: TLSSocket, trusted: readonly X509Certificate[]): readonly X509Certificate[] {
+  const linked = new Set([socket.getPeerCertificate(true)]);
+  // A root is its own issuer.
+  for (const { issuerCertificate } of linked) if (issuerCertificate) linked.add(issuerCertificate);
+  const path = [...linked].map(({ raw }) => new X509Certificate(raw));
+  return chainFault(path, trusted, "server") === undefined
+    ? path
+    : sentChain(socket.getPeerX509Certificate());
 }
 
 /** Makes the handshake on `socket`. If that fails or `signal` is aborted, the socket is destroyed. Errors: TlsSocketError. */

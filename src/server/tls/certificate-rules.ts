@@ -7,13 +7,13 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { hasIssued, sentChain } from "../../base/certificates/certificate-chain.js";
-import { type PemFile, readCertificates } from "../../base/certificates/pem.js";
+import { sentChain } from "../../base/certificates/certificate-chain.js";
+import type { Logger } from "../../base/logger.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { checkAddress, type Resolver } from "./address-check.js";
-import { WatchedFiles } from "./file-watch.js";
-import { parseRevocationLists } from "./revocation-list.js";
+import type { WatchedFiles } from "./file-watch.js";
+import { type Revocations, watchedRevocations } from "./revocations.js";
 
 /** True if both lists are empty, or if one of them has a name of `certificate`. */
 export function isAllowed(
@@ -29,28 +29,15 @@ export function isAllowed(
 
 export const notAllowedText = "client certificate authentication failed";
 
-interface Revocations {
-  readonly serials: ReadonlySet<bigint>;
-  /** The trusted CAs that another CA has certified. Clients need not send their certificates. */
-  readonly intermediates: readonly X509Certificate[];
-}
-
 export class CertificateRules {
   private readonly revocations: WatchedFiles<Revocations> | undefined;
 
   constructor(
     private readonly tls: TlsConfig,
     private readonly options: { readonly checksAddress: boolean },
-    private readonly deps: { readonly resolver: Resolver },
+    private readonly deps: { readonly log: Logger; readonly resolver: Resolver },
   ) {
-    const { crlFile, trustedCaFile } = tls;
-    if (crlFile === "") return;
-    const paths = trustedCaFile === "" ? [crlFile] : [crlFile, trustedCaFile];
-    this.revocations = new WatchedFiles(paths, ([list, authorities]) => {
-      const known = authorities === undefined ? [] : readCertificates(authorities);
-      const intermediates = known.filter((one) => !one.checkIssued(one));
-      return { value: { serials: revokedIn(list!), intermediates }, endMs: Number.POSITIVE_INFINITY };
-    });
+    this.revocations = watchedRevocations(tls, deps.log);
   }
 
   /** Reads the revocation list. Throws an error of the file system, or an Error if the file is not a revocation list. */
@@ -64,42 +51,11 @@ export class CertificateRules {
    */
   async admit(certificate: X509Certificate, remoteAddress: string): Promise<void> {
     if (!isAllowed(certificate, this.tls)) throw new Error(notAllowedText);
-    await this.checkRevocation(certificate);
+    (await this.revocations?.read())?.check(sentChain(certificate));
     if (this.options.checksAddress) {
       // A link-local address comes with its zone: "fe80::1%eth0".
       const address = remoteAddress.replace(/^::ffff:|%.*/g, "");
       await checkAddress(certificate, address, this.deps.resolver);
     }
   }
-
-  private async checkRevocation(leaf: X509Certificate): Promise<void> {
-    if (this.revocations === undefined) return;
-    const { serials, intermediates } = await this.revocations.read();
-    for (const { serialNumber } of withIssuers(leaf, intermediates)) {
-      if (!serials.has(BigInt(`0x${serialNumber}`))) continue;
-      throw new Error(`transport: certificate serial ${serialNumber.toLowerCase()} revoked`);
-    }
-  }
-}
-
-function revokedIn({ name, bytes }: PemFile): ReadonlySet<bigint> {
-  try {
-    return parseRevocationLists(bytes);
-  } catch (error) {
-    throw new Error(`${name}: ${(error as Error).message}`);
-  }
-}
-
-/** All certificates that a client sent with `leaf`, and the `intermediates` that issued one of them. */
-function withIssuers(
-  leaf: X509Certificate,
-  intermediates: readonly X509Certificate[],
-): readonly X509Certificate[] {
-  const chain = [...sentChain(leaf)];
-  // The loop also visits the issuers that it adds.
-  for (const certificate of chain) {
-    const issuers = intermediates.filter((authority) => hasIssued(authority, certificate));
-    chain.push(...issuers.filter((issuer) => !chain.includes(issuer)));
-  }
-  return chain;
 }

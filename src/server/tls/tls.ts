@@ -17,6 +17,7 @@ import type { Resolver } from "./address-check.js";
 import { type CertificateFile, type CertificateSource, sourceOf } from "./certificate-files.js";
 import { CertificateRules, isAllowed, notAllowedText } from "./certificate-rules.js";
 import { WatchedFiles } from "./file-watch.js";
+import { revocationsForDialing } from "./revocations.js";
 
 export interface ListenAddress {
   readonly url: string;
@@ -236,15 +237,18 @@ export function dialTls(
   if (hasFiles) readForStart(() => files.load());
   const warn = oncePerText((text) => log.warn("server/tls", text));
   const latest = () => files.latest(warnOfOldFiles(log, pair));
+  const latestRevocations = revocationsForDialing(tls, log);
   const certificate = async () =>
     pair.length > 0 ? new X509Certificate(String((await latest()).options.cert)) : undefined;
   const tlsTo = async (
     host: string,
     verified?: (certificate: X509Certificate) => void,
   ): Promise<ClientTls> => {
-    // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
-    const admit = (certificate: X509Certificate): void => {
+    const revocations = autoTls ? undefined : await latestRevocations();
+    // The allowed names apply in both directions, like in etcd. So does the revocation list: a member sends its data to those it dials.
+    const admit = (certificate: X509Certificate, chain: () => readonly X509Certificate[]): void => {
       if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
+      revocations?.check(chain());
       verified?.(certificate);
     };
     return clientTls({ ...(await latest()), warn, admit }, host);

@@ -78,7 +78,7 @@ function admission(
   checksAddress = false,
   resolver = emptyResolver,
 ): CertificateRules {
-  return new CertificateRules(tlsConfig(change), { checksAddress }, { resolver });
+  return new CertificateRules(tlsConfig(change), { checksAddress }, { log: silentLogger, resolver });
 }
 
 describe("a member's certificate and the address of its connection", () => {
