@@ -37,13 +37,22 @@ export async function checkAddress(
       throw new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
     }
   }
-  // A failed DNS lookup counts as an empty result.
-  const found = await resolver.reverse(address).catch((): string[] => []);
-  if (found.some((name) => isValidForHost(certificate, name, "reverse-lookup"))) return;
-  for (const name of names) {
-    if (name.startsWith("*.")) continue;
-    if ((await resolver.lookup(name).catch((): string[] => [])).includes(address)) return;
-  }
+  // All at once, because a DNS server may never answer one of them.
+  const lookups = [
+    resolver
+      .reverse(address)
+      .then((found) => found.some((name) => isValidForHost(certificate, name, "reverse-lookup"))),
+    ...names
+      .filter((name) => !name.startsWith("*."))
+      .map(async (name) => (await resolver.lookup(name)).includes(address)),
+  ];
+  if (await someHolds(lookups)) return;
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");
   throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
+}
+
+/** True as soon as one is. A lookup that fails counts as false. */
+function someHolds(lookups: readonly Promise<boolean>[]): Promise<boolean> {
+  const matches = lookups.map(async (lookup) => (await lookup) || Promise.reject());
+  return Promise.any(matches).catch(() => false);
 }

@@ -107,6 +107,14 @@ describe("a member's certificate and the address of its connection", () => {
     await admit(`${names},IP:10.0.0.1`, "10.0.0.9", { lookup });
   });
 
+  test("match by the first lookup that does, while the others get no answer", async () => {
+    const names = "subjectAltName=DNS:silent.example.org,DNS:a.example.org";
+    const silent = () => new Promise<string[]>(() => {});
+    const lookup = async (name: string) => (name === "a.example.org" ? ["10.0.0.9"] : silent());
+    await admit(names, "10.0.0.9", { lookup, reverse: silent });
+    await admit(names, "10.0.0.9", { lookup: silent, reverse: async () => ["a.example.org"] });
+  });
+
   test("do not match otherwise, also if DNS fails; the error has etcd's text", async () => {
     await expect(admit("subjectAltName=IP:10.0.0.1", "10.0.0.2")).rejects.toThrow(
       "x509: certificate is valid for 10.0.0.1, not 10.0.0.2",
