@@ -39,3 +39,41 @@ tests:
       - { eval_time: 40m, alertname: CertificateExpiresSoon, exp_alerts: [] }
       - { eval_time: 50m, alertname: CertificateExpiresSoon, exp_alerts: [] }
       - { eval_time: 70m, alertname: CertificateExpired, exp_alerts: [] }
+
+  - name: a member that starts again and again, and one that sees four changes besides its start
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_leader_changes_seen_total{job="quorate",instance="m1"}'
+        values: 1 0 1 0 1 0 1 0 1 0 1x20
+      - series: 'etcd_server_leader_changes_seen_total{job="quorate",instance="m2"}'
+        values: 3x15 4 5 1 2 3x20
+    alert_rule_test:
+      - { eval_time: 16m, alertname: ManyLeaderChanges, exp_alerts: [] }
+      - { eval_time: 27m, alertname: ManyLeaderChanges, exp_alerts: [] }
+
+  - name: five changes of the leader, around a restart
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_leader_changes_seen_total{job="quorate",instance="m1"}'
+        values: 3x15 4 5 1 2 3 4x20
+    alert_rule_test:
+      - eval_time: 27m
+        alertname: ManyLeaderChanges
+        exp_alerts:
+          - exp_labels: { severity: warning, job: quorate, instance: m1 }
+            exp_annotations:
+              summary: "The leader changes often. Look at the network, the disks and the load of the members."
+
+  - name: a standby that restarts, and is lost later
+    interval: 1m
+    input_series:
+      - series: 'quorate_standby_failover_risks{job="quorate",instance="m1"}'
+        values: 0 1 0 0 1x10
+    alert_rule_test:
+      - { eval_time: 1m, alertname: FailoverAtRisk, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: FailoverAtRisk
+        exp_alerts:
+          - exp_labels: { severity: warning, job: quorate, instance: m1 }
+            exp_annotations:
+              summary: "A failover or a failback would fail. Run quorate why at m1."

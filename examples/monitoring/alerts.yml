@@ -24,8 +24,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no leader."
 
+      # As in etcd, the counter includes the leader that a member finds at its start, which is no change. increase() extrapolates.
       - alert: ManyLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total{job="quorate"}[15m]) > 4
+        expr: round(increase(clamp_min(etcd_server_leader_changes_seen_total{job="quorate"} - 1, 0)[15m:1m])) > 4
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -162,8 +163,10 @@ groups:
         annotations:
           summary: "Both sites accept writes. Run quorate why at {{ $labels.instance }}, and choose the one to keep."
 
+      # A restart of the other site, or a switchover, is a risk for a moment.
       - alert: FailoverAtRisk
         expr: quorate_standby_failover_risks{job="quorate"} > 0
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: "A failover or a failback would fail. Run quorate why at {{ $labels.instance }}."
