@@ -119,6 +119,8 @@ export interface ServerFlags {
   readonly keyFile?: string | undefined;
   /** Require a certificate from every client (mutual TLS). Default: false */
   readonly clientCertAuth?: boolean | undefined;
+  /** With --client-cert-auth, a certificate logs JSON calls in too. If not given, only those that setup has issued do. Not in etcd. Default: false */
+  readonly jsonCertAuth?: boolean | undefined;
   /** Certificate for this member's calls to itself. Default: --cert-file. */
   readonly clientCertFile?: string | undefined;
   /** Private key of --client-cert-file. */

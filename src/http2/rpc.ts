@@ -43,6 +43,8 @@ export interface CallContext {
    * certificate without a name gives "" by gRPC, and undefined by JSON, as in etcd.
    */
   readonly certificateCommonName: string | undefined;
+  /** Set instead of that name for a JSON call whose certificate may be a proxy's. `reason` is for the client. */
+  readonly ignoredName?: { readonly name: string; readonly reason: string } | undefined;
   /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded. */
   readonly certificate?: X509Certificate | undefined;
   /** Milliseconds that were left when the call arrived; undefined if the client set no deadline. */

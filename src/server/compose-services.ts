@@ -66,7 +66,7 @@ interface ClientDeps
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
   const { calls, logger, registry, mapError, allHooks, instances, certificates } = deps;
   const receiveBytesMax = clientRequestBytesMax(config);
-  const { corsOrigins, hostWhitelist } = config.http;
+  const { corsOrigins, hostWhitelist, certificateLogin } = config.http;
   const { methods, jsonPaths } = clientMethods(config, member, { ...deps, receiveBytesMax });
   const refreshMetrics = (): void => {
     for (const hooks of allHooks) hooks.refreshMetrics?.();
@@ -89,6 +89,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     memberOrigins: () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls),
     isValidToken: (token) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
     hostWhitelist,
+    certificateLogin,
     endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
     prepareMetrics,
     refreshMetrics,

@@ -99,7 +99,7 @@ function flagsOf(urls: Readonly<Record<MemberName, Urls>>, files: ReturnType<typ
     ...{ listenPeerUrls: urls[name].peer, initialAdvertisePeerUrls: urls[name].peer },
     ...{ listenMetricsUrls: urls[name].metrics, listenFleetlockUrls: urls[name].fleetLock },
     ...{ certFile: files.server.cert, keyFile: files.server.key },
-    ...{ clientCertAuth: true, trustedCaFile: files.clientCa },
+    ...{ clientCertAuth: true, jsonCertAuth: true, trustedCaFile: files.clientCa },
   });
   const primary = {
     initialCluster: `healthy=${urls.healthy.peer},degraded=${urls.degraded.peer}`,

@@ -12,8 +12,11 @@ export interface Nginx extends AsyncDisposable {
   readonly endpoints: Readonly<Record<Protocol, string>>;
 }
 
-/** `upstreams`: the members, and the certificate that nginx shows them. */
-export async function startNginx(upstreams: Readonly<Record<Protocol, Access>>): Promise<Nginx> {
+/** `upstreams`: the members, and the certificate that nginx shows them. `directives` are added for both protocols. */
+export async function startNginx(
+  upstreams: Readonly<Record<Protocol, Access>>,
+  directives = "",
+): Promise<Nginx> {
   const { path, remove } = await makeTempDir("nginx");
   const [grpc, json] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
   const pass = async (protocol: Protocol, module: string, scheme: string): Promise<string> => {
@@ -35,6 +38,7 @@ export async function startNginx(upstreams: Readonly<Record<Protocol, Access>>):
       # Idle watches outlast the default of a minute.
       client_body_timeout 1h; grpc_read_timeout 1h; proxy_read_timeout 1h;
       proxy_http_version 1.1; proxy_buffering off;
+      ${directives}
       ${upstream("grpc")}
       ${upstream("json")}
       server { listen ${grpc} http2; location / { ${await pass("grpc", "grpc", "grpc")} } }

@@ -24,7 +24,7 @@ export interface Server {
 }
 
 export interface Testbed extends RelayedCluster, AsyncDisposable {
-  /** The JSON API refuses a certificate that names a user, so its clients always have a password. */
+  /** By default, a certificate logs no JSON call in, so those clients always have a password. */
   readonly access: Readonly<Record<Protocol, Access>>;
 }
 

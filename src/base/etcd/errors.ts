@@ -111,9 +111,9 @@ export const tooManyRequests = storeError("RequestTooManyRequests");
 /** The same for the calls that a client has left behind. */
 export const canceled = storeError("Canceled");
 
-/** NoSpace, with the reason after etcd's text. */
-export function noSpaceError(reason: string): StoreError {
-  const [status, text] = failures.NoSpace;
+/** The failure `code`, with the reason after etcd's text. */
+export function explained(code: PlainErrorCode, reason: string): StoreError {
+  const [status, text] = failures[code];
   return new StoreError({ code: "Other", status, text: `${text}: ${reason}` });
 }
 

@@ -33,6 +33,7 @@ ETCD_CERT_FILE=${installedFolder}/server.crt
 ETCD_KEY_FILE=${installedFolder}/server.key
 ETCD_TRUSTED_CA_FILE=${installedFolder}/ca.crt
 ETCD_CLIENT_CERT_AUTH=true
+ETCD_JSON_CERT_AUTH=true
 ETCD_PEER_CERT_FILE=${installedFolder}/peer.crt
 ETCD_PEER_KEY_FILE=${installedFolder}/peer.key
 ETCD_PEER_TRUSTED_CA_FILE=${installedFolder}/peer-ca.crt

@@ -102,7 +102,7 @@ export class Audit {
     this.put({
       time: this.deps.timestamp(),
       user: userOf(identity),
-      certificate: call.certificateCommonName || undefined,
+      certificate: call.certificateCommonName || call.ignoredName?.name,
       from: call.peer,
       way: call.way,
       call: row.path,

@@ -57,8 +57,8 @@ describeBinaries([
           await text(answer);
           return answer.statusCode;
         };
-        // etcd refuses JSON callers with a name.
-        expect([await read("team/a"), await read("other/a")]).toEqual(binary.ours ? [200, 403] : [400, 400]);
+        // By default, the name does not log a JSON caller in.
+        expect([await read("team/a"), await read("other/a")]).toEqual([400, 400]);
       } finally {
         alice.close();
         root.close();

@@ -15,7 +15,7 @@ const ownFlagNames = [
   ...["peer-service-url", "cluster-size-file", "restore-from", "restore-as-primary", "restore-request-dir"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
-  ...["standby-forward", "standby-practice", "root-password-file"],
+  ...["standby-forward", "standby-practice", "root-password-file", "json-cert-auth"],
   ...["dns-listen", "dns-zones", "dns-prefix"],
   ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
 ];

@@ -3,7 +3,7 @@
  * authentication is off.
  */
 
-import { storeError } from "../../../base/etcd/errors.js";
+import { explained, storeError } from "../../../base/etcd/errors.js";
 import type { AuthStore } from "../../../core/auth/auth-store.js";
 import { anonymous, type Identity, ownServer } from "../../../core/auth/caller.js";
 import type { CallContext } from "../../../http2/rpc.js";
@@ -26,7 +26,7 @@ export class Identification {
     private readonly deps: IdentificationDeps,
   ) {}
 
-  /** Errors: InvalidAuthToken. A bad token is not replaced by the name in a certificate. */
+  /** Errors: InvalidAuthToken, and one that says why the name in a certificate is ignored. That name does not replace a bad token. */
   of(call: CallContext): Identity {
     const { auth } = this.deps.member.access;
     if (!auth.enabled) return anonymous;
@@ -37,7 +37,9 @@ export class Identification {
       if (isFromLater(identity, auth)) throw storeError("AuthOldRevision");
       return identity;
     }
-    const name = this.options.byCertificate ? call.certificateCommonName : undefined;
+    if (!this.options.byCertificate) return anonymous;
+    if (call.ignoredName !== undefined) throw explained("UserEmpty", call.ignoredName.reason);
+    const name = call.certificateCommonName;
     return name === undefined ? anonymous : { kind: "user", name, authRevision: auth.revision };
   }
 

@@ -6,7 +6,7 @@
  * connection with a certificate.
  *
  *   The request comes from                  It is       The certificate's name
- *   a program, or a page of a member        served      counts
+ *   a program, or a page of a member        served      counts, if certificate-login.ts agrees
  *   a site that --cors names                served      does not count
  *   another site                            refused
  */
@@ -18,12 +18,14 @@ import { shell } from "../../../base/text/printed-text.js";
 import { protocolToken, respondError, targetOf } from "../../../http2/http/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { connectionIdentity, isOwnHost, requesterName } from "../../../http2/tls/connection-identity.js";
+import { type CertificateLogin, nameObjection } from "./certificate-login.js";
 
 export interface AccessOptions {
   /** "*" allows every origin. */
   readonly corsOrigins: readonly string[];
   /** "*" or an empty list allows every name. Checked only without TLS, because a certificate names the host anyway. */
   readonly hostWhitelist: readonly string[];
+  readonly certificateLogin: CertificateLogin;
   /** True if this member serves a dashboard. */
   readonly hasPages: boolean;
   /** The client URLs of all members. The dashboard of each calls the others. */
@@ -74,7 +76,11 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
       return;
     }
     const name = requesterName(identity, origin, (page) => isOwnPage(request, page, members));
-    if (name && !isRefused) request.certificateName = name;
+    if (name && !isRefused) {
+      const reason = nameObjection(options.certificateLogin, identity.certificate!, request.headers);
+      if (reason === undefined) request.certificateName = name;
+      else request.ignoredName = { name, reason };
+    }
     next(request, response);
   };
 }

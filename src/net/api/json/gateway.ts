@@ -75,12 +75,12 @@ async function serve(
   { method, meter }: ServedMethod,
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
-  { socket, certificateName }: HttpRequest,
+  admitted: HttpRequest,
   { pool, requestTimeoutMs }: GatewayOptions,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
-  const account = accountOf(socket);
+  const account = accountOf(admitted.socket);
   const call = new JsonCall<unknown>(request, response, {
     textOf: (answer, frame) => {
       const encoded = answer instanceof LongMessage ? answer : method.encode(answer);
@@ -93,7 +93,7 @@ async function serve(
     meter,
     account,
     requestTimeoutMs,
-    certificateName,
+    admitted,
   });
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);

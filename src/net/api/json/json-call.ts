@@ -58,8 +58,8 @@ export interface JsonCallOptions<Response> {
   readonly account: MemoryAccount;
   /** As `Settings.requestTimeoutMs`. */
   readonly requestTimeoutMs: number;
-  /** As `HttpRequest.certificateName`. */
-  readonly certificateName: string | undefined;
+  /** The request that has passed the access checks. For a WebSocket, that is its handshake. */
+  readonly admitted: Pick<HttpRequest, "certificateName" | "ignoredName">;
 }
 
 export class JsonCall<Response> extends ServedCall implements CallContext, ResponseSink<Response> {
@@ -115,7 +115,11 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   }
 
   get certificateCommonName(): string | undefined {
-    return this.options.certificateName;
+    return this.options.admitted.certificateName;
+  }
+
+  get ignoredName(): CallContext["ignoredName"] {
+    return this.options.admitted.ignoredName;
   }
 
   get peer(): string {

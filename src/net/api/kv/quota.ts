@@ -12,7 +12,7 @@
  */
 
 import type { Later } from "../../../base/async/later.js";
-import { noSpaceError, StoreError, storeError } from "../../../base/etcd/errors.js";
+import { explained, StoreError, storeError } from "../../../base/etcd/errors.js";
 import { clientHas } from "../../../base/etcd/known-clients.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
 import type { Caller } from "../../../core/auth/caller.js";
@@ -76,5 +76,5 @@ export function shortageError(shortage: string, call: CallContext | undefined): 
     return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
-  return noSpaceError(shortage);
+  return explained("NoSpace", shortage);
 }

@@ -7,6 +7,12 @@ export const securityFlags: FlagGroup = {
     flag("key-file", "string", "", "Private key of --cert-file."),
     flag("client-cert-auth", "bool", "false", "Require a certificate from every client (mutual TLS)."),
     flag(
+      "json-cert-auth",
+      "bool",
+      "false",
+      "With --client-cert-auth, a certificate logs JSON calls in too. If not given, only those that setup has issued do. Not in etcd.",
+    ),
+    flag(
       "client-cert-file",
       "string",
       "",

@@ -2,7 +2,7 @@
  * HTTP requests with a client certificate, as programs and browsers send them. If this fails, JSON clients are locked out, or a website
  * acts with the certificate of its visitor. test/interop/production has a real browser.
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -45,7 +45,7 @@ function written(name: string, pem: string): string {
 
 function start(flags: ServerFlags): Promise<TestServer> {
   return startServer({
-    ...{ listenClientUrls: "https://127.0.0.1:0", bcryptCost: 4, clientCertAuth: true },
+    ...{ listenClientUrls: "https://127.0.0.1:0", bcryptCost: 4, clientCertAuth: true, jsonCertAuth: true },
     advertiseClientUrls: `https://127.0.0.1:0,${otherMember},${plainMember}:80`,
     ...{ certFile: written("crt", own!.cert), keyFile: written("key", own!.key) },
     trustedCaFile: written("ca", ca),
@@ -57,6 +57,8 @@ function start(flags: ServerFlags): Promise<TestServer> {
 let server: TestServer;
 /** It has users, and has issued the tokens. */
 let byDefault: TestServer;
+/** It has users, and lacks --json-cert-auth. */
+let withoutFlag: TestServer;
 /** It has no users. */
 let open: TestServer;
 let guestToken: string;
@@ -66,8 +68,9 @@ beforeAll(async () => {
   server = await start({ cors: named });
   byDefault = await start({});
   open = await start({});
+  withoutFlag = await start({ jsonCertAuth: undefined, auditLog: join(directory, "audit.log") });
   const tls = { caPem: authority.ca, certPem: utf8Bytes(root!.cert), keyPem: utf8Bytes(root!.key) };
-  for (const { auth } of [server.client({ tls }), byDefault.client({ tls })]) {
+  for (const { auth } of [server, byDefault, withoutFlag].map((one) => one.client({ tls }))) {
     for (const name of ["root", "guest"]) await auth.userAdd(name, { password: "pw" });
     await auth.userGrantRole("root", "root");
     await auth.enable();
@@ -79,7 +82,7 @@ beforeAll(async () => {
   [guestToken, rootToken] = [await logIn("guest"), await logIn("root")];
 });
 afterAll(async () => {
-  await Promise.all([server?.stop(), byDefault?.stop(), open?.stop()]);
+  await Promise.all([server?.stop(), byDefault?.stop(), open?.stop(), withoutFlag?.stop()]);
   removeTemporaryDirectory(directory);
 });
 
@@ -154,6 +157,32 @@ test("a token takes precedence, also an invalid one, and a certificate without a
   expect(await put({}, byDefault, nameless)).toBe(noUser);
   expect(await put({ authorization: rootToken }, byDefault, nameless)).toBe(served);
 });
+
+test("without the flag, the name gives no rights, the refusal names the flag, and a token works", async () => {
+  const refusal = /^etcdserver: user name is empty: .* only if the member has --json-cert-auth/;
+  expect(await put({}, withoutFlag)).toMatch(refusal);
+  expect(await putBySocket({}, withoutFlag)).toMatch(refusal);
+  expect(await put({}, withoutFlag, nameless)).toBe(noUser);
+  const url = `${withoutFlag.endpoint}/v3/auth/authenticate`;
+  const { body } = await postJson(url, { name: "root", password: "pw" }, { pem: root });
+  const { token } = body as { token: string };
+  expect(await put({ authorization: token }, withoutFlag)).toBe(served);
+  expect(await putBySocket({ "sec-websocket-protocol": `Bearer, ${token}` }, withoutFlag)).toBe(served);
+  // The audit log still shows through which certificate the call came.
+  const audited = () => readFileSync(join(directory, "audit.log"), "utf8");
+  await expect.poll(audited).toMatch(/"user":"root","certificate":"root","from":"[^"]+","way":"json"/);
+});
+
+test.each(["Forwarded", "Via", "X-Real-IP", "X-Forwarded-For", "X-Forwarded-Proto"])(
+  "a request with a proxy's header %s gets no name, and can log in by a token",
+  async (header) => {
+    const refusal = `${noUser}: the header ${header.toLowerCase()} shows a proxy`;
+    expect(await put({ [header]: "any" })).toContain(refusal);
+    expect(await putBySocket({ [header]: "any" })).toContain(refusal);
+    expect(await put({ [header]: "any", authorization: rootToken })).toBe(served);
+    expect(await put({ [header]: "any" }, open)).toBe(served);
+  },
+);
 
 test("a foreign origin needs a valid token of its own, which no cookie is", async () => {
   const origin = foreign;

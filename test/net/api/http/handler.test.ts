@@ -35,6 +35,7 @@ const options: HttpOptions = {
   log: silentLogger,
   corsOrigins: ["*"],
   hasPages: false,
+  certificateLogin: "none",
   memberOrigins: () => [],
   isValidToken: () => false,
   hostWhitelist: ["*"],

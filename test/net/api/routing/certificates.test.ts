@@ -54,7 +54,7 @@ const secure = {
   certFile: root.cert,
   keyFile: root.key,
 };
-const checking = { ...secure, clientCertAuth: true, trustedCaFile: ca };
+const checking = { ...secure, clientCertAuth: true, jsonCertAuth: true, trustedCaFile: ca };
 const standbyOf = ({ endpoint }: TestServer, { cert, key } = root): ServerFlags => ({
   standbyOf: [endpoint],
   standbyForward: true,

@@ -1,0 +1,86 @@
+/** Real nginx with a client certificate in front of a member. If this fails, whoever reaches the proxy acts as the user in its certificate. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { startNginx } from "../../../cluster-test/scenarios/never-worse/nginx.js";
+import type { Access } from "../../support/clients/access.js";
+import { httpGet } from "../../support/clients/http-get.js";
+import { type PostOptions, postJson } from "../../support/clients/http-post.js";
+import { ProcessCluster } from "../../support/processes/process-cluster.js";
+import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
+import { SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
+import { isLeftOut } from "../../support/vitest/leave-out.js";
+
+const nginxTest = test.skipIf(isLeftOut(findProgram("nginx") ? undefined : "nginx is not in PATH"));
+const needsFlag = "only if the member has --json-cert-auth";
+
+async function proxyTo(access: Access, directives?: string): Promise<string> {
+  const nginx = await startNginx({ grpc: access, json: access }, directives);
+  onTestFinished(() => nginx[Symbol.asyncDispose]());
+  return `http://${nginx.endpoints.json}`;
+}
+
+async function call(url: string, path: string, body: object, options?: PostOptions): Promise<string> {
+  const answer = await postJson(`${url}/v3/${path}`, body, options);
+  return answer.status === 200 ? "served" : JSON.stringify(answer);
+}
+
+const key = { key: btoa("a") };
+
+nginxTest("by default, it passes metrics and tokens on, and lends nobody its name", async () => {
+  const cluster = await ProcessCluster.start(requireOurBinary(), { count: 1, tls: "mutual" });
+  onTestFinished(() => cluster.destroy());
+  await using admin = cluster.connect();
+  // The certificate names alice.
+  for (const name of ["root", "alice"]) {
+    await admin.auth.userAdd(name, { password: "pw" });
+    await admin.auth.userGrantRole(name, "root");
+  }
+  await admin.auth.enable();
+
+  const proxy = await proxyTo(cluster.access);
+  expect((await httpGet(`${proxy}/metrics`)).body).toContain("etcd_server_has_leader 1");
+  for (const [path, body] of Object.entries({
+    "kv/put": key,
+    "kv/range": key,
+    "auth/user/add": { name: "guest", password: "pw" },
+    "lock/lock": { name: key.key },
+  }))
+    expect(await call(proxy, path, body)).toContain(needsFlag);
+  expect((await admin.kv.get("a", { prefix: true })).kvs).toEqual([]);
+
+  const { body } = await postJson(`${proxy}/v3/auth/authenticate`, { name: "root", password: "pw" });
+  const headers = { authorization: (body as { token: string }).token };
+  expect(await call(proxy, "kv/put", key, { headers })).toBe("served");
+});
+
+nginxTest(
+  "the certificates of a setup without the flag log in, unless a header or the operator objects",
+  async () => {
+    await using cluster = await SetupCluster.write({ addresses: ["127.0.0.1"] });
+    const [host, url] = [cluster.hosts[0]!, cluster.endpoints[0]!];
+    const file = join(cluster.folderOf(host), "settings.env");
+    const settings = readFileSync(file, "utf8");
+    const flag = "ETCD_JSON_CERT_AUTH=true\n";
+    expect(settings).toContain(flag);
+    const restartWith = async (line: string): Promise<void> => {
+      await cluster.members.get(host)?.kill();
+      writeFileSync(file, settings.replace(flag, line));
+      await untilReady(cluster.startMember(host));
+    };
+    const [caPem, certPem, keyPem] = [cluster.root.ca, cluster.root.cert, cluster.root.key].map((path) =>
+      readFileSync(path),
+    );
+    const access = { endpoints: [host], tls: { caPem, certPem, keyPem } };
+    const pem = { ca: String(caPem), cert: String(certPem), key: String(keyPem) };
+
+    // As release 0.6.0 has written it.
+    await restartWith("");
+    expect(await call(url, "kv/put", key, { pem })).toBe("served");
+    const announced = await proxyTo(access, "proxy_set_header X-Forwarded-For $remote_addr;");
+    expect(await call(announced, "kv/put", key)).toContain("shows a proxy");
+
+    await restartWith("ETCD_JSON_CERT_AUTH=false\n");
+    expect(await call(await proxyTo(access), "kv/put", key)).toContain(needsFlag);
+  },
+);
