@@ -104,6 +104,10 @@ export class KnownPeers implements Lineage {
     return this.record.replayedIndex;
   }
 
+  get forcedId(): string {
+    return this.record.forcedId ?? "";
+  }
+
   get formerForcedIds(): readonly string[] {
     return this.record.formerForcedIds ?? [];
   }

@@ -42,9 +42,17 @@ export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; 
   return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
 }
 
+/** What tells one process of a member from another. */
+export type ProcessIdentity = Pick<MemberOrigin, "dataId" | "forcedId" | "processId">;
+
 /** True if two processes run as one member, on copies of its data directory. A copy that was forced has left that cluster. */
-export function isTwin(other: MemberOrigin | undefined, own: MemberOrigin): boolean {
-  return other?.dataId === own.dataId && other.forcedId === own.forcedId && other.processId !== own.processId;
+export function isTwin(other: ProcessIdentity | undefined, own: ProcessIdentity): boolean {
+  return other?.dataId === own.dataId && other.forcedId === own.forcedId && !isSameProcess(other, own);
+}
+
+/** Before release 0.5.1, a process had no id. */
+export function isSameProcess(other: ProcessIdentity | undefined, own: ProcessIdentity): boolean {
+  return other?.dataId === own.dataId && (other.processId ?? "") === (own.processId ?? "");
 }
 
 export function sharesUrl(

@@ -9,6 +9,7 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { isSameProcess } from "../../core/identity/origin.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { hasAuthority } from "../../core/start/own-urls.js";
@@ -129,10 +130,7 @@ export class MemberReachability implements Reachability {
     return describeAt(url).then(
       (answer) => {
         identity.readOwnUrl(answer);
-        const isOwn =
-          answer.origin?.dataId === identity.origin.dataId &&
-          answer.origin.processId === identity.origin.processId;
-        return isOwn ? undefined : "another member answers there";
+        return isSameProcess(answer.origin, identity.origin) ? undefined : "another member answers there";
       },
       (error: Error) => error.message,
     );

@@ -17,8 +17,9 @@ export interface Introduction {
   /** Peer URLs of the caller. The called member may not know them yet. */
   readonly urls: readonly string[];
   readonly lineage: Lineage;
-  /** As in `MemberOrigin`. */
+  /** These two are as in `MemberOrigin`. */
   readonly processId?: string | undefined;
+  readonly forcedId?: string | undefined;
 }
 
 /** "<id of the data> <id of the backup>". The second is "-" for none, and absent while the member does not know it. */

@@ -24,12 +24,13 @@ const lineageKey = "x-lineage";
 const replayedIndexKey = "x-replayed-index";
 const featureVersionKey = "x-log-level";
 const processKey = "x-process-id";
+const forcedKey = "x-forced-id";
 const laneKey = "x-lane";
 const relayedPathKey = "x-relayed-path";
 const relayKey = "x-relay-member-id";
 
 export function introductionMetadata(
-  { clusterId, from, to, urls, lineage, processId }: Introduction,
+  { clusterId, from, to, urls, lineage, processId, forcedId }: Introduction,
   lane?: LaneName,
 ): CallMetadata {
   return {
@@ -41,6 +42,7 @@ export function introductionMetadata(
     ...(lineage.replayedIndex !== undefined && { [replayedIndexKey]: String(lineage.replayedIndex) }),
     [featureVersionKey]: String(ownFeatureVersion),
     ...(processId !== undefined && { [processKey]: processId }),
+    ...(forcedId && { [forcedKey]: forcedId }),
     ...(lane !== undefined && { [laneKey]: lane }),
   };
 }
@@ -62,6 +64,11 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
 /** "" for a release before 0.5.1, and for a call through a relay. */
 export function readProcessId(call: Pick<CallContext, "metadata">): string {
   return call.metadata(processKey) ?? "";
+}
+
+/** Undefined if the caller's cluster was never forced, if the caller has not learned that yet, and before release 0.6.1. */
+export function readForcedId(call: Pick<CallContext, "metadata">): string | undefined {
+  return call.metadata(forcedKey);
 }
 
 /** Asks a relay to make the call `path`, on its connection for `lane`. */

@@ -13,6 +13,7 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
 import type { KnownPeers, Lineage } from "../../core/identity/lineage.js";
+import { isSameProcess, isTwin } from "../../core/identity/origin.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, MemberOrigin, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
@@ -38,7 +39,7 @@ import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
 import type { Relaying } from "./routed-link.js";
-import type { CalledLinks } from "./service.js";
+import type { CalledLinks, CallingProcess } from "./service.js";
 
 const caller = "transport/peer";
 const knowsTimeoutMs = 2_000;
@@ -107,17 +108,19 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.listed = new Set(wanted.keys());
   }
 
-  isTwin(peer: Peer, processId: string, dataId: string | undefined): Promise<boolean> | false {
+  isTwin(peer: Peer, { dataId = "", forcedId, processId }: CallingProcess): Promise<boolean> | false {
     const link = this.links.get(peer.id);
     if (link === undefined || !link.process.isOtherThan(processId)) return false;
     const asking = { connect: this.deps.connect, metadata: {}, timeoutMs: this.electionMs };
+    // A caller that names no force counts as a process of this cluster.
+    const caller = { dataId, forcedId: forcedId ?? this.deps.knownPeers.forcedId, processId };
     const judge = ({ origin }: AnswerOf<"describe">): boolean => {
-      if (origin === undefined || origin.dataId !== dataId) return false;
-      const isTwin = (origin.processId ?? "") !== processId;
-      if (isTwin) link.process.noteTwin(peer.urls);
       // The connections lead to a copy, or to a process that has ended.
-      else if (this.links.get(peer.id) === link && link.process.isOtherThan(processId)) this.reopen(peer.id);
-      return isTwin;
+      const isStale = this.links.get(peer.id) === link && link.process.isOtherThan(processId);
+      if (isStale && isSameProcess(origin, caller)) this.reopen(peer.id);
+      if (!isTwin(origin, caller)) return false;
+      link.process.noteTwin(peer.urls);
+      return true;
     };
     // Silence: the member may have moved.
     return askAt(link.urls, "describe", undefined, asking).then(judge, () => false);
@@ -334,7 +337,8 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
 
   private introductionTo(to: MemberId): Introduction {
     const { clusterId, memberId: from, urls } = this.options;
-    return { clusterId, from, to, urls, lineage: this.lineage, processId: this.deps.knownPeers.processId };
+    const { processId, forcedId } = this.deps.knownPeers;
+    return { clusterId, from, to, urls, lineage: this.lineage, processId, forcedId };
   }
 
   private open(peer: Peer): PeerLink<Other> {

@@ -30,7 +30,7 @@ import type {
 import type { BufferPool } from "../../memory/port.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
-import { type LaneName, readCaller, readLane, readProcessId, readRelay } from "./metadata.js";
+import { type LaneName, readCaller, readForcedId, readLane, readProcessId, readRelay } from "./metadata.js";
 import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
 import { type Asker, checkPeer, type PeerCheckDeps, Refusal, removedText, twinText } from "./peer-check.js";
@@ -44,6 +44,13 @@ import { snapshotPath, takeSnapshot } from "./snapshots.js";
 
 const caller = "transport/peer";
 
+/** What a caller has said of its process. */
+export interface CallingProcess {
+  readonly dataId: string | undefined;
+  readonly forcedId: string | undefined;
+  readonly processId: string;
+}
+
 /** Where the calls of the others arrive. */
 export interface CalledLinks extends RelayLinks {
   /** True if this member takes part in relaying. */
@@ -52,7 +59,7 @@ export interface CalledLinks extends RelayLinks {
   readonly leaseExtensionMs: number;
   readonly origin: MemberOrigin;
   /** True if another process than the caller answers with its data at the member's stored URL. */
-  isTwin(caller: Peer, processId: string, dataId: string | undefined): Promise<boolean> | false;
+  isTwin(caller: Peer, process: CallingProcess): Promise<boolean> | false;
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall, processId: string): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
@@ -93,7 +100,12 @@ async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps):
     await checkPeer({ ...rest, from, urls }, asker, deps);
     // A relay has a direct link to the caller, and so has made this check.
     const isChecked = asker === "member" && readRelay(call) === undefined;
-    if (isChecked && (await deps.links.isTwin({ id: from, urls }, readProcessId(call), rest.lineage?.dataId)))
+    const process = {
+      dataId: rest.lineage?.dataId,
+      forcedId: readForcedId(call),
+      processId: readProcessId(call),
+    };
+    if (isChecked && (await deps.links.isTwin({ id: from, urls }, process)))
       throw new Refusal("mismatch", twinText);
   } catch (error) {
     deps.refusals.refused(from, error instanceof Error ? error.message : String(error), {

@@ -86,6 +86,7 @@ export interface MemberOptions {
   /** The id of its data. */
   readonly dataId?: string;
   readonly processId?: string | undefined;
+  readonly forcedId?: string;
   /** The feature version that its log needs. */
   readonly logFeatureVersion?: number;
   readonly port?: number;
@@ -143,7 +144,11 @@ export class Member {
     const metrics = new PeerMetrics(this.id, this.registry);
     const isRemoved = (id: MemberId): boolean => this.removed.has(id);
     const lineage = { dataId: options.dataId ?? this.id.toString(16), backupId: "", inLog: true, known: {} };
-    const knownPeers = new KnownPeers(lineage, () => {}, options.processId);
+    const knownPeers = new KnownPeers(
+      { ...lineage, forcedId: options.forcedId ?? "" },
+      () => {},
+      options.processId,
+    );
     const common = {
       clusterId: cluster,
       memberId: this.id,

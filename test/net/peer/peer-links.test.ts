@@ -789,6 +789,45 @@ describe("members of quorate", () => {
     },
   );
 
+  test.each([
+    ["has learned", "f1"],
+    ["has yet to learn", ""],
+  ])(
+    "a forced copy is no twin of its original, at a member that %s of the force",
+    async (_when, forcedId) => {
+      const [one, original] = [await member(1n, { forcedId }), await member(2n, { processId: "original" })];
+      original.members.delete(1n);
+      one.meets(original);
+      // The connection of the first process outlasts it, as after the crash of a host.
+      const crashed = await member(2n, { processId: "crashed", forcedId: "f1", urls: [original.url] });
+      crashed.meets(one);
+      await sendUntilReceived(crashed, one, heartbeat(2n, 1n, 1));
+      const restarted = await member(2n, { processId: "restarted", forcedId: "f1" });
+      restarted.meets(one);
+      const stopped = restarted.twinStops.take().then(() => "taken for a twin");
+      const linked = expect
+        .poll(() => restarted.links.about(1n).isActive, { timeout: patienceMs })
+        .toBe(true);
+      expect(await Promise.race([stopped, linked.then(() => "linked")])).toBe("linked");
+      expect(one.links.about(2n).twinUrls).toBeUndefined();
+    },
+  );
+
+  test.each([
+    ["names the force", "f1"],
+    ["does not name it, as in release 0.6.0", ""],
+  ])("in a forced cluster, a second process is refused that %s", async (_what, forcedId) => {
+    const one = await member(1n, { forcedId: "f1" });
+    const two = await member(2n, { processId: "original", forcedId: "f1" });
+    one.meets(two);
+    two.meets(one);
+    await sendUntilReceived(two, one, heartbeat(2n, 1n, 1));
+    const copy = await member(2n, { processId: "copy", forcedId });
+    copy.meets(one);
+    await copy.twinStops.take();
+    expect(one.links.about(2n).twinUrls).toEqual([copy.url]);
+  });
+
   test("a copy that was taken for a moved member loses its link when the member is back", async () => {
     const [one, two] = [await member(1n), await member(2n, { processId: "original" })];
     await two.close();
