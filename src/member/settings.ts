@@ -21,6 +21,8 @@ export interface AssembleOptions {
   readonly learnersMax: number;
   /** Remove all other members at the start (--force-new-cluster). */
   readonly forceNewCluster: boolean;
+  /** With `forceNewCluster`: they replace the stored peer URLs of this member. */
+  readonly forcedPeerUrls?: readonly string[] | undefined;
   /** Refuse changes of the members that endanger the quorum (--strict-reconfig-check). */
   readonly strictChanges: boolean;
   readonly heartbeatMs: number;

@@ -1,6 +1,7 @@
 import { nextTurn } from "../base/async/next-turn.js";
 import { clusterVersion } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
+import type { SelfManagedPort } from "../core/ports/self-managed.js";
 import type { Start } from "../core/start/next-step.js";
 import { assembleMember } from "../member/assemble.js";
 import type { RunningMember } from "../member/member.js";
@@ -30,7 +31,7 @@ export type Common = Omit<MemberPortsDeps, "applyObserver"> &
   Pick<ExtensionContext, "clock" | "measured"> & {
     readonly bootstrap: Bootstrap;
     /** Makes the process start this member again, once, with --force-new-cluster. */
-    readonly restartForced: () => void;
+    readonly restartForced: SelfManagedPort["force"];
     readonly addresses: KnownAddresses;
   };
 
@@ -47,7 +48,7 @@ export async function openMember(config: ServerConfig, start: Start, deps: Commo
   const restAfter = compactionRest(config.compactionPace, clock);
   const observed = storeObserver(registry, clock);
   const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom, memory };
-  const { identity, isForced: forceNewCluster = false } = start;
+  const { identity, isForced: forceNewCluster = false, forcedPeerUrls } = start;
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
   const lineage = new LineageFile(config.dataDir, logger);
   const storage = await openStorage(config, { storeDeps, headroom, wal, identity, lineage, clock });
@@ -63,7 +64,7 @@ export async function openMember(config: ServerConfig, start: Start, deps: Commo
     { ...deps, applyObserver: observer },
   );
   const selfManaged = selfManagedPort(config, deps);
-  const options = { ...config.member, forceNewCluster };
+  const options = { ...config.member, forceNewCluster, forcedPeerUrls };
   const member = await assembleMember(options, { ...ports, selfManaged }).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });

@@ -111,13 +111,13 @@ async function openAll(
   const tenant = opened.add(memory.join());
   const failure = new Later<unknown>();
   const removal = new Later<void>();
-  const forcing = new Later<void>();
+  const forcing = new Later<Restart>();
   const registry = new MetricRegistry();
   showFeatures(registry, config.features);
   const requestTimes = new LoggedRequestTimes({ slowMs: config.warningUnaryRequestMs }, { registry, logger });
   const fail = (error: unknown): void => failure.resolve(error);
   const removed = (): void => removal.resolve();
-  const restartForced = (): void => forcing.resolve();
+  const restartForced: Common["restartForced"] = (peerUrls) => forcing.resolve({ kind: "forced", peerUrls });
   const mapError = damageStops(errorMapper(logger), fail);
   const instances: ExtensionInstance[] = [];
   const context = {
@@ -215,7 +215,7 @@ async function openAll(
   return {
     ready,
     failed,
-    forced: forcing.then((): Restart => ({ kind: "forced" })),
+    forced: forcing.then((restart) => restart),
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.

@@ -5,7 +5,9 @@ import { stretched } from "../member/settings.js";
 import { survey } from "../member/start/survey.js";
 import { askAt } from "../net/peer/ask.js";
 import type { ServerConfig } from "./flags/server-config.js";
+import { urlTexts } from "./flags/urls.js";
 import type { PeerDialers } from "./network/peer-connector.js";
+import { ownUrlTest } from "./start/discovery/own-urls.js";
 import { peerCalls, surveyOptions } from "./start/peer-calls.js";
 import { peerPortRisk } from "./tls/peer-exposure.js";
 
@@ -15,14 +17,25 @@ const callbackMs = 3_000;
 /** Undefined without --initial-cluster-state=auto. */
 export function selfManagedPort(
   config: ServerConfig,
-  { dialers, restartForced }: { readonly dialers: PeerDialers; readonly restartForced: () => void },
+  {
+    dialers,
+    restartForced,
+  }: { readonly dialers: PeerDialers; readonly restartForced: SelfManagedPort["force"] },
 ): SelfManagedPort | undefined {
   const { state, token, sizeFile } = config.bootstrap;
   if (state !== "auto") return undefined;
   const asking = { connect: dialers.connect, metadata: {}, timeoutMs: stretched(callbackMs, config.member) };
   const options = surveyOptions(config);
+  const listed = options.initialMembers.find(({ name }) => name === config.name);
   return {
     initialMembers: options.initialMembers,
+    ownUrls: listed?.peerUrls ?? urlTexts(config.advertisePeerUrls),
+    isOwnUrl: ownUrlTest(config),
+    originAt: (url) =>
+      askAt([url], "describe", undefined, asking).then(
+        ({ origin }) => origin,
+        () => undefined,
+      ),
     survey: async () =>
       (await survey(options, peerCalls(config, dialers))).flatMap((heard) =>
         heard.kind === "member" ? heard.directory : [],

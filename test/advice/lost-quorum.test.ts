@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
 import { advised, ask, type } from "../support/manual/advice.js";
+import { freePorts } from "../support/network/ports.js";
 import { longTest } from "../support/vitest/long-test.js";
-import { listOf, planMembers, start, stop } from "./members.js";
+import { listOf, type Member, planMembers, start, stop } from "./members.js";
 
 longTest(
   "a member that was restored alone names the command that forces it, and the empty ones join",
@@ -146,3 +147,40 @@ longTest(
     await m2.serves("old");
   },
 );
+
+/** A self-managed cluster, stopped. `moved` starts a member with the peer URL that all have got since. */
+async function movedCluster() {
+  const { initial, all, bootstrap } = await planMembers("auto");
+  await bootstrap();
+  await stop(...initial);
+  const urls = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+  const list = `--initial-cluster=${initial.map(({ name }, at) => `${name}=${urls[at]}`).join()}`;
+  const moved = (member: Member, ...flags: readonly string[]) =>
+    member.start(`--listen-peer-urls=${urls[initial.indexOf(member)]}`, list, ...flags);
+  return { all, initial, urls, moved };
+}
+
+test("after all members have moved, the forced member has its new peer URL, and is rebuilt like the others", async () => {
+  const { all, initial, urls, moved } = await movedCluster();
+  const [m0, m1, m2] = all;
+  await moved(m0);
+  await type((await advised(m0.why, "quorate member force …")).command);
+  await m0.serves("old");
+  expect(await m0.type("member list")).toContain(urls[0]);
+  for (const member of [m1, m2]) await moved(member);
+  for (const member of initial) await member.serves("old");
+  await m0.wipe();
+  await moved(m0);
+  await m0.serves("old");
+});
+
+test("--force-new-cluster keeps the stored peer URL as in etcd, and why names the command that replaces it", async () => {
+  const { all, urls, moved } = await movedCluster();
+  const [m0] = all;
+  await moved(m0, "--force-new-cluster");
+  const update = await advised(m0.why, "store the one that they have: quorate member update …");
+  expect(update.text).toContain(`the flags of m0 lack its stored peer URL ${m0.peerUrl}`);
+  await type(update.command, m0.url);
+  expect(await m0.type("member list")).toContain(urls[0]);
+  await expect.poll(m0.why).not.toContain("stored peer URL");
+});

@@ -86,6 +86,8 @@ function setUp({ term = 5, isAuto = true } = {}) {
   };
   const port = {
     initialMembers: membership.members(),
+    ownUrls: ["http://m1:1"],
+    isOwnUrl: (url: string): boolean => url === "http://m1:1",
     token: "t",
     confirmJoinAt: vi.fn(async (_url: string, nonce: string) => nonce === "n"),
     readSizeFile: async () => "3",

@@ -14,6 +14,8 @@ export const blockerAdvice = {
 export interface Blocker {
   readonly cause: keyof typeof blockerAdvice;
   readonly reason: string;
+  /** In place of that of its cause. */
+  readonly advice?: string;
 }
 
 export const withoutAuto = "runs without --initial-cluster-state=auto";

@@ -65,6 +65,8 @@ export interface Start {
     | undefined;
   readonly disposal?: Disposal | undefined;
   readonly isForced?: boolean;
+  /** Of `member force` at a member that has moved. They replace its stored ones. */
+  readonly forcedPeerUrls?: readonly string[] | undefined;
   readonly warning?: Reason;
   /** Answers that may say that the member was removed. It must read them before it serves. */
   readonly clusters?: readonly ClusterDirectory[];

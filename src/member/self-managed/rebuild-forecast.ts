@@ -18,6 +18,7 @@ import {
   type SelfManagedDeps,
   type SelfManagedOptions,
 } from "./managed-log.js";
+import { storedUrlBlocker } from "./stored-urls.js";
 
 export class RebuildForecast {
   /** As of the last look, each reason once. */
@@ -42,6 +43,7 @@ export class RebuildForecast {
     const mayLead = others.length < voters.length;
     const found = (mayLead ? others : [])
       .flatMap((lost) => [this.flagsBlocker(lost), certificate, this.changeBlocker(lost)])
+      .concat(this.ownBlocker())
       .filter((blocker) => blocker !== undefined);
     this.blockers = [...new Map(found.map((blocker) => [blocker.reason, blocker])).values()];
   }
@@ -63,6 +65,13 @@ export class RebuildForecast {
       if (heard.answer !== "silent") this.told.set(heard.id, { atMs, flags: heard.answer });
       else if (isStoreError(heard.error, "NotCapable")) this.told.set(heard.id, { atMs });
     }
+  }
+
+  /** Only a member knows its own flags. Without a leader, its URL cannot be updated, and the lost quorum is reported. */
+  private ownBlocker(): Blocker | undefined {
+    const { core, cluster, port } = this.deps;
+    const own = core.state.membership.member(this.options.memberId);
+    return own && hasJoined(own) && !cluster.isWithoutLeader ? storedUrlBlocker(own, port) : undefined;
   }
 
   private flagsBlocker({ id, name, peerUrls }: MemberRecord): Blocker | undefined {

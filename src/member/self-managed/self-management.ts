@@ -27,6 +27,7 @@ import { LeaderUpkeep } from "./leader-upkeep.js";
 import { logCaller, ManagedLog, type SelfManagedDeps, type SelfManagedOptions } from "./managed-log.js";
 import { RebuildForecast } from "./rebuild-forecast.js";
 import { SizeFile } from "./size-file.js";
+import { urlsAfterMove } from "./stored-urls.js";
 
 export interface SelfManagedPart extends SelfManaged {
   readonly answers: Pick<PeerAnswers, "join" | "sizeFile" | "joinFlags">;
@@ -119,7 +120,11 @@ export class SelfManagement implements SelfManagedPart {
       throw refusal(`${name} has other data; run the command at the member that has printed it`);
     if (!this.hasData) throw refusal(`${name} has not received the data of its cluster`);
     const others = { memberId, members: cluster.members(), peers };
-    const answers = await askOthers("vitals", undefined, heartbeatMs * electionTicks, others);
+    const stored = core.state.membership.member(memberId)?.peerUrls ?? [];
+    const [answers, peerUrls] = await Promise.all([
+      askOthers("vitals", undefined, heartbeatMs * electionTicks, others),
+      urlsAfterMove(stored, identity.origin, port),
+    ]);
     if (!this.lacksQuorum) throw refusal(`${name} has a leader or reaches a quorum, so nothing needs force`);
     if (this.isRemovedInLog)
       throw refusal(`${name} was removed, or has not joined yet; force another member`);
@@ -130,7 +135,12 @@ export class SelfManagement implements SelfManagedPart {
       if (answer.applied > core.applied) throw refusal(`${other} has newer data; force that member instead`);
     }
     logger.warn(logCaller, "forcing a new cluster at an operator's command", { "data-id": dataId });
-    port.force();
+    if (peerUrls !== undefined)
+      logger.warn(logCaller, "replacing the stored peer URLs, which do not lead to this member", {
+        "stored-peer-urls": stored,
+        "peer-urls": peerUrls,
+      });
+    port.force(peerUrls);
   }
 
   report(): MembershipReport {
@@ -172,9 +182,9 @@ export class SelfManagement implements SelfManagedPart {
       ...waits.map((text) => ({ text, advice: "The cluster continues by itself when that has changed" })),
       ...this.sizeProblems(),
       ...this.listProblems(),
-      ...this.blockers.map(({ cause, reason }) => ({
+      ...this.blockers.map(({ cause, reason, advice = blockerAdvice[cause] }) => ({
         text: `A member that loses its data might not be rebuilt: ${reason}`,
-        advice: blockerAdvice[cause],
+        advice,
       })),
     ];
   }

@@ -27,7 +27,7 @@ async function compactLog(log: DurableLog, snapshotRecord: SnapshotRecord): Prom
 
 /** Loads the keys while the log may still be opening, and reconciles the two. On failure, the log and the store are closed again. */
 export async function load(
-  { forceNewCluster }: AssembleOptions,
+  { forceNewCluster, forcedPeerUrls: peerUrls }: AssembleOptions,
   ports: MemberPorts,
   rebuild: (store: RevisionStore) => Promise<ReplicatedState>,
 ): Promise<Loaded> {
@@ -51,7 +51,7 @@ export async function load(
       const applied = store.durableApplied.index;
       const nextId = unpromotedId(randomId(ports.random));
       const timeline = { hasId: state.replication.timelines.length > 0, nextId };
-      const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
+      const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline, peerUrls });
       opened.knownPeers.noteForced(nextId);
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);

@@ -30,6 +30,8 @@ export interface LoneLogOptions {
   readonly confState: ConfState;
   /** `hasId`: the store's timeline has one. `nextId`: random. */
   readonly timeline: { readonly hasId: boolean; readonly nextId: string };
+  /** They replace the member's stored ones. Undefined keeps those, as etcd does. */
+  readonly peerUrls?: readonly string[] | undefined;
 }
 
 type Entries = Pick<MemoryLog, "entry" | "lastIndex">;
@@ -43,7 +45,7 @@ export function canBeAlone(log: Entries, options: Omit<LoneLogOptions, "timeline
 /** Errors: ReasonError unless the member `canBeAlone`. */
 export function loneLog(
   log: MemoryLog,
-  { memberId, applied, confState, timeline }: LoneLogOptions,
+  { memberId, applied, confState, timeline, peerUrls }: LoneLogOptions,
 ): LogAppend & { readonly hardState: HardState } {
   const { hardState } = log.initialState();
   const { term } = hardState;
@@ -61,6 +63,11 @@ export function loneLog(
   const promotion = { peerUrls: [], isLearner: false, name: "", isPromote: true, plan: undefined };
   change(ConfChangeType.AddNode, memberId, encodeChangeContext(memberId, promotion));
   for (const id of ids) if (id !== memberId) change(ConfChangeType.RemoveNode, id, emptyBytes);
+  // After the removals, because another member may have had these URLs.
+  if (peerUrls !== undefined) {
+    const update = { ...promotion, peerUrls, isPromote: false };
+    change(ConfChangeType.UpdateNode, memberId, encodeChangeContext(memberId, update));
+  }
   // Without an id, nobody knows a position on the old timeline.
   if (timeline.hasId || hasRoleEntry(log, applied))
     for (const data of forcedTimelineEntries(timeline.nextId)) add(EntryType.Normal, data);

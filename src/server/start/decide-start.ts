@@ -24,7 +24,7 @@ import { openWaitingPorts } from "./waiting-ports.js";
 
 /** Why a process starts another member: `member force`, `member repair`, or what the last member has found out about its data. */
 export type Restart =
-  | { readonly kind: "forced" }
+  | { readonly kind: "forced"; readonly peerUrls: Start["forcedPeerUrls"] }
   /** It has ignored --force-new-cluster for data that have turned out to be damaged. */
   | { readonly kind: "undecided" }
   | { readonly kind: "repaired"; readonly start: Start }
@@ -41,7 +41,7 @@ export async function decideStart(
   deps: Deps,
   restart: Restart | undefined,
 ): Promise<Start> {
-  if (restart?.kind === "forced") return { kind: "start", isForced: true };
+  if (restart?.kind === "forced") return { kind: "start", isForced: true, forcedPeerUrls: restart.peerUrls };
   const cause = restart?.kind === "unusable" ? restart.cause : undefined;
   const disk = async () => (cause && "kind" in cause ? cause : inspectDisk(config, deps.logger, cause));
   const step = restart?.kind === "repaired" ? restart.start : await runLoop(config, await disk(), deps);

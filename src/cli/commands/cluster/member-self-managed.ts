@@ -51,6 +51,7 @@ export const memberForceCommand: Subcommand = {
   reportsLogIn: true,
   description: `Makes the member at --endpoints the only one of its cluster, which has --initial-cluster-state=auto. The waiting members
 then join it. Writes that only the lost members had are gone. If those still run elsewhere, there will be two clusters.
+If the member has moved, the peer URL in its flags replaces the stored one.
 
 "quorate why" and the member's log show the data ID. The member checks --user itself, because a login needs a quorum.`,
   async run({ host, positional, session: open }) {
