@@ -1,4 +1,7 @@
-/** Certificates that end soon. Each member says when its own are due (server/tls/expiry.ts), by its own clock. */
+/**
+ * Certificates that end soon, and files with which the next start or connection would fail. Each member judges its own
+ * (server/tls/certificate-inventory.ts), by its own clock.
+ */
 import { ageText } from "../base/text/age-text.js";
 import type { OwnCertificate } from "../gen/quorate.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
@@ -11,6 +14,9 @@ const automaticAdvice =
   "The member has made this certificate itself. Delete the file, and restart the member";
 const firstRenewalAdvice =
   "Make sure that a program renews it. This note ends with the first renewal, and a late one becomes a problem";
+const repairAdvice = "Repair the file or its permissions. The member reads it again without a restart";
+const handshakeAdvice =
+  "Restart neither until each accepts the peer certificate of the other: compare their CA bundles, revocation lists and allowed names. A CA's rotation may have missed a member";
 
 interface Found extends OwnCertificate {
   readonly name: string;
@@ -23,15 +29,51 @@ export function expiredProblems(members: readonly Reporting[]): readonly Problem
   return dueProblems(ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs < 0));
 }
 
+/** What works now, but will not continue to. */
 export function expiringProblems(members: readonly Reporting[]): readonly Problem[] {
   const due = ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs >= 0);
-  return [...dueProblems(due), ...clientProblems(members), ...members.flatMap(unreadableProblems)];
+  return [
+    ...members.flatMap(unusableProblems),
+    ...handshakeProblems(members),
+    ...dueProblems(due),
+    ...clientProblems(members),
+    ...members.flatMap(unreadableProblems),
+  ];
+}
+
+/** Only a running program can fail a TLS handshake in these ways. */
+export function isTlsFailure(reason: string): boolean {
+  return /\b(x509:|tls:|remote error:|certificate\b)/.test(reason);
+}
+
+function unusableProblems(member: Reporting): readonly Problem[] {
+  return (member.certificates?.unusable ?? []).map(({ reason, effect }) => ({
+    text: `${shownName(member)} cannot use a certificate file: ${reason}`,
+    advice: `${effect}. ${repairAdvice}`,
+  }));
+}
+
+/** One for each two members. A member cannot know that the files of the other one are just being replaced. */
+function handshakeProblems(members: readonly Reporting[]): readonly Problem[] {
+  const changing = members.filter(({ certificates }) => certificates?.isChanging).map(shownName);
+  const failed = members.flatMap((member) =>
+    (member.certificates?.failedHandshakes ?? [])
+      .filter(({ peer }) => !changing.includes(peer))
+      .map(({ peer, reason }) => ({
+        both: [shownName(member), peer].sort().join(" and "),
+        detail: `From ${shownName(member)} to ${peer}: ${reason.replaceAll('"', "'")}`,
+      })),
+  );
+  return grouped(failed, ({ both }) => both).map((same) => ({
+    text: `${same[0]!.both} depend on their open connections: a new one fails for a certificate`,
+    advice: [handshakeAdvice, ...same.map(({ detail }) => detail)].join(". "),
+  }));
 }
 
 function unreadableProblems(member: Reporting): readonly Problem[] {
   return (member.certificates?.unreadable ?? []).map((reason) => ({
     text: `${shownName(member)} cannot read a certificate file, so its expiry is unknown: ${reason}`,
-    advice: "Repair the file or its permissions. The member reads it again without a restart",
+    advice: repairAdvice,
   }));
 }
 

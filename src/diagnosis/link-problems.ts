@@ -2,7 +2,7 @@
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
 import { shell } from "../base/text/printed-text.js";
-import { renewalAdvice } from "./certificate-problems.js";
+import { isTlsFailure, renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
@@ -84,16 +84,13 @@ export function noLeaderProblem(members: readonly MemberView[], waiting: readonl
   return { text, advice: `Start the members that are down. A majority must run with its data${otherwise}` };
 }
 
-/** Only a running program can fail a TLS handshake in these ways. */
-const tlsFailure = /\b(x509:|tls:|remote error:|certificate\b)/;
-
 function isKnownToRun(
   { id, isStranger, showsExpiredCertificate }: MemberView,
   members: readonly MemberView[],
 ): boolean {
   if (isStranger || showsExpiredCertificate) return true;
   const links = members.flatMap(({ brokenLinks }) => brokenLinks?.get(id) ?? []);
-  return links.some(({ reason, isRefusal }) => isRefusal || tlsFailure.test(reason));
+  return links.some(({ reason, isRefusal }) => isRefusal || isTlsFailure(reason));
 }
 
 /** The members that answer while the leader does not reach them. What is written there waits. */

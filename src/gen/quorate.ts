@@ -243,6 +243,25 @@ export interface CertificateReport {
   moreClients: number;
   /** For each file that is missing in `own`, because the member has never been able to read it: its path and the reason. */
   unreadable: string[];
+  /** The files that differ from what the member uses, because it cannot use them. Only those that have done so for a while. */
+  unusable: UnusableFile[];
+  /** The members that are connected, but to which a new connection fails for a certificate. */
+  failedHandshakes: FailedHandshake[];
+  /** One of its files has just changed, so those of the other members may be about to change too. */
+  isChanging: boolean;
+}
+
+export interface UnusableFile {
+  file: string;
+  reason: string;
+  /** A sentence about what the member does meanwhile, and what would fail. */
+  effect: string;
+}
+
+export interface FailedHandshake {
+  /** The name of the other member. */
+  peer: string;
+  reason: string;
 }
 
 export interface OwnCertificate {
@@ -2445,7 +2464,16 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
 };
 
 function createBaseCertificateReport(): CertificateReport {
-  return { nowMs: 0, own: [], clients: [], moreClients: 0, unreadable: [] };
+  return {
+    nowMs: 0,
+    own: [],
+    clients: [],
+    moreClients: 0,
+    unreadable: [],
+    unusable: [],
+    failedHandshakes: [],
+    isChanging: false,
+  };
 }
 
 export const CertificateReport: MessageFns<CertificateReport> = {
@@ -2464,6 +2492,15 @@ export const CertificateReport: MessageFns<CertificateReport> = {
     }
     for (const v of message.unreadable) {
       writer.uint32(42).string(v!);
+    }
+    for (const v of message.unusable) {
+      UnusableFile.encode(v!, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.failedHandshakes) {
+      FailedHandshake.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.isChanging !== false) {
+      writer.uint32(64).bool(message.isChanging);
     }
     return writer;
   },
@@ -2519,6 +2556,155 @@ export const CertificateReport: MessageFns<CertificateReport> = {
             }
 
             message.unreadable.push(reader.string());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.unusable.push(UnusableFile.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.failedHandshakes.push(FailedHandshake.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.isChanging = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseUnusableFile(): UnusableFile {
+  return { file: "", reason: "", effect: "" };
+}
+
+export const UnusableFile: MessageFns<UnusableFile> = {
+  encode(message: UnusableFile, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.file !== "") {
+      writer.uint32(10).string(message.file);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    if (message.effect !== "") {
+      writer.uint32(26).string(message.effect);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnusableFile {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnusableFile();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.file = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.effect = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseFailedHandshake(): FailedHandshake {
+  return { peer: "", reason: "" };
+}
+
+export const FailedHandshake: MessageFns<FailedHandshake> = {
+  encode(message: FailedHandshake, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.peer !== "") {
+      writer.uint32(10).string(message.peer);
+    }
+    if (message.reason !== "") {
+      writer.uint32(18).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FailedHandshake {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFailedHandshake();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.peer = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reason = reader.string();
             continue;
           }
         }

@@ -43,6 +43,7 @@ import { afterRemoval, decideStart, type Restart } from "./start/decide-start.js
 import { Bootstrap } from "./start/discovery/bootstrap.js";
 import { CertificateInventory } from "./tls/certificate-inventory.js";
 import { watchPeerExposure } from "./tls/peer-exposure.js";
+import { linkedPeers, peerTrials } from "./tls/peer-trials.js";
 import { readTokenConfig } from "./token-config.js";
 
 export interface RunningServer {
@@ -132,7 +133,7 @@ async function openAll(
     disk: diskOf(config.dataDir),
     peerExposure: watchPeerExposure(config, logger),
     // TLS checks dates by the system's clock, also where a test gives the member another one.
-    certificates: new CertificateInventory({ registry, nowMs: Date.now }),
+    certificates: new CertificateInventory({ registry, logger, nowMs: Date.now }),
     safeguards: () => safeguardsOf(config, instances),
     mapError,
     fail,
@@ -168,6 +169,9 @@ async function openAll(
   const routing = opened.add(openRouting(config, member, { ...common, ...dialers, tokens }));
   const { router } = routing;
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
+  context.certificates.addTrials(
+    peerTrials(config.peerTls, { ...dialers, linked: () => linkedPeers(member), nowMs: Date.now }),
+  );
   const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
   // A failure or a stop ends a wait; the caller handles both.
   const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));

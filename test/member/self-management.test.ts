@@ -167,6 +167,15 @@ test("with authentication on, a peer port that admits clients lets nobody join, 
   expect(await join()).toEqual(admitted);
 });
 
+test("while the CAs of the peer port are unknown, nobody joins, and nobody is told that it admits clients", async () => {
+  const { join, port, auth, problems } = setUp();
+  auth.enabled = true;
+  port.peerPortRisk = () => Promise.reject(new Error("ca.crt is empty"));
+  await pass();
+  expect(problems()).toBe("");
+  expect(await join()).toEqual(waits("cannot check whom its peer port admits: ca.crt is empty"));
+});
+
 test.each([true, false])("beside an older release, only an operator repairs (auto: %s)", async (isAuto) => {
   const { join, links, membership } = setUp({ isAuto });
   links.set(2n, ownFeatureVersion - 1);

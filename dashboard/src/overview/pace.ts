@@ -51,6 +51,9 @@ interface JsonCertificates {
   }[];
   readonly more_clients?: number;
   readonly unreadable?: readonly string[];
+  readonly unusable?: CertificateReport["unusable"];
+  readonly failed_handshakes?: CertificateReport["failedHandshakes"];
+  readonly is_changing?: boolean;
 }
 
 export interface MemberWork {
@@ -106,6 +109,9 @@ function certificatesOf({
   clients = [],
   more_clients = 0,
   unreadable = [],
+  unusable = [],
+  failed_handshakes = [],
+  is_changing = false,
 }: JsonCertificates): CertificateReport {
   return {
     nowMs: now_ms,
@@ -121,6 +127,9 @@ function certificatesOf({
     clients: clients.map(({ user = "", address = "", end_ms: endMs }) => ({ user, address, endMs })),
     moreClients: more_clients,
     unreadable: [...unreadable],
+    unusable,
+    failedHandshakes: failed_handshakes,
+    isChanging: is_changing,
   };
 }
 

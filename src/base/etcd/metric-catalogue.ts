@@ -244,6 +244,10 @@ export const metricCatalogue = {
     "When a certificate or a CA that this member has loaded expires",
     ["file", "kind", "subject"],
   ),
+  quorate_certificate_problems: gauge(
+    "1 while a certificate file cannot be used, or a new connection to the connected member `peer` fails for a certificate",
+    ["file", "peer"],
+  ),
   quorate_certificate_renewal_due_timestamp_seconds: gauge(
     "From when its renewal is late; absent for a CA that nothing needs any more",
     ["file", "kind", "subject"],

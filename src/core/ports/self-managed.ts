@@ -21,7 +21,7 @@ export interface SelfManagedPort {
   survey(): Promise<readonly ClusterDirectory[]>;
   /** The content of --cluster-size-file; undefined without that flag. Rejects if it cannot be read. */
   readSizeFile(): Promise<string | undefined>;
-  /** Why a client could pass for a member at the peer port; undefined if none can. */
+  /** Why a client could pass for a member at the peer port; undefined if none can. Rejects while that is unknown. */
   peerPortRisk(): Promise<string | undefined>;
   /** Restarts this member once, as with --force-new-cluster. `peerUrls` replace its stored ones. */
   force(peerUrls: readonly string[] | undefined): void;

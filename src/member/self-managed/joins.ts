@@ -59,7 +59,7 @@ export class Joins {
     return flagsBlocker(joiner, { token: port.token, peerUrls });
   }
 
-  /** A joiner gets all data, so it is root. */
+  /** A joiner gets all data, so it is root. Rejects while the CAs of the peer port are unknown. */
   async certificateBlocker(): Promise<Blocker | undefined> {
     const { core, port } = this.deps;
     const risk = core.state.auth.enabled ? await port.peerPortRisk() : undefined;
@@ -85,7 +85,15 @@ export class Joins {
     const isListed = this.deps.cluster
       .members()
       .some(({ peerUrls }) => peerUrls.join() === request.peerUrls.join());
-    return (this.flagsBlocker(request) ?? (isListed ? undefined : await this.certificateBlocker()))?.reason;
+    return this.flagsBlocker(request)?.reason ?? (isListed ? undefined : this.certificateRefusal());
+  }
+
+  /** What is unknown admits nobody. */
+  private certificateRefusal(): Promise<string | undefined> {
+    return this.certificateBlocker().then(
+      (blocker) => blocker?.reason,
+      (error: Error) => `the leader cannot check whom its peer port admits: ${error.message}`,
+    );
   }
 
   /** Returns why the peer URLs are not shown to lead to the process that asks. */
@@ -102,7 +110,7 @@ export class Joins {
 
   private async admit(request: JoinRequest, caller: Caller): Promise<JoinAnswer> {
     const { core, log } = this.deps;
-    const reason = (await this.certificateBlocker())?.reason;
+    const reason = await this.certificateRefusal();
     while (core.raft.state.role === "leader") {
       const { progress } = core.raft.state.tracker;
       const step = joinStep(request, log.view(), (id) => (progress.get(id)?.match ?? 0) > 0);

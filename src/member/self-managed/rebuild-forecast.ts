@@ -37,7 +37,8 @@ export class RebuildForecast {
   async look(): Promise<void> {
     const { cluster, joins } = this.deps;
     await this.askNewLinks();
-    const certificate = await joins.certificateBlocker();
+    // A file that cannot be read is reported as such, if that lasts.
+    const certificate = await joins.certificateBlocker().catch(() => undefined);
     const voters = votersOf(cluster.members()).filter(hasJoined);
     const others = voters.filter(({ id }) => id !== this.options.memberId);
     const mayLead = others.length < voters.length;

@@ -1,6 +1,5 @@
 /** The flags of a standby. */
 import { join } from "node:path";
-import { type PemFile, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
 import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
@@ -8,11 +7,12 @@ import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
 import type { FlagValues } from "../../server/flags/flag-values.js";
 import {
-  type CertificateFile,
   type CertificateSource,
   sourceOf,
+  watchBundle,
+  watchPair,
 } from "../../server/tls/certificate-files.js";
-import { WatchedFiles } from "../../server/tls/file-watch.js";
+import { watchTogether } from "../../server/tls/file-watch.js";
 
 export interface StandbySettings {
   /** Client URLs of the primary, or one directory with its backups. Empty without --standby-of. */
@@ -113,34 +113,21 @@ function watchTls(files: { readonly ca: string; readonly cert: string; readonly 
   readonly tls: () => TlsOptions;
   readonly source: CertificateSource;
 } {
-  const paths = [files.ca, files.cert, files.key];
-  const parse = (contents: readonly PemFile[]) => {
-    const [ca, cert, key] = paths.map((path) => contents.find(({ name }) => name === path));
-    if ((cert === undefined) !== (key === undefined))
-      throw new Error("--standby-cert-file and --standby-key-file belong together");
-    const loaded: CertificateFile[] = [];
-    if (ca !== undefined) loaded.push({ path: ca.name, kind: "bundle", certificates: readCertificates(ca) });
-    if (cert !== undefined && key !== undefined)
-      loaded.push({ path: cert.name, kind: "chain", certificates: readKeyPair(cert, key).chain });
-    const options = { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
-    return { value: { options, files: loaded }, endMs: Number.POSITIVE_INFINITY };
-  };
-  const watched = new WatchedFiles(
-    paths.filter((path) => path !== ""),
-    parse,
-  );
+  if ((files.cert === "") !== (files.key === ""))
+    throw new ConfigError("--standby-cert-file and --standby-key-file belong together");
+  const bundle = watchBundle(files.ca);
+  const pair = files.cert === "" ? undefined : watchPair([files.cert, files.key]);
   try {
-    let inUse = watched.load();
-    const refresh = async (): Promise<void> => {
-      // Somebody may just be replacing the files.
-      inUse = await watched.read().catch(() => inUse);
-    };
-    const tls = (): TlsOptions => {
-      void refresh();
-      return inUse.options;
-    };
-    return { tls, source: sourceOf(watched) };
+    bundle?.load();
+    pair?.load();
   } catch (error) {
     throw new ConfigError((error as Error).message);
   }
+  const look = watchTogether([bundle, pair]);
+  const tls = (): TlsOptions => {
+    void look();
+    const [cert, key] = pair?.inUse?.contents ?? [];
+    return { caPem: bundle?.inUse?.contents[0]?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
+  };
+  return { tls, source: sourceOf(look, [bundle, pair]) };
 }

@@ -1,7 +1,7 @@
-/** What a part of a member tells of the certificates that it has loaded, for certificate-inventory.ts. */
-import type { X509Certificate } from "node:crypto";
-import { readCertificates } from "../../base/certificates/pem.js";
-import { WatchedFiles } from "./file-watch.js";
+/** The kinds of certificate files, and what a part of a member tells certificate-inventory.ts of those that it uses. */
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { type PemFile, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
+import { type FileFailure, WatchedFiles, watchTogether } from "./file-watch.js";
 
 export interface CertificateFile {
   readonly path: string;
@@ -14,22 +14,76 @@ export interface CertificateFile {
   readonly certificates: readonly X509Certificate[];
 }
 
-/** The files as the next connection would use them: the earlier ones, while the new ones cannot be used. Rejects if there are no earlier ones. */
-export type CertificateSource = () => Promise<readonly CertificateFile[]>;
+export interface LoadedFile extends CertificateFile {
+  /** For a pair: the certificate's file, then the key's. */
+  readonly contents: readonly PemFile[];
+}
 
+export interface LoadedPair extends LoadedFile {
+  readonly key: KeyObject;
+}
+
+/** `paths`: of the certificate and its key. `check` throws for a pair that must not be used. */
+export function watchPair(
+  paths: readonly string[],
+  kind: "chain" | "automatic" = "chain",
+  check?: (pair: LoadedPair) => void,
+): WatchedFiles<LoadedPair> {
+  return new WatchedFiles(paths, (contents) => {
+    const { chain: certificates, key } = readKeyPair(contents[0]!, contents[1]!);
+    const pair = { path: paths[0]!, kind, certificates, key, contents };
+    check?.(pair);
+    return pair;
+  });
+}
+
+/** Undefined for an empty path. */
+export function watchBundle(path: string): WatchedFiles<LoadedFile> | undefined {
+  if (path === "") return undefined;
+  return new WatchedFiles([path], (contents) => {
+    return { path, kind: "bundle", certificates: readCertificates(contents[0]!), contents };
+  });
+}
+
+/** What follows from a failure, if the files could be used before. `quorate why` prints it. */
+export const failureEffects = {
+  kept: "It uses what it read before, and its next start would fail",
+  refusing: "It refuses new connections at the port of that file, and its next start would fail",
+  library: "It may fail to connect with that file",
+} as const;
+
+export interface FileState {
+  /** The certificates that the next connection would use. Undefined if their expiry does not matter, or if none were read. */
+  readonly inUse: CertificateFile | undefined;
+  /** As in `WatchedFiles`. */
+  readonly changedMs: number;
+  /** Without `effect`, the files have never been read. */
+  readonly failure: (FileFailure & { readonly effect: string | undefined }) | undefined;
+}
+
+/** Looks at the disk. Never rejects. */
+export type CertificateSource = () => Promise<readonly FileState[]>;
+
+/** For files whose expiry does not matter. */
+export function failureOf({ inUse, changedMs, failure }: WatchedFiles<unknown>, effect: string): FileState {
+  const ofUse = inUse === undefined ? undefined : effect;
+  return { inUse: undefined, changedMs, failure: failure && { ...failure, effect: ofUse } };
+}
+
+/** `look` refreshes `all`. */
 export function sourceOf(
-  watched: WatchedFiles<{ readonly files: readonly CertificateFile[] }>,
+  look: () => Promise<void>,
+  all: readonly (WatchedFiles<CertificateFile> | undefined)[],
+  effect: string = failureEffects.kept,
 ): CertificateSource {
-  // The user of the files logs that it keeps the earlier ones.
-  return async () => (await watched.latest(() => {})).files;
+  return async () => {
+    await look();
+    return all.flatMap((watched) => (watched ? { ...failureOf(watched, effect), inUse: watched.inUse } : []));
+  };
 }
 
 /** For a CA bundle that a library reads. */
 export function bundleSource(path: string): CertificateSource {
-  return sourceOf(
-    new WatchedFiles([path], ([file]) => ({
-      value: { files: [{ path, kind: "bundle", certificates: readCertificates(file!) }] as const },
-      endMs: Number.POSITIVE_INFINITY,
-    })),
-  );
+  const all = [watchBundle(path)];
+  return sourceOf(watchTogether(all), all, failureEffects.library);
 }

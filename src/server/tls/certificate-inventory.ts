@@ -1,16 +1,22 @@
-/** The certificates and CAs that a member has loaded, and those of its connected clients: for `quorate why` and for the metrics. */
+/**
+ * The certificates and CAs that a member has loaded, those of its connected clients, and what would fail at its next start or
+ * connection: for `quorate why` and for the metrics.
+ */
 
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { limits } from "../../base/limits.js";
+import type { Logger } from "../../base/logger.js";
 import type { CertificateReport, ClientCertificate } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hostOf } from "../../loop/client.js";
-import type { CertificateFile, CertificateSource } from "./certificate-files.js";
+import type { CertificateFile, CertificateSource, FileState } from "./certificate-files.js";
 import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
+import type { FailedTrial, PeerTrials } from "./peer-trials.js";
 
 /** A report counts the other clients that are due. */
 const listedClients = 20;
@@ -27,8 +33,25 @@ type ClientSocket = Pick<Socket, "remoteAddress" | "destroyed"> & {
   once(event: "close", listener: () => void): unknown;
 };
 
+interface InventoryDeps {
+  readonly registry: MetricRegistry;
+  readonly logger: Logger;
+  readonly nowMs: () => number;
+}
+
+type Failure = NonNullable<FileState["failure"]>;
+
+/** What one look has found. Failures count once they have outlasted a renewal. */
+interface Found extends Pick<CertificateReport, "own" | "isChanging"> {
+  readonly failures: readonly Failure[];
+  readonly trials: readonly FailedTrial[];
+}
+
 export class CertificateInventory {
   private readonly sources: CertificateSource[] = [];
+  private readonly trials: PeerTrials[] = [];
+  /** The problems that are in the log and still last. */
+  private logged = new Set<string>();
   private readonly clients = new Set<Client>();
   /** By the name of each file, the certificates that it had at the start. */
   private readonly first = new Map<string, string>();
@@ -37,17 +60,21 @@ export class CertificateInventory {
   private readonly own = oneAtATime(() => this.readOwn());
   readonly refreshMetrics = oneAtATime(() => this.showMetrics());
 
-  constructor(private readonly deps: { readonly registry: MetricRegistry; readonly nowMs: () => number }) {}
+  constructor(private readonly deps: InventoryDeps) {}
 
   /** Whatever loads a certificate adds itself here. */
   add(source: CertificateSource): void {
     this.sources.push(source);
-    const noteFirst = (files: readonly CertificateFile[]): void => {
-      for (const file of files)
-        if (!this.first.has(nameOf(file))) this.first.set(nameOf(file), contentOf(file));
-    };
-    // Each report has the failure, for as long as it lasts.
-    source().then(noteFirst, () => {});
+    void source().then((states) => {
+      for (const { inUse } of states)
+        if (inUse && !this.first.has(nameOf(inUse))) this.first.set(nameOf(inUse), contentOf(inUse));
+      this.logFailures(this.lastingFailures(states));
+    });
+  }
+
+  /** Unlike a source, they run only for a report. */
+  addTrials(trials: PeerTrials): void {
+    this.trials.push(trials);
   }
 
   /** Counts a client's verified certificate until its connection closes. */
@@ -65,17 +92,31 @@ export class CertificateInventory {
 
   /** Undefined without TLS. Only root may see the clients. */
   async report({ withClients }: { readonly withClients: boolean }): Promise<CertificateReport | undefined> {
-    const { own, unreadable } = await this.own();
-    if (own.length + unreadable.length === 0) return undefined;
+    const { own, failures, trials, isChanging } = await this.own();
+    if (own.length + failures.length + trials.length === 0) return undefined;
     const nowMs = this.deps.nowMs();
     const due = withClients ? this.dueClients(nowMs) : [];
     const clients = due.slice(0, listedClients);
-    return { nowMs, own, clients, moreClients: due.length - clients.length, unreadable };
+    return {
+      nowMs,
+      own,
+      clients,
+      moreClients: due.length - clients.length,
+      unreadable: failures.flatMap(({ error, effect }) => (effect === undefined ? error.message : [])),
+      unusable: failures.flatMap(({ path: file, error, effect }) =>
+        effect === undefined ? [] : { file, reason: error.message, effect },
+      ),
+      failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
+      isChanging,
+    };
   }
 
   private async showMetrics(): Promise<void> {
-    const { own } = await this.own();
+    const { own, failures, trials } = await this.own();
     const { registry } = this.deps;
+    registry.forget("quorate_certificate_problems");
+    for (const { path } of failures) registry.gauge("quorate_certificate_problems", path, "").set(1);
+    for (const { path, peer } of trials) registry.gauge("quorate_certificate_problems", path, peer).set(1);
     registry.forget("quorate_certificate_expiration_timestamp_seconds");
     registry.forget("quorate_certificate_renewal_due_timestamp_seconds");
     // A renewed CA can have the labels of the old one. The last value stays: that of the needed one that ends first.
@@ -88,16 +129,54 @@ export class CertificateInventory {
     }
   }
 
-  private async readOwn(): Promise<Pick<CertificateReport, "own" | "unreadable">> {
-    const results = await Promise.allSettled(this.sources.map((source) => source()));
-    const loaded = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
-    const unreadable = results.flatMap((one) =>
-      one.status === "rejected" ? (one.reason as Error).message : [],
+  private async readOwn(): Promise<Found> {
+    const states = (await Promise.all(this.sources.map((source) => source()))).flat();
+    const failures = this.lastingFailures(states);
+    const changedMs = Math.max(0, ...states.map((state) => state.changedMs));
+    const tried = (await Promise.all(this.trials.map((run) => run(changedMs)))).flat();
+    const trials = tried.filter(({ sinceMs }) => this.hasLasted(sinceMs));
+    this.logged = new Set([...this.logFailures(failures), ...this.logTrials(trials)]);
+    const own = this.judgeOwn(states.flatMap(({ inUse }) => inUse ?? []));
+    return { own, failures, trials, isChanging: !this.hasLasted(changedMs) };
+  }
+
+  private hasLasted(sinceMs: number): boolean {
+    return this.deps.nowMs() - sinceMs >= limits.certificateRenewalMs;
+  }
+
+  /** Each once, although several listeners use a file. One that has never been read is not being renewed. */
+  private lastingFailures(states: readonly FileState[]): readonly Failure[] {
+    const lasting = states
+      .flatMap(({ failure }) => failure ?? [])
+      .filter(({ effect, sinceMs }) => effect === undefined || this.hasLasted(sinceMs));
+    return [...new Map(lasting.map((failure) => [failure.error.message, failure])).values()];
+  }
+
+  private logFailures(failures: readonly Failure[]): readonly string[] {
+    return failures.map(({ path, error }) =>
+      this.logOnce("cannot use a certificate file", { file: path, error: error.message }),
     );
+  }
+
+  private logTrials(trials: readonly FailedTrial[]): readonly string[] {
+    return trials.map(({ peer, reason }) =>
+      this.logOnce("a new connection to a connected member fails", { peer, error: reason }),
+    );
+  }
+
+  /** Returns its entry of `logged`. */
+  private logOnce(text: string, fields: Record<string, string>): string {
+    const entry = JSON.stringify(fields);
+    if (!this.logged.has(entry)) this.deps.logger.warn("server/tls", text, fields);
+    this.logged.add(entry);
+    return entry;
+  }
+
+  private judgeOwn(loaded: readonly CertificateFile[]): CertificateReport["own"] {
     // Several listeners load the same file.
     const files = new Map(loaded.map((file) => [`${nameOf(file)} ${contentOf(file)}`, file]));
     const chains = [...this.clients].map(({ chain }) => chain).sort((a, b) => a[0]!.startMs - b[0]!.startMs);
-    const own = judge([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
+    return judge([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
       file: file.path,
       subject: certificate.subject.replaceAll("\n", ", "),
       isCa,
@@ -107,7 +186,6 @@ export class CertificateInventory {
       awaitsFirstRenewal:
         isNeeded && livesWithinNotice(certificate) && this.first.get(nameOf(file)) === contentOf(file),
     }));
-    return { own, unreadable };
   }
 
   /** One for each user at each address, by its newest connection: the older ones keep a certificate that has been renewed since. */

@@ -12,8 +12,8 @@ import type { Logger } from "../../base/logger.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { checkAddress, type Resolver } from "./address-check.js";
-import type { WatchedFiles } from "./file-watch.js";
-import { type Revocations, watchedRevocations } from "./revocations.js";
+import { type FileState, failureOf } from "./certificate-files.js";
+import { Revocations } from "./revocations.js";
 
 /** True if both lists are empty, or if one of them has a name of `certificate`. */
 export function isAllowed(
@@ -30,19 +30,26 @@ export function isAllowed(
 export const notAllowedText = "client certificate authentication failed";
 
 export class CertificateRules {
-  private readonly revocations: WatchedFiles<Revocations> | undefined;
+  private readonly revocations: Revocations | undefined;
 
   constructor(
     private readonly tls: TlsConfig,
     private readonly options: { readonly checksAddress: boolean },
     private readonly deps: { readonly log: Logger; readonly resolver: Resolver },
   ) {
-    this.revocations = watchedRevocations(tls, deps.log);
+    this.revocations = tls.crlFile === "" ? undefined : new Revocations(tls, deps.log);
   }
 
   /** Reads the revocation list. Throws an error of the file system, or an Error if the file is not a revocation list. */
   check(): void {
     this.revocations?.load();
+  }
+
+  /** The state of the revocation list, as a `CertificateSource` gives it. */
+  async states(effect: string): Promise<readonly FileState[]> {
+    if (this.revocations === undefined) return [];
+    await this.revocations.look();
+    return [failureOf(this.revocations.list, effect)];
   }
 
   /**
@@ -51,7 +58,11 @@ export class CertificateRules {
    */
   async admit(certificate: X509Certificate, remoteAddress: string): Promise<void> {
     if (!isAllowed(certificate, this.tls)) throw new Error(notAllowedText);
-    (await this.revocations?.read())?.check(sentChain(certificate));
+    if (this.revocations !== undefined) {
+      await this.revocations.look();
+      if (this.revocations.list.failure) throw this.revocations.list.failure.error;
+      this.revocations.check(sentChain(certificate));
+    }
     if (this.options.checksAddress) {
       // A link-local address comes with its zone: "fe80::1%eth0".
       const address = remoteAddress.replace(/^::ffff:|%.*/g, "");

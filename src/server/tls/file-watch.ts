@@ -1,19 +1,22 @@
 /** Files that are read again after they changed. Certificates are renewed while a member runs. */
 import { type BigIntStats, statSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { lstat, stat } from "node:fs/promises";
+import { dirname } from "node:path";
 import { readOrElse } from "../../base/async/one-at-a-time.js";
 import { loadPem, loadPemInPool, type PemFile } from "../../base/certificates/pem.js";
 
-/** What `parse` made of the files. */
-interface Parsed<Value> {
-  readonly value: Value;
-  /** From then on, the same files give another value. */
-  readonly endMs: number;
+/** Why the files on disk cannot be used. */
+export interface FileFailure {
+  /** The first of the files that `error` names. */
+  readonly path: string;
+  readonly error: Error;
+  /** By the times of the files, so it is also known if nobody has looked for hours. */
+  readonly sinceMs: number;
 }
 
-/** Changes when the file changes. It is taken from the file's metadata, so the file is not read. */
-function stampOf({ mtimeNs, size, ino }: BigIntStats): string {
-  return `${mtimeNs} ${size} ${ino}`;
+/** Changes with the file's content, owner or permissions. It is taken from the file's metadata, so the file is not read. */
+function stampOf({ mtimeNs, ctimeNs, size, ino }: BigIntStats): string {
+  return `${mtimeNs} ${ctimeNs} ${size} ${ino}`;
 }
 
 /** Without metadata, reading the file fails too, and names the reason. */
@@ -25,69 +28,89 @@ function stampNow(path: string): string {
   }
 }
 
+/** The last change of the file, or of a link to it. A file that is gone has left that time in its directory. */
+async function changeTimeMs(path: string): Promise<number> {
+  const link = await lstat(path).catch(() => undefined);
+  const file = await stat(path).catch(() => undefined);
+  const ownMs = file?.ctimeMs ?? (dirname(path) === path ? Date.now() : await changeTimeMs(dirname(path)));
+  return Math.max(ownMs, link?.ctimeMs ?? 0);
+}
+
 /**
- * The parsed content of some files. Each `read` costs one stat per file, in the thread pool. The files are read and parsed only
- * if one of them has changed, or if the time of the value is over.
+ * The state of one file, or of files that are useless without each other, such as a certificate and its key: what is in use, and why
+ * that is not what the disk has. Until it is loaded or looked at, both are undefined.
  */
 export class WatchedFiles<Value> {
+  /** What `parse` made of the last content that it accepted. Somebody may just be replacing the files, so a failure leaves it. */
+  inUse: Value | undefined;
+  failure: FileFailure | undefined;
+  /** When the content in use replaced an earlier one on disk; 0 for the first. */
+  changedMs = 0;
+  private contents: readonly PemFile[] = [];
   private stamps: string | undefined;
-  private parsed: Parsed<Value> | undefined;
-  /** Why the last read failed. */
-  private failure: unknown;
+  /** When the disk last had what is in use. */
+  private confirmedMs = 0;
 
-  /**
-   * Rejects with an Error that names the file that cannot be read, and with the errors of `parse`. The next call then reads the files
-   * again. While their disk hangs, the result is that of the last call.
-   */
-  readonly read = readOrElse(
-    () => this.readChanged(),
-    () => {
-      if (this.failure === undefined && this.parsed !== undefined) return this.parsed.value;
-      throw this.failure ?? new Error(`${this.paths.join(", ")}: the disk does not answer`);
-    },
-  );
-
+  /** `parse` throws an Error that names the file that cannot be used. */
   constructor(
-    private readonly paths: readonly string[],
-    private readonly parse: (contents: readonly PemFile[]) => Parsed<Value>,
+    readonly paths: readonly string[],
+    private readonly parse: (contents: readonly PemFile[]) => Value,
   ) {}
 
-  /** For the start of a process, because it blocks. Errors: as `read`. */
+  /** For the start of a process, because it blocks. Errors: those of `parse`, or an Error that names the file that cannot be read. */
   load(): Value {
     const stamps = this.paths.map(stampNow).join();
-    this.parsed = this.parse(this.paths.map(loadPem));
-    this.stamps = stamps;
-    return this.parsed.value;
+    this.use(this.paths.map(loadPem), stamps);
+    this.confirmedMs = Date.now();
+    return this.inUse!;
   }
 
-  /**
-   * As `read`, but files that cannot be used now leave the value as it was, after `warn`: somebody may just be replacing them. Rejects
-   * only if there is no value yet.
-   */
-  latest(warn: (error: unknown) => void): Promise<Value> {
-    return this.read().catch((error: unknown) => {
-      if (this.parsed === undefined) throw error;
-      warn(error);
-      return this.parsed.value;
-    });
-  }
-
-  /** One file after the other, so that a disk that hangs keeps one thread. */
-  private async readChanged(): Promise<Value> {
+  /** Costs one stat per file, in the thread pool, unless a file has changed. Never rejects, but may hang: see `watchTogether`. */
+  async refresh(): Promise<void> {
+    const beganMs = Date.now();
     const stamps: string[] = [];
     for (const path of this.paths) stamps.push(await stat(path, { bigint: true }).then(stampOf, () => ""));
     try {
-      if (this.parsed === undefined || stamps.join() !== this.stamps || Date.now() >= this.parsed.endMs) {
-        const files: PemFile[] = [];
-        for (const path of this.paths) files.push(await loadPemInPool(path));
-        this.parsed = this.parse(files);
-        this.stamps = stamps.join();
-      }
+      if (stamps.join() !== this.stamps) await this.readAgain(stamps.join());
       this.failure = undefined;
-      return this.parsed.value;
-    } catch (error) {
-      this.failure = error;
-      throw error;
+      this.confirmedMs = beganMs;
+    } catch (thrown) {
+      const error = thrown as Error;
+      const path = this.paths.find((one) => error.message.includes(one)) ?? this.paths[0]!;
+      this.failure = { path, error, sinceMs: this.failure?.sinceMs ?? (await this.lastChangeMs()) };
     }
   }
+
+  private async readAgain(stamps: string): Promise<void> {
+    const contents: PemFile[] = [];
+    for (const path of this.paths) contents.push(await loadPemInPool(path));
+    const [before, changedMs] = [this.inUse, await this.lastChangeMs()];
+    this.use(contents, stamps);
+    if (before !== undefined && before !== this.inUse) this.changedMs = changedMs;
+  }
+
+  private use(contents: readonly PemFile[], stamps: string): void {
+    const isSame = contents.every(({ bytes }, at) => this.contents[at]?.bytes.equals(bytes));
+    if (!isSame) this.inUse = this.parse(contents);
+    this.contents = contents;
+    this.stamps = stamps;
+  }
+
+  /** The clock of a file server may be wrong, so the result stays between the last good look and now. */
+  private async lastChangeMs(): Promise<number> {
+    let lastMs = this.confirmedMs;
+    for (const path of this.paths) lastMs = Math.max(lastMs, await changeTimeMs(path));
+    return Math.min(lastMs, Date.now());
+  }
+}
+
+/**
+ * Returns a function that refreshes each of `all`, and never rejects. It takes one file after the other, so that a disk that hangs keeps
+ * one thread. It does not wait for such a disk: the states then stay those of the last look.
+ */
+export function watchTogether(all: readonly (WatchedFiles<unknown> | undefined)[]): () => Promise<void> {
+  const refreshAll = async (): Promise<void> => {
+    for (const watched of all) await watched?.refresh();
+  };
+  return readOrElse(refreshAll, () => {});
 }

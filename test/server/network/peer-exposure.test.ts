@@ -1,9 +1,10 @@
 /** The warning of a peer port that admits clients. If this fails, an operator relies on roles that every client can bypass. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
+import { WatchedFiles } from "../../../src/server/tls/file-watch.js";
 import { peerPortRisk, watchPeerExposure } from "../../../src/server/tls/peer-exposure.js";
 import { type Built, build, ext, pem } from "../../support/certificates/built-certificates.js";
 import { makeTempDir } from "../../support/temp-dir.js";
@@ -71,12 +72,38 @@ test("the report ends when the clients' CA leaves the peer bundle", async () => 
   expect(await exposure()).toBeUndefined();
 });
 
-test.each<[title: string, flags: readonly string[], reason?: unknown]>([
+test.each<[title: string, flags: readonly string[], reason?: string]>([
   ["passwords and plaintext", [], "it serves without TLS"],
   ["passwords and the system's CAs", [tls, "--peer-client-cert-auth"], "it trusts the CAs of the system"],
   ["passwords and a peer CA", [tls, peers(root)]],
   ["one CA", [tls, clients(root), peers(root)], shared],
-  ["a missing bundle", [tls, clients(root), `${peers(other)}-gone`], expect.stringContaining("unknown")],
 ])("automatic joins with %s", async (_title, flags, reason) => {
   expect(await (await watch(flags)).risk()).toEqual(reason);
 });
+
+test.each([
+  ["two CAs", other, undefined],
+  ["one CA", root, shared],
+])("a disk that does not answer changes no verdict: %s", async (_title, ofPeers, reason) => {
+  const refresh = vi.spyOn(WatchedFiles.prototype, "refresh").mockReturnValue(new Promise(() => {}));
+  onTestFinished(() => refresh.mockRestore());
+  const { exposure, risk } = await watch([tls, clients(root), peers(ofPeers)]);
+  expect(await Promise.all([exposure(), risk()])).toEqual([reason, reason]);
+});
+
+test.each([
+  ["two CAs", other, undefined],
+  ["one CA", root, shared],
+])(
+  "a bundle that cannot be read permits no join, and changes no report: %s",
+  async (title, ofPeers, reason) => {
+    const { exposure, risk } = await watch([
+      tls,
+      clients(root),
+      `--peer-trusted-ca-file=${bundle(title, ofPeers)}`,
+    ]);
+    bundle(title);
+    expect(await exposure()).toBe(reason);
+    await expect(risk()).rejects.toThrow("it is empty");
+  },
+);

@@ -1,17 +1,15 @@
 /** If this fails, a certificate ends without a warning, or people learn to ignore the warning. */
 
 import { EventEmitter } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
+import { silentLogger } from "../../../src/base/logger.js";
 import {
   expiredProblems,
   expiringProblems,
   firstRenewalNotes,
 } from "../../../src/diagnosis/certificate-problems.js";
-import { bundleSource, type CertificateFile } from "../../../src/server/tls/certificate-files.js";
+import type { CertificateFile } from "../../../src/server/tls/certificate-files.js";
 import { CertificateInventory } from "../../../src/server/tls/certificate-inventory.js";
 import { type Built, build, ext, type Plan, x509 } from "../../support/certificates/built-certificates.js";
 
@@ -26,14 +24,14 @@ function member(chain: readonly Built[], bundle: readonly Built[] = [root]) {
   const registry = new MetricRegistry();
   const inventory = new CertificateInventory({
     registry,
+    logger: silentLogger,
     nowMs: () => Date.now() + state.laterDays * 86_400_000,
   });
-  inventory.add(
-    async (): Promise<CertificateFile[]> => [
-      { path: "tls.crt", kind: "chain", certificates: state.chain.map(x509) },
-      { path: "ca.crt", kind: "bundle", certificates: bundle.map(x509) },
-    ],
-  );
+  const files = (): CertificateFile[] => [
+    { path: "tls.crt", kind: "chain", certificates: state.chain.map(x509) },
+    { path: "ca.crt", kind: "bundle", certificates: bundle.map(x509) },
+  ];
+  inventory.add(async () => files().map((inUse) => ({ inUse, changedMs: 0, failure: undefined })));
   const views = async () => [{ name: "m1", certificates: await inventory.report({ withClients: true }) }];
   const problems = async () => {
     const all = await views();
@@ -120,22 +118,4 @@ test("members with the same file share a problem, and those that report nothing 
   expect(problems.map(({ text }) => text)).toEqual([
     expect.stringMatching(/tls.crt of m1, m2 expired 3.5 days ago/),
   ]);
-});
-
-test("a file that has never been read is a problem, also without other certificates, until it can be read", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "expiry-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const path = join(folder, "bundle.crt");
-  const inventory = new CertificateInventory({ registry: new MetricRegistry(), nowMs: Date.now });
-  inventory.add(bundleSource(path));
-  const problems = async () => {
-    const certificates = await inventory.report({ withClients: false });
-    return expiringProblems([{ name: "m1", certificates }]).map(({ text }) => text);
-  };
-  expect(await problems()).toEqual([
-    expect.stringMatching(/^m1 cannot read a certificate file.*bundle\.crt/),
-  ]);
-  await inventory.refreshMetrics();
-  await writeFile(path, x509(root).toString());
-  await expect.poll(problems).toEqual([]);
 });

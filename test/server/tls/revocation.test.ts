@@ -52,9 +52,17 @@ const member = (issuer: Built, serial: string, ...extensions: readonly Buffer[])
 describe("an entry of a list", () => {
   function verdict(lists: string, certificate: Built) {
     const warnings: string[] = [];
-    const file = { name: "crl", bytes: Buffer.from(lists) };
-    const revocations = new Revocations(file, [], (text) => warnings.push(text));
-    return { isRevoked: revocations.revokedIn([x509(certificate)]) !== undefined, warnings };
+    const crlFile = join(folder, "entries.crl");
+    writeFileSync(crlFile, lists);
+    const log = { ...silentLogger, warn: (_caller: string, text: string) => void warnings.push(text) };
+    const revocations = new Revocations({ crlFile, trustedCaFile: "" }, log);
+    revocations.load();
+    try {
+      revocations.check([x509(certificate)]);
+      return { isRevoked: false, warnings };
+    } catch (error) {
+      return { isRevoked: (error as Error).message.endsWith(" revoked"), warnings };
+    }
   }
   const revoked = { isRevoked: true, warnings: [] };
 

@@ -24,7 +24,7 @@ export function testContext(): ExtensionContext {
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     timers: { heartbeatMs: 100, electionTicks: 10 },
     peerExposure: async () => undefined,
-    certificates: new CertificateInventory({ registry, nowMs: Date.now }),
+    certificates: new CertificateInventory({ registry, logger: silentLogger, nowMs: Date.now }),
     safeguards: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,

@@ -1,0 +1,123 @@
+/**
+ * Finds out whether the members that are connected could connect again. An open connection outlives the trust that it was made with, and
+ * each host has its own files. So only a new handshake can tell, which both sides judge by what they use now. It takes the path of
+ * any other connection, and ends with a request that etcd and all releases answer: with TLS 1.3, a refusal comes after the handshake.
+ *
+ * Nothing happens unless somebody asks for a report.
+ */
+import { readOrElse } from "../../base/async/one-at-a-time.js";
+import { closedAfterHandshake } from "../../base/certificates/tls-error.js";
+import { limits } from "../../base/limits.js";
+import { isTlsFailure } from "../../diagnosis/certificate-problems.js";
+import type { Member } from "../../member/contract.js";
+import { formatId } from "../../member/ids.js";
+import { answerTo, type OpenRequest } from "../../net/etcd-peer/exchange.js";
+import { etcdPaths } from "../../net/etcd-peer/protocol.js";
+import { parseServerUrl, usesTls } from "../flags/urls.js";
+
+/** A member that is connected, but to which a new connection fails for a certificate. */
+export interface FailedTrial {
+  readonly peer: string;
+  /** The own file that takes part: the certificate if the other side refuses, otherwise the CA bundle. */
+  readonly path: string;
+  readonly reason: string;
+  /** Since the last change of an own file. When those of the other member changed is not known here. */
+  readonly sinceMs: number;
+}
+
+/** `changedMs`: when a file of this member changed last. Never rejects. */
+export type PeerTrials = (changedMs: number) => Promise<readonly FailedTrial[]>;
+
+export interface LinkedPeer {
+  readonly name: string;
+  readonly urls: readonly string[];
+}
+
+interface TrialDeps {
+  readonly linked: () => readonly LinkedPeer[];
+  readonly openRequest: OpenRequest;
+  readonly nowMs: () => number;
+}
+
+type TrialFiles = Readonly<Record<"certFile" | "clientCertFile" | "trustedCaFile", string>>;
+
+/** A broken link is reported as such, with its reason. A member that is down is therefore not tried. */
+export function linkedPeers({
+  cluster,
+  memberId,
+}: Pick<Member, "cluster" | "memberId">): readonly LinkedPeer[] {
+  const broken = cluster.brokenLinks();
+  return cluster
+    .members()
+    .filter(({ id }) => id !== memberId && !broken.includes(id))
+    .map(({ id, name, peerUrls }) => ({ name: name || formatId(id), urls: peerUrls }));
+}
+
+export function peerTrials(files: TrialFiles, deps: TrialDeps): PeerTrials {
+  let trials = new Map<string, Trial>();
+  return async (changedMs) => {
+    const peers = deps.linked().filter(({ urls }) => urls.every((url) => usesTls(parseServerUrl(url))));
+    const keyOf = (peer: LinkedPeer): string => JSON.stringify(peer);
+    trials = new Map(peers.map((peer) => [keyOf(peer), trials.get(keyOf(peer)) ?? new Trial(peer, deps)]));
+    const found = await Promise.all([...trials.values()].map((trial) => trial.failure(changedMs)));
+    return found.flatMap((one) => (one ? { ...one, path: pathFor(one.reason, files) } : []));
+  };
+}
+
+function pathFor(reason: string, { certFile, clientCertFile, trustedCaFile }: TrialFiles): string {
+  const own = clientCertFile || certFile;
+  const isRefused = reason === closedAfterHandshake || reason.startsWith("remote error");
+  return isRefused ? own || trustedCaFile : trustedCaFile || own;
+}
+
+/** The last handshake with one member. */
+class Trial {
+  private failed: Omit<FailedTrial, "path"> | undefined;
+  private untilMs = 0;
+  /** Of the own files: as last heard, and as tried. */
+  private changedMs = 0;
+  private triedChangeMs = 0;
+  /** A report does not wait for a distant or slow member. The next one has the result. */
+  private readonly look = readOrElse(
+    () => this.tryIfDue(),
+    () => {},
+  );
+
+  constructor(
+    private readonly peer: LinkedPeer,
+    private readonly deps: TrialDeps,
+  ) {}
+
+  async failure(changedMs: number): Promise<Omit<FailedTrial, "path"> | undefined> {
+    this.changedMs = changedMs;
+    await this.look();
+    return this.failed;
+  }
+
+  private async tryIfDue(): Promise<void> {
+    const { changedMs, deps } = this;
+    if (deps.nowMs() < this.untilMs && changedMs === this.triedChangeMs) return;
+    // A member that exits can close a connection just as one that refuses it does, but not twice.
+    const reason = (await this.refusal()) && (await this.refusal());
+    const sinceMs = this.failed?.sinceMs ?? changedMs;
+    this.failed = reason === undefined ? undefined : { peer: this.peer.name, reason, sinceMs };
+    this.untilMs = deps.nowMs() + (this.failed ? limits.peerTrialFailedMs : limits.peerTrialMs);
+    this.triedChangeMs = changedMs;
+  }
+
+  /** Undefined if one of the URLs works, or if no failure is one of TLS. */
+  private async refusal(): Promise<string | undefined> {
+    const head = { method: "GET", path: etcdPaths.version, headers: {} } as const;
+    const use = { silentMsMax: limits.peerSilentMsMax, isShared: false };
+    const reasons: string[] = [];
+    for (const url of this.peer.urls) {
+      try {
+        (await answerTo(this.deps.openRequest(url, head, use).end())).resume();
+        return undefined;
+      } catch (error) {
+        reasons.push((error as Error).message);
+      }
+    }
+    return reasons.find(isTlsFailure);
+  }
+}
