@@ -1,7 +1,7 @@
 /**
  * Members open the data directories of earlier releases whole. If this fails, an upgrade loses data.
  *
- * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559, c430cf51, ddf69b98, 27c75c9b, e078aa20 and 9ad1996c (format 2
+ * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559, c430cf51, ddf69b98, 27c75c9b, e078aa20, 9ad1996c and ab49259e (format 2
  * with additions): the files by path, compressed with Brotli. Their member was killed after it had compacted its log at --snapshot-count=20, so its
  * last writes are in the log alone. It was given what `writes` below says.
  */
@@ -41,6 +41,7 @@ test.each([
   { name: "27c75c9b", users: ["alice"] },
   { name: "e078aa20", users: ["alice"] },
   { name: "9ad1996c", users: ["alice"] },
+  { name: "ab49259e", users: ["alice"] },
 ])("data of $name are there after an upgrade, and after a restart", async ({ name, users }) => {
   const { members } = plan;
   await unpack(name, members[0]!.dataDir);
