@@ -103,6 +103,14 @@ export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end = bytes.l
   return ~crc >>> 0;
 }
 
+/** Overwrites the last four bytes, so that `crc32c(bytes)` is `checksum`. It runs the 32 shifts of those bytes backwards. */
+export function forceCrc32c(bytes: Uint8Array, checksum: number): void {
+  const at = bytes.length - 4;
+  let crc = ~checksum;
+  for (let bit = 0; bit < 32; bit++) crc = crc < 0 ? ((crc ^ polynomial) << 1) | 1 : crc << 1;
+  new DataView(bytes.buffer, bytes.byteOffset).setInt32(at, crc ^ ~crc32c(bytes, 0, 0, at), true);
+}
+
 /** x^(8 · 2^k) modulo the polynomial, by k. The highest bit of a number is the coefficient of x^0. */
 const powers = new Int32Array(32);
 powers[0] = 1 << 23;

@@ -3,10 +3,12 @@
 import type { Index } from "../../base/brand.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
+import { type Entry, EntryType } from "../../core/raft/types.js";
 import type { SavedMember } from "../../member/ports.js";
 import { writerOf } from "../../storage/backups/open-archive.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
 import { type BackupOptions, Backups, type BackupsDeps } from "./backups.js";
+import { withoutSecrets } from "./entry-secrets.js";
 import type { ArchivedLog } from "./log-archiver.js";
 
 export function openBackups(
@@ -35,8 +37,10 @@ export function openBackups(
   });
 }
 
-/** The log of a running member, for the archive. */
+/** The log of a running member, for the archive. No entry reaches a backup in another way, and none has a token or a password. */
 function archivedLog({ clusterId, memberId, core, requests }: SavedMember): ArchivedLog {
+  const appliedEntries: ArchivedLog["appliedEntries"] = (after, last, bytesMax) =>
+    core.appliedEntries(after, last, bytesMax)?.map(archivedEntry);
   return {
     clusterId,
     memberId,
@@ -50,10 +54,15 @@ function archivedLog({ clusterId, memberId, core, requests }: SavedMember): Arch
     idOf(index: Index): EntryId | undefined {
       const term = core.appliedTermAt(index);
       if (term === undefined) return undefined;
-      const [entry] = core.appliedEntries(index - 1, index, 0) ?? [];
+      const [entry] = appliedEntries(index - 1, index, 0) ?? [];
       // Of the last entry that was dropped, only the term is known.
       return entry === undefined ? { index, term, checksum: undefined } : idOf(entry);
     },
-    appliedEntries: (after, last, bytesMax) => core.appliedEntries(after, last, bytesMax),
+    appliedEntries,
   };
+}
+
+function archivedEntry(entry: Entry): Entry {
+  const data = entry.type === EntryType.Normal ? withoutSecrets(entry.data) : entry.data;
+  return data === entry.data ? entry : { ...entry, data };
 }
