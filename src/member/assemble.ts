@@ -50,6 +50,7 @@ import { repeat } from "./repeat.js";
 import { MemberRequests } from "./requests/requests.js";
 import { openSelfManagement } from "./self-managed/open-self-management.js";
 import type { AssembleOptions, MemberIdentity } from "./settings.js";
+import { noteCatchUps } from "./shared-sessions.js";
 import { DiskIntake } from "./space/disk-intake.js";
 import { QuorumSpace } from "./space/quorum-space.js";
 import { hurryFirstElection } from "./start/first-election.js";
@@ -136,6 +137,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const intake = new DiskIntake(own, { ...context, space, cluster });
   const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster, intake });
   const gate = new ClientGate(own, { ...context, requests, cluster, intake, keeper });
+  noteCatchUps(sessions, { ...context, gate });
   const stall = new StalledWrites(own, { ...context, keeper, space });
   const election = new EarlyElection(own, context);
   replaceStalledLeader(own, context);
@@ -166,7 +168,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ election, warnings, hashes, checks, backups, identity, selfManaged, gate, reachability, links },
-    answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access }),
+    answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access, requests }),
   };
   observer.assembled(parts);
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));

@@ -7,14 +7,14 @@ import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterIdentity } from "./cluster/cluster-identity.js";
 import type { PartContext } from "./context.js";
-import type { Access } from "./contract.js";
+import type { Access, Requests } from "./contract.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LeaseTiming } from "./leases/lease-timing.js";
 import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { Settings } from "./settings.js";
-import { sessionsToShare } from "./shared-sessions.js";
+import { sessionsAnswer } from "./shared-sessions.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { StoreSwitch } from "./switch-store.js";
 
@@ -34,8 +34,10 @@ export function peerAnswers(
     identity,
     selfManaged,
     access,
+    requests,
     clock,
-  }: PartContext<"core" | "clock"> & {
+    logger,
+  }: PartContext<"core" | "clock" | "logger"> & {
     readonly cluster: ClusterControl;
     readonly leases: LeaseRouter;
     readonly leaseTiming: LeaseTiming;
@@ -48,6 +50,7 @@ export function peerAnswers(
     readonly identity: ClusterIdentity;
     readonly selfManaged: SelfManagedPart;
     readonly access: Access;
+    readonly requests: Pick<Requests, "linearize">;
   },
 ): PeerAnswers {
   return {
@@ -77,7 +80,7 @@ export function peerAnswers(
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void space.hear(report),
     clock: () => clock.nowMs(),
-    sessions: (which) => sessionsToShare(which, access),
+    sessions: sessionsAnswer({ access, requests, logger }),
     ...selfManaged.answers,
     confirmJoin: () => false,
   };

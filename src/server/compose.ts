@@ -164,7 +164,7 @@ async function openAll(
 
   const tokens = instances.reduce(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
-    tokensOf(member, new SharedSessions(config.member, { ...context, member })),
+    tokensOf(member, () => new SharedSessions(config.member, { ...context, member })),
   );
   const routing = opened.add(openRouting(config, member, { ...common, ...dialers, tokens }));
   const { router } = routing;

@@ -13,14 +13,17 @@ import { ConfigError } from "./flags/config-error.js";
 const jwtOptionNames = ["sign-method", "priv-key", "pub-key", "ttl"];
 const defaultTtl = "5m";
 
-/** Returns what makes the tokens of a member. Errors: ConfigError. */
+/** Returns what makes the tokens of a member. `share` starts the exchange of simple tokens. Errors: ConfigError. */
 export function readTokenConfig(
   text: string,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): (member: Member, shared: Pick<SharedSessions, "lookUp">) => Tokens {
+): (member: Member, share: () => Pick<SharedSessions, "lookUp">) => Tokens {
   const [kind, ...pairs] = text.split(",");
   if (kind === "simple")
-    return (member, shared) => ({ ...simpleTokens(member), lookUp: (token) => shared.lookUp(token) });
+    return (member, share) => {
+      const shared = share();
+      return { ...simpleTokens(member), lookUp: (token) => shared.lookUp(token) };
+    };
   if (kind === "") return () => noTokens;
   if (kind !== "jwt") throw new ConfigError(`--auth-token: unknown token type ${JSON.stringify(kind)}`);
   const tokens = new JwtTokens(jwtOptions(parsePairs(pairs), logger), { clock });

@@ -267,6 +267,9 @@ export const metricCatalogue = {
   ),
   quorate_admission_refused_total: counter("Calls that this member has refused because of overload"),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),
+  quorate_token_exchange_failing_peers: gauge(
+    "Members whose simple tokens this member has failed to get for a third of --auth-token-ttl",
+  ),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
     "reason",
     "route",

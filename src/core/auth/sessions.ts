@@ -1,6 +1,10 @@
 /**
  * The users that have logged in and were given a simple token. The log begins and ends sessions, so each member knows the same
  * tokens. The time since the last use is counted by each member alone, and not while a stream holds the token (member/shared-sessions.ts).
+ *
+ * An entry has no time, and a member may apply it long after its token has expired: at its start, when it joins, or after a partition. So a
+ * login begins a session only if this member had caught up within the time to live. The login is younger than that, so its token cannot have
+ * expired. Other tokens come from the other members, which know their age.
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
@@ -31,8 +35,11 @@ export class SessionTable implements Sessions {
   /** The number of open streams by token. A token may become known after its stream has opened. */
   private readonly holds = new Map<string, number>();
   private nowMs: number;
-  /** Set when all sessions end. Whoever asks the other members for theirs clears it. */
-  wasEmptied = true;
+  private caughtUpMs = Number.NEGATIVE_INFINITY;
+  /** Set when all sessions end, or a login is left out. Whoever asks the other members for their sessions clears it. */
+  isIncomplete = true;
+  /** How often all sessions have ended. */
+  generation = 0;
 
   constructor(
     /** `nowMs`: the time at the start, on the clock that `tick` follows. */
@@ -41,19 +48,38 @@ export class SessionTable implements Sessions {
     this.nowMs = options.nowMs;
   }
 
+  get ttlMs(): number {
+    return this.options.ttlMs;
+  }
+
+  /** This member has applied all that is committed. */
+  noteCaughtUp(): void {
+    this.caughtUpMs = this.nowMs;
+  }
+
+  /** No entry that this member has yet to apply is older. Infinite after a start. */
+  get lagMsMax(): number {
+    return this.nowMs - this.caughtUpMs;
+  }
+
   begin(token: string, user: string): void {
-    this.sessions.set(token, { user, usedMs: this.nowMs });
-    if (this.sessions.size <= limits.sessionsMax) return;
-    const [unused] = this.sessions.keys();
-    this.sessions.delete(unused!);
+    if (this.lagMsMax < this.options.ttlMs) this.add(token, { user, usedMs: this.nowMs });
+    else this.isIncomplete = true;
   }
 
   /** Takes a session from another member, with its age. Only one that a stream holds there renews a known one. */
   adopt({ token, user, idleMs }: SharedSession): void {
-    if (idleMs > 0 && this.sessions.has(token)) return;
+    // A stream may hold an expired token here, which would revive it.
+    if (idleMs >= this.options.ttlMs || (idleMs > 0 && this.sessions.has(token))) return;
     this.sessions.delete(token);
-    this.begin(token, user);
-    this.sessions.get(token)!.usedMs -= idleMs;
+    this.add(token, { user, usedMs: this.nowMs - idleMs });
+  }
+
+  private add(token: string, session: Session): void {
+    this.sessions.set(token, session);
+    if (this.sessions.size <= limits.sessionsMax) return;
+    const [unused] = this.sessions.keys();
+    this.sessions.delete(unused!);
   }
 
   endOf(user: string): void {
@@ -62,7 +88,8 @@ export class SessionTable implements Sessions {
 
   endAll(): void {
     this.sessions.clear();
-    this.wasEmptied = true;
+    this.isIncomplete = true;
+    this.generation++;
   }
 
   /** Returns the user of a token, and renews it; undefined for an unknown one. */

@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
@@ -49,7 +50,7 @@ export const standby: Extension = {
       return standbyInstance(
         settings,
         { ...serverPorts(settings), backups, clock: context.clock },
-        { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs },
+        { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs, logger: context.logger },
       );
     };
     if (flagOf(settings) !== "directory") return open;
@@ -72,7 +73,7 @@ async function followedBackups(
 export function standbyInstance(
   settings: SourceSettings,
   ports: StandbyPorts & { readonly clock: Clock },
-  primarySide?: { readonly forwarding: Forwarding; readonly ttlMs: number },
+  primarySide?: { readonly forwarding: Forwarding; readonly ttlMs: number; readonly logger: Logger },
 ): ExtensionInstance {
   let parts: Parts | undefined;
   const partsOn = (context: MemberExtensionContext): Parts => {
@@ -103,6 +104,7 @@ export function standbyInstance(
         member,
         issuer: () => routingPolicy.tokenIssuer(),
         clock: ports.clock,
+        logger: primarySide.logger,
       });
     },
     wrapMethod: (method) =>

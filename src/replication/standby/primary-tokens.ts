@@ -1,9 +1,10 @@
 /**
  * A client that lists both sites has one token for both. It logs in at the primary, and may then watch or ask for the status at a standby.
- * Logins are not replicated, so a member that is not the primary asks the primary whose token it is, once.
+ * A replicated login may come late, or have expired here, so a member that is not the primary asks the primary whose token it is, once.
  */
 import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import type { Logger } from "../../base/logger.js";
 import { anonymous, type Identity } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { StandbyDefinition, StandbyTokenUserRequest, StandbyTokenUserResponse } from "../../gen/quorate.js";
@@ -20,6 +21,8 @@ interface Session {
   readonly name: string;
   /** A new password ends the sessions of a user, here as at the primary. */
   readonly passwordHash: Uint8Array;
+  /** Of the member's own sessions: `auth disable` ends all. So does a snapshot or a resync, which may hide that entry. */
+  readonly generation: number;
   /** By the wall clock. Use does not extend the life of a signed token. */
   readonly expiresMs: number;
   usedMs: number;
@@ -30,6 +33,7 @@ export interface PrimaryTokensDeps {
   readonly member: Pick<Member, "access">;
   readonly issuer: () => Forwarder | undefined;
   readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
+  readonly logger: Logger;
 }
 
 /** The tokens of this cluster, and those of the primary that were used here. */
@@ -37,6 +41,8 @@ export class PrimaryTokens implements Tokens {
   /** The one that was learned first comes first. */
   private readonly sessions = new Map<string, Session>();
   private readonly lookUps = new Map<string, Promise<void>>();
+  /** The log has one line until the primary answers again. */
+  private isFailing = false;
 
   /** `ttlMs`: --auth-token-ttl. */
   constructor(
@@ -86,6 +92,7 @@ export class PrimaryTokens implements Tokens {
     const hasEnded = user === undefined || !equalBytes(user.passwordHash, session.passwordHash);
     if (
       hasEnded ||
+      session.generation !== sessions.generation ||
       this.deps.clock.nowMs() >= session.expiresMs ||
       (nowMs - session.usedMs >= this.options.ttlMs && !sessions.isHeld(token))
     ) {
@@ -98,7 +105,7 @@ export class PrimaryTokens implements Tokens {
 
   /** Without an answer the token stays unknown, and its client logs in again. */
   private async ask(token: string, primary: Forwarder): Promise<void> {
-    const { member, clock } = this.deps;
+    const { member, clock, logger } = this.deps;
     const { auth } = member.access;
     const { revision } = auth;
     let answer: Uint8Array;
@@ -111,9 +118,17 @@ export class PrimaryTokens implements Tokens {
         asking,
       );
     } catch (error) {
-      if (error instanceof RpcStatus) return;
-      throw error;
+      if (!(error instanceof RpcStatus)) throw error;
+      if (!this.isFailing)
+        logger.warn(
+          "extras/standby",
+          "failed to ask the primary about a token; its clients must log in again here",
+          { error },
+        );
+      this.isFailing = true;
+      return;
     }
+    this.isFailing = false;
     const { name } = StandbyTokenUserResponse.decode(answer);
     const user = auth.user(name);
     // A password that has changed meanwhile may be newer than the answer.
@@ -121,6 +136,7 @@ export class PrimaryTokens implements Tokens {
     this.sessions.set(token, {
       name,
       passwordHash: user.passwordHash,
+      generation: member.access.sessions.generation,
       expiresMs: expiryOf(token),
       usedMs: clock.monotonicMs(),
     });

@@ -4,6 +4,7 @@
  */
 
 import type { Revision } from "../../base/brand.js";
+import { emptyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
@@ -11,22 +12,18 @@ import type { Random } from "../../base/prng.js";
 import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
+import type { Clock } from "../../core/ports/clock.js";
 import { EntryType } from "../../core/raft/types.js";
 import { stepAddsData } from "../../core/replication/adds-data.js";
 import { openEnded } from "../../core/replication/precedence.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
 import { commonPosition, type History, positionOf } from "../../core/replication/timelines.js";
-import {
-  type FollowedEntry,
-  StandbyEntry,
-  type StandbyTakeHead,
-  type StandbyTakeResponse,
-  type StoreRecord,
-} from "../../gen/quorate.js";
+import { type FollowedEntry, StandbyEntry, type StandbyTakeHead } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import { diskFullRetryMs, isDiskFull } from "../../storage/write-with-reserve.js";
+import { hasToken } from "../backups/entry-secrets.js";
 import type { Conditions } from "./conditions.js";
 import {
   divergedRevision,
@@ -41,19 +38,19 @@ import type { StandbyPorts } from "./ports.js";
 import { type Followed, LogGone, type Source } from "./source.js";
 import { clientUrlsOf, type StandbyStep, writeRoleStep } from "./steps.js";
 import { StoreTaker } from "./store-receiver.js";
+import { type Answers, headOf, historyIn, recordsOf } from "./take-answers.js";
 
 const caller = "extras/standby";
 const retryMs = 500;
 /** After a stream that ended without an error. */
 const reconnectMs = 50;
 
-type Answers = AsyncIterable<StandbyTakeResponse>;
-
 /** The disks of this standby have no space for more data. */
 class NoRoom extends Error {}
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
+  readonly clock: Pick<Clock, "nowMs">;
   readonly conditions: Conditions;
   readonly random: Random;
   readonly logger: Logger;
@@ -253,7 +250,7 @@ export class Replicator {
       this.noteStore();
       for await (const { entries } of resync.later()) {
         if (signal.aborted) return;
-        await this.write(entries.map((value) => ({ $case: "followed", value })));
+        await this.writeFollowed(entries);
       }
     } finally {
       await resync.close();
@@ -284,10 +281,22 @@ export class Replicator {
       if (storeEntryKind({ type: EntryType.Normal, data }) !== "newer") continue;
       throw new Error(`entry ${index} is of a newer release; upgrade the standby first`);
     }
-    await this.write(entries.map((value) => ({ $case: "followed", value })));
+    await this.writeFollowed(entries);
     const last = entries.at(-1);
     if (last !== undefined && this.standby.logPosition.index < Number(last.index))
       throw new Error(`entry ${last.index} did not get into the log of the standby`);
+  }
+
+  /** A standby that lags leaves out the logins whose tokens may have expired at the primary. They do not change the store. */
+  private writeFollowed(entries: readonly FollowedEntry[]): Promise<void> {
+    const { clock, member } = this.deps;
+    const isLate = clock.nowMs() - this.standby.logPosition.timeMs >= member.access.sessions.ttlMs;
+    return this.write(
+      entries.map((entry) => ({
+        $case: "followed",
+        value: isLate && hasToken(entry.data) ? { ...entry, data: emptyBytes } : entry,
+      })),
+    );
   }
 
   /** Resolves when all have an outcome. An error of the primary's log is one, too. Errors: NoRoom. */
@@ -366,32 +375,4 @@ export class Replicator {
 /** What the log has answered to an entry is an outcome, also if it came too late. */
 function ignoreAnswer(error: unknown): void {
   if (!(error instanceof StoreError)) throw error;
-}
-
-async function headOf(answers: Answers): Promise<{ readonly head: StandbyTakeHead; readonly rest: Answers }> {
-  const iterator = answers[Symbol.asyncIterator]();
-  const first = await iterator.next();
-  const head = first.done === true ? undefined : first.value.head;
-  if (head === undefined) throw new Error("the primary has sent no store");
-  return { head, rest: { [Symbol.asyncIterator]: () => iterator } };
-}
-
-function historyIn({ histories, revision }: StandbyTakeHead): History {
-  return { timelines: histories, revision: Number(revision) };
-}
-
-/** Reads ahead to the end of the records. `all` repeats what was read, and continues. */
-async function recordsOf(
-  answers: Answers,
-): Promise<{ readonly records: StoreRecord[]; readonly all: Answers }> {
-  const iterator = answers[Symbol.asyncIterator]();
-  const recordsIn = (answer: IteratorResult<StandbyTakeResponse>): StoreRecord[] =>
-    answer.done === true ? [] : answer.value.records;
-  const ahead = [await iterator.next()];
-  while (recordsIn(ahead.at(-1)!).length > 0) ahead.push(await iterator.next());
-  const all: AsyncIterator<StandbyTakeResponse> = {
-    next: async () => ahead.shift() ?? iterator.next(),
-    return: async () => iterator.return?.() ?? { done: true, value: undefined },
-  };
-  return { records: ahead.flatMap(recordsIn), all: { [Symbol.asyncIterator]: () => all } };
 }

@@ -56,6 +56,10 @@ export class State {
   readonly applier = new Applier({ leaseTtlSecondsMin: 2, hashPassword: (text) => `hash of ${text}` }, this);
   private nextId = 1n;
 
+  constructor() {
+    this.sessions.noteCaughtUp();
+  }
+
   apply(field: number, body: Uint8Array, identity: LoggedIdentity = anonymous): ApplyResult | StoreError {
     const id = this.nextId++;
     const applied = this.applier.apply(encodeRaftRequest({ id, identity, field, body }), Number(id));

@@ -28,6 +28,7 @@ function addUser(name: string, ...roles: readonly string[]): void {
 beforeEach(() => {
   records = new MemoryState();
   sessions = new SessionTable({ ttlMs: 1_000, nowMs: 0 });
+  sessions.noteCaughtUp();
   auth = new AuthStore({ records, sessions, shares: testMemory.shares });
 });
 

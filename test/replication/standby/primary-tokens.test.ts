@@ -1,13 +1,16 @@
 /** A standby that cannot check the primary's signature. If this fails, a token that is in use never expires there. */
 import { createSecretKey } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { StandbyTokenUserResponse } from "../../../src/gen/quorate.js";
+import { noConnection } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { JwtTokens, jwtMethods } from "../../../src/net/api/auth/jwt.js";
 import { noTokens } from "../../../src/net/api/auth/tokens.js";
 import type { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { PrimaryTokens } from "../../../src/replication/standby/primary-tokens.js";
+import { freshAccess } from "../../support/fakes/access.js";
 
 test("a signed token of the primary expires at the standby too, and a simple one lasts while it is used or held", async () => {
   let nowMs = 0;
@@ -23,7 +26,10 @@ test("a signed token of the primary expires at the standby too, and a simple one
   const auth = { enabled: true, revision: 3, user: () => ({ passwordHash: new Uint8Array(1) }) };
   const sessions = new SessionTable({ ttlMs, nowMs });
   const member = { access: { auth, sessions } } as unknown as Member;
-  const tokens = new PrimaryTokens({ ttlMs }, { own: noTokens, member, issuer: () => primary, clock });
+  const tokens = new PrimaryTokens(
+    { ttlMs },
+    { own: noTokens, member, issuer: () => primary, clock, logger: silentLogger },
+  );
 
   const both = [await signer.issue({ name: "app", authRevision: 3 }), "abcdefghijklmnop.7"];
   for (const token of both) await tokens.lookUp(token);
@@ -38,4 +44,38 @@ test("a signed token of the primary expires at the standby too, and a simple one
   release();
   nowMs += ttlMs;
   expect(areValid()).toEqual([false, false]);
+});
+
+/** A standby with the user root, whose primary answers as `unary` does. */
+function standbyWith(unary: () => Promise<Uint8Array>) {
+  const access = freshAccess();
+  access.auth.addUser({ name: "root", passwordHash: new Uint8Array(1), noPassword: false });
+  access.auth.grantRole("root", "root");
+  access.auth.enable();
+  const primary = { isReachable: () => true, connected: async () => ({ unary }) } as unknown as Forwarder;
+  const clock = { nowMs: () => 0, monotonicMs: () => 0 };
+  const logger = { ...silentLogger, warn: vi.fn() };
+  const deps = { own: noTokens, member: { access }, issuer: () => primary, clock, logger };
+  return { tokens: new PrimaryTokens({ ttlMs: 300_000 }, deps), auth: access.auth, warn: logger.warn };
+}
+
+const ofRoot = async () => StandbyTokenUserResponse.encode({ name: "root" }).finish();
+
+test("a token of the primary does not come back when authentication is enabled again", async () => {
+  const { tokens, auth } = standbyWith(ofRoot);
+  await tokens.lookUp("token");
+  expect(tokens.identify("token")).toMatchObject({ name: "root" });
+  auth.disable();
+  auth.enable();
+  expect(tokens.identify("token")).toBeUndefined();
+});
+
+test("a primary that does not answer about tokens is logged once for each outage", async () => {
+  let isDown = true;
+  const { tokens, warn } = standbyWith(() => (isDown ? Promise.reject(noConnection) : ofRoot()));
+  for (const [at, down] of [true, true, false, true].entries()) {
+    isDown = down;
+    await tokens.lookUp(`token ${at}`);
+  }
+  expect(warn).toHaveBeenCalledTimes(2);
 });

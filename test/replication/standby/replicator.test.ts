@@ -1,13 +1,17 @@
 /** A standby without a link to its primary tries for hours. If this fails, its log has a line for each attempt. */
+
 import { expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { type LogFields, type Logger, silentLogger } from "../../../src/base/logger.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/index.js";
+import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
+import { anonymous } from "../../../src/core/auth/caller.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { newTimeline } from "../../../src/core/replication/timelines.js";
-import { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
+import { InternalAuthenticateRequest } from "../../../src/gen/etcdserver.js";
+import { StandbyEntry, StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
 import type { Member } from "../../../src/member/contract.js";
 import { Conditions } from "../../../src/replication/standby/conditions.js";
 import type { KeptLog } from "../../../src/replication/standby/ports.js";
@@ -31,7 +35,7 @@ function replicatorOf(
   const member = {
     memberId: 1n,
     cluster: { leader: 1n, members: () => [] },
-    access: { standby },
+    access: { standby, sessions: { ttlMs: 300_000 } },
     header: () => ({ revision: 5 }),
     requests: { linearize: async () => {}, propose: async () => {} },
     ...parts,
@@ -47,6 +51,7 @@ function replicatorOf(
   };
   return new Replicator({
     member,
+    clock,
     conditions: new Conditions(clock),
     logger,
     random: seededRandom(1),
@@ -133,4 +138,36 @@ test("the switch to a new store is proposed again after the leader has refused i
     requests: { linearize: async () => {}, propose },
   }).run(ended.signal);
   expect(made).toEqual([standby.switchedTo]);
+});
+
+test.for([
+  [299_999, "takes"],
+  [300_000, "leaves out"],
+] as const)("a standby that lags by %i ms %s a login of the primary", async ([lagMs, verb]) => {
+  const logPosition = { index: 9, timeMs: -lagMs };
+  const standby = { logPosition, timelines: [{ id: "h" }], others: names };
+  const body = InternalAuthenticateRequest.encode({
+    name: "root",
+    password: "",
+    simpleToken: "letters",
+  }).finish();
+  const [login, other] = [RequestField.Authenticate, RequestField.AuthUserDelete].map((field) =>
+    encodeRaftRequest({ id: 1n, identity: anonymous, field, body }),
+  );
+  const ended = new AbortController();
+  const follow = async function* (): AsyncGenerator<Followed> {
+    const entries = [login!, other!].map((data) => ({ after: 8n, index: 9n, term: 1n, timeMs: 0n, data }));
+    yield { entries, revision: 5, awaitedRevision: 0 };
+    ended.abort();
+  };
+  const sizes: number[] = [];
+  const propose = async (_field: number, entry: Uint8Array): Promise<void> => {
+    const { step } = StandbyEntry.decode(entry);
+    if (step?.$case === "followed") sizes.push(step.value.data.length);
+  };
+  await replicatorOf(standby, { follow }, silentLogger, {
+    requests: { linearize: async () => {}, propose },
+    upkeep: { diskShortage: () => undefined },
+  }).run(ended.signal);
+  expect(sizes).toEqual([verb === "takes" ? login!.length : 0, other!.length]);
 });

@@ -26,6 +26,7 @@ export interface TestAccess extends Access {
 export function freshAccess(): TestAccess {
   const records = new MemoryState();
   const sessions = new SessionTable({ ttlMs: 300_000, nowMs: 0 });
+  sessions.noteCaughtUp();
   const auth = new AuthStore({ records, sessions, shares: testMemory.shares });
   const leases = new LeaseTable({ records, metrics: leaseMetrics(new MetricRegistry()) });
   const store = new MvccStore({ log: new MemoryLog(), leases });
