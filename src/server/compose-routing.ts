@@ -15,6 +15,7 @@ import { reportDegradation } from "../net/api/maintenance/degradation.js";
 import { DegradedPolicy } from "../net/api/routing/degraded.js";
 import { ForwardedCall, namesClient, unvouched } from "../net/api/routing/forwarded.js";
 import { Forwarder } from "../net/api/routing/forwarder.js";
+import { handBackUnlessServing, handedBack } from "../net/api/routing/hand-back.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
 import { StoppingPolicy } from "../net/api/routing/stopping.js";
 import { refusesAsLearner, type ServiceMethod } from "../net/api/service.js";
@@ -135,10 +136,14 @@ export function admitFromPeer(
 /** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
 export function admitFromClient(
   config: ServerConfig,
-  member: Pick<Member, "access" | "gate">,
+  member: Pick<Member, "access" | "gate" | "cluster" | "health" | "identity">,
 ): AdmitForwarded {
-  return async (call, row) => {
-    if (row.needs.permissions !== "none") await member.gate.pass("current", ownServer);
+  return (call, row) => {
+    // Not the greeting: after a refusal of that, the standby would take the member for unreachable.
+    if (row.needs.permissions !== "none") {
+      if (refusesAsLearner(member.cluster)) throw handedBack();
+      handBackUnlessServing(member);
+    }
     const { auth } = member.access;
     const name = config.clientTls.clientCertAuth ? call.certificateCommonName : undefined;
     const isTrusted =

@@ -12,7 +12,7 @@ import {
 } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
-import { isUnavailable } from "../../net/api/routing/relay.js";
+import { cannotServe } from "../../net/api/routing/relay.js";
 import { proxyLimits } from "./limits.js";
 
 /** The call after a failed one goes to another member. Errors: RpcStatus. */
@@ -31,7 +31,7 @@ export async function ask<Service extends GeneratedService, Name extends CallNam
     return responseType.decode(answer) as ResponseOf<Service, Name>;
   } catch (error) {
     const isLate = error instanceof RpcStatus && error.code === StatusCode.DeadlineExceeded;
-    if (isLate || isUnavailable(error)) link.leave(channel);
+    if (isLate || cannotServe(error)) link.leave(channel);
     throw error;
   }
 }

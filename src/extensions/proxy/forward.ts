@@ -2,7 +2,6 @@
 import type { ListedMethod, MethodPath } from "../../gen/descriptors.js";
 import {
   type CallContext,
-  RefusedStatus,
   type RequestStream,
   type ResponseSink,
   type RpcMethod,
@@ -10,7 +9,14 @@ import {
   StatusCode,
 } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
-import { isUnavailable, metadataOf, onlyResponse, RelayedCall } from "../../net/api/routing/relay.js";
+import {
+  cannotServe,
+  isLate,
+  metadataOf,
+  onlyResponse,
+  RelayedCall,
+  wasRefused,
+} from "../../net/api/routing/relay.js";
 import { unaryReads } from "../../net/api/unary-reads.js";
 import { proxyLimits } from "./limits.js";
 
@@ -70,11 +76,11 @@ async function forwardOne(forwarding: Forwarding, request: Uint8Array, link: Clu
     try {
       return await new RelayedCall(channel, { ...forwarding, metadata }).only(request);
     } catch (error) {
-      const isGone = isUnavailable(error);
+      const isGone = cannotServe(error);
       if (isGone || isLate(forwarding.call, startedMs)) link.leave(channel);
       if (!isGone) throw error;
       // A client must decide that for a write, which may have had its effect.
-      const mayRepeat = error instanceof RefusedStatus || unaryReads.has(forwarding.path);
+      const mayRepeat = wasRefused(error) || unaryReads.has(forwarding.path);
       if (!mayRepeat || attempt === proxyLimits.attemptsMax) throw error;
     }
   }
@@ -99,15 +105,7 @@ async function forwardMany(
   try {
     await stream.ended;
   } catch (error) {
-    if (isUnavailable(error)) link.leave(channel);
+    if (cannotServe(error)) link.leave(channel);
     throw error;
   }
-}
-
-/**
- * True if the client has given up: the member may hang. The client's clock started earlier, so its cancellation can come a little
- * before the deadline.
- */
-function isLate({ timeoutMs }: CallContext, startedMs: number): boolean {
-  return timeoutMs !== undefined && performance.now() - startedMs >= 0.9 * timeoutMs;
 }

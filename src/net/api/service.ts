@@ -199,9 +199,9 @@ function untilStop(method: RpcMethod, { identity }: ServeDeps["member"]): RpcMet
 
 function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcMethod {
   const callers = versions[method.kind === "unary" ? "unary" : "stream"];
-  const { cluster, identity } = deps.member;
+  const { cluster, identity, gate } = deps.member;
   const isAboutData = servesData(method);
-  const { voter } = method.needs;
+  const { voter, waitsAtGate = true } = method.needs;
   const needsVoter = (request: unknown): boolean => (typeof voter === "function" ? voter(request) : voter);
   const checkRole = (request: unknown): void => {
     if (isAboutData) identity.checkServing();
@@ -209,6 +209,7 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
   };
   const check = (request: unknown, call: CallContext): void => {
     checkRole(request);
+    if (!waitsAtGate && !gate.admits("current")) throw notCaughtUp(gate);
     callers.count(call);
     if (wantsLeader(call) && cluster.isWithoutLeader) throw storeError("NoLeader");
   };
@@ -221,6 +222,12 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
     case "bidi":
       return serveBidi(method, callerCheck, { check, checkRole }, deps);
   }
+}
+
+function notCaughtUp({
+  refusal = "this member serves no data: it has not caught up yet",
+}: Member["gate"]): Error {
+  return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${refusal}` });
 }
 
 /** Clients take etcd's refusal as final: Go's ends its watches. So only a learner that waits for an operator gives it. */

@@ -14,6 +14,7 @@ import type { Member } from "../../member/contract.js";
 import { expiryOf } from "../../net/api/auth/jwt.js";
 import type { LoggedIn, Tokens } from "../../net/api/auth/tokens.js";
 import type { Forwarder } from "../../net/api/routing/forwarder.js";
+import { handBackUnlessServing } from "../../net/api/routing/hand-back.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import { standbyLimits } from "./limits.js";
 
@@ -111,12 +112,8 @@ export class PrimaryTokens implements Tokens {
     let answer: Uint8Array;
     try {
       const request = StandbyTokenUserRequest.encode({ token }).finish();
-      const asking = { timeoutMs: standbyLimits.primaryAnswerMsMax, metadata: {} };
-      answer = await (await primary.connected()).unary(
-        pathOf(StandbyDefinition, "standbyTokenUser"),
-        request,
-        asking,
-      );
+      const path = pathOf(StandbyDefinition, "standbyTokenUser");
+      answer = await primary.read(path, request, standbyLimits.primaryAnswerMsMax);
     } catch (error) {
       if (!(error instanceof RpcStatus)) throw error;
       if (!this.isFailing)
@@ -149,11 +146,15 @@ export class PrimaryTokens implements Tokens {
 export function tokenUserMethod(member: Member, own: () => Tokens | undefined): ServiceMethod {
   return unary(StandbyDefinition, "standbyTokenUser", {
     json: [],
-    needs: { voter: false, caller: "nothing" },
+    needs: { voter: false, caller: "nothing", waitsAtGate: false },
     effect: "read",
     logged: "refusals",
     handle: async ({ token }, caller) => {
-      if (own()?.mayComeLater(token)) await member.requests.linearize(caller);
+      if (own()?.mayComeLater(token)) {
+        handBackUnlessServing(member);
+        await member.requests.linearize(caller);
+      }
+      await own()?.lookUp?.(token);
       const identity = own()?.identify(token) ?? anonymous;
       // A signed token from before a change of users is no longer good.
       const isValid = identity.kind === "user" && identity.authRevision === member.access.auth.revision;

@@ -112,7 +112,7 @@ export class Primary {
       kind: "serverStream",
       path: pathOf(StandbyDefinition, "standbyFollow"),
       json: [],
-      needs: { voter: false, caller: "admin" },
+      needs: { voter: false, caller: "admin", waitsAtGate: false },
       // The standby gets everything, also the hashes of the passwords.
       effect: "write",
       logged: "each",
@@ -145,7 +145,7 @@ export class Primary {
       kind: "serverStream",
       path: pathOf(StandbyDefinition, "standbyTake"),
       json: [],
-      needs: { voter: false, caller: "admin" },
+      needs: { voter: false, caller: "admin", waitsAtGate: false },
       effect: "write",
       logged: "each",
       limited: false,

@@ -21,8 +21,8 @@ test("a signed token of the primary expires at the standby too, and a simple one
     { algorithm: "HS256", method: jwtMethods.get("HS256")!, key, ttlMs },
     { clock },
   );
-  const channel = { unary: async () => StandbyTokenUserResponse.encode({ name: "app" }).finish() };
-  const primary = { isReachable: () => true, connected: async () => channel } as unknown as Forwarder;
+  const read = async () => StandbyTokenUserResponse.encode({ name: "app" }).finish();
+  const primary = { isReachable: () => true, read } as unknown as Forwarder;
   const auth = { enabled: true, revision: 3, user: () => ({ passwordHash: new Uint8Array(1) }) };
   const sessions = new SessionTable({ ttlMs, nowMs });
   const member = { access: { auth, sessions } } as unknown as Member;

@@ -11,7 +11,7 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { ClusterLink } from "../../../net/api/routing/cluster-link.js";
-import { isUnavailable } from "../../../net/api/routing/relay.js";
+import { cannotServe } from "../../../net/api/routing/relay.js";
 import type { Translation } from "../forward.js";
 import { proxyLimits } from "../limits.js";
 import { decoded } from "../namespace.js";
@@ -99,7 +99,7 @@ export class WatchHub implements WatchOwner {
       status.code === StatusCode.Ok
         ? new RpcStatus(StatusCode.Unavailable, "the member has ended the watch")
         : status;
-    if (isUnavailable(reason)) this.deps.link.leave(source.channel);
+    if (cannotServe(reason)) this.deps.link.leave(source.channel);
     const mayGoOn = source.next > 0n && !source.isPartial;
     const [going, failing] = split(watches, ({ next }) => mayGoOn && next > 0n);
     // The member checks if the user of a token may watch. Its answer must not concern the clients of other users.

@@ -3,14 +3,15 @@ import { atMost } from "../../../base/async/at-most.js";
 import { isNotBegun } from "../../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import type { Clock } from "../../../core/ports/clock.js";
-import { RefusedStatus, type ResponseSink } from "../../../http2/rpc.js";
+import type { ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { pause } from "../../../member/pause.js";
 import { refused, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
+import { handedBack } from "./hand-back.js";
 import { isLongLived } from "./needs.js";
 import { decide, type FailedForward, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
-import { isUnavailable, onlyResponse, type RelayedCall } from "./relay.js";
+import { isUnavailable, onlyResponse, type RelayedCall, wasRefused } from "./relay.js";
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
 const lateRefusalsMax = 2;
@@ -190,7 +191,7 @@ export class CallRouter {
   private async redirect(plan: Plan): ReturnType<RoutingPolicy["redirect"]> {
     this.count(plan);
     // The forwarding member knows the client, and may know another target.
-    if (this.routed.isForwarded) throw refused("etcdserver: this member cannot serve a forwarded call");
+    if (this.routed.isForwarded) throw handedBack();
     const next = await plan.policy.redirect(this.routed, this.failed);
     if (next === "serve") this.passed = [...this.passed, plan.policy];
     return next;
@@ -218,7 +219,7 @@ export class CallRouter {
 
   /** A write that was lost with its connection may have been applied. */
   private maySendAgain(error: unknown, { isRepeatable }: Handlers<unknown>): boolean {
-    return error instanceof RefusedStatus || (isRepeatable && isUnavailable(error));
+    return wasRefused(error) || (isRepeatable && isUnavailable(error));
   }
 
   private count({ policy, route }: Plan): void {
@@ -227,5 +228,5 @@ export class CallRouter {
 }
 
 function wasNotAdmitted(error: unknown): boolean {
-  return error instanceof RefusedStatus || isUnvouched(error) || rejectsToken(error);
+  return wasRefused(error) || isUnvouched(error) || rejectsToken(error);
 }

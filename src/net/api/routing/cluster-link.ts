@@ -1,6 +1,6 @@
 /**
  * The connections on which a proxy or a member forwards calls. New calls go to one member. They go to the next one when the connection to it is lost,
- * or when it answers that it is unavailable. Calls that are running stay where they are.
+ * or when it answers that it cannot serve. Calls that are running stay where they are.
  */
 import { atMost } from "../../../base/async/at-most.js";
 import type { Logger } from "../../../base/logger.js";

@@ -6,12 +6,14 @@ import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
+import { pause } from "../../../member/pause.js";
 import { stretched, type Timers } from "../../../member/settings.js";
 import { tokenOf } from "../auth/identification.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
-import { isUnavailable, RelayedCall } from "./relay.js";
+import { isLongLived } from "./needs.js";
+import { cannotServe, isLate, RelayedCall } from "./relay.js";
 
 /** A call waits so long for a connection to its target, ms, before it is `stretched`. After a failure, the next attempt waits as long. */
 const connectMs = 1_000;
@@ -37,6 +39,8 @@ export interface ForwarderDeps extends ClusterLinkDeps {
     catchUp(): Promise<void>;
   };
 }
+
+type ForwardedMethod = Parameters<typeof isLongLived>[0] & { readonly path: string };
 
 /** A call on its way to a target. */
 export interface Forwarding {
@@ -95,7 +99,7 @@ export class Forwarder {
 
   /** Begins the call at a target. `startedMs`: as of `metadataOf`. Errors: those of `connected`. */
   async open(
-    { method, call }: { readonly method: { readonly path: string }; readonly call: CallContext },
+    { method, call }: { readonly method: ForwardedMethod; readonly call: CallContext },
     sink: ResponseSink<Uint8Array>,
     startedMs: number,
   ): Promise<Forwarding> {
@@ -108,15 +112,36 @@ export class Forwarder {
       ...this.deps.introduction(this.endpoints.get(channel)!),
     };
     const relayed = new RelayedCall(channel, { path: forwardedPath(method.path), metadata, call, sink });
+    const sentMs = this.deps.clock.monotonicMs();
     relayed.ended.then(
       () => {
         this.refusals = undefined;
       },
       (error: unknown) => {
-        if (isUnavailable(error)) this.link?.leave(channel);
+        const isUnanswered = !isLongLived(method) && isLate(call, startedMs) && this.isLongAgo(sentMs);
+        if (isUnanswered || cannotServe(error)) this.link?.leave(channel);
       },
     );
     return { relayed, channel };
+  }
+
+  /** Makes a call of this member's own, which is harmless to repeat, at the first target that serves it. Errors: RpcStatus. */
+  async read(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    const { clock } = this.deps;
+    const startedMs = performance.now();
+    for (;;) {
+      const channel = await this.connected();
+      const leftMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
+      try {
+        return await channel.unary(path, request, { timeoutMs: leftMs, metadata: {} });
+      } catch (error) {
+        const isOver = isLate({ timeoutMs }, startedMs);
+        if (isOver || cannotServe(error)) this.link?.leave(channel);
+        const pauseMs = cannotServe(error) && !isOver ? this.retryPauseMs() : undefined;
+        if (pauseMs === undefined) throw error;
+        await pause(clock, pauseMs);
+      }
+    }
   }
 
   /** True if the call has a token that is not valid here. This member may have yet to apply its login. */
@@ -156,6 +181,11 @@ export class Forwarder {
   close(): void {
     this.link?.close();
     this.link = undefined;
+  }
+
+  /** An election timeout. A call with a shorter deadline can miss it at any target. */
+  private isLongAgo(sentMs: number): boolean {
+    return this.deps.clock.monotonicMs() - sentMs >= this.stalledMs / 2;
   }
 
   private async connect(endpoint: string): Promise<GrpcChannel> {

@@ -1,10 +1,12 @@
 /** Passes a call on to another server as it came: messages, metadata, deadline, cancellation and errors. Members and the proxy use it. */
 
+import { failures } from "../../../base/etcd/errors.js";
 import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client/client.js";
 import { newMemory } from "../../../http2/grpc/grpc-framing.js";
 import { formatTimeout } from "../../../http2/grpc/grpc-status.js";
 import {
   type CallContext,
+  RefusedStatus,
   type RequestTaker,
   type ResponseSink,
   RpcStatus,
@@ -37,6 +39,25 @@ export function metadataOf(call: CallContext, startedMs: number): CallMetadata {
 
 export function isUnavailable(error: unknown): error is RpcStatus {
   return error instanceof RpcStatus && error.code === StatusCode.Unavailable;
+}
+
+/** True if the server has turned the call away before it had any effect. A learner does that with etcd's error. */
+export function wasRefused(error: unknown): boolean {
+  const isOfLearner = error instanceof RpcStatus && error.message === failures.NotSupportedForLearner[1];
+  return isOfLearner || error instanceof RefusedStatus;
+}
+
+/** True if another member may serve a call that has failed with `error`. */
+export function cannotServe(error: unknown): boolean {
+  return isUnavailable(error) || wasRefused(error);
+}
+
+/**
+ * True if the client has given up: the member may hang. The client's clock started earlier, so its cancellation can come a little
+ * before the deadline. `startedMs`: as of `metadataOf`.
+ */
+export function isLate({ timeoutMs }: Pick<CallContext, "timeoutMs">, startedMs: number): boolean {
+  return timeoutMs !== undefined && performance.now() - startedMs >= 0.9 * timeoutMs;
 }
 
 export interface Relaying {

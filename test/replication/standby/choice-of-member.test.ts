@@ -1,0 +1,119 @@
+/** One member of the primary cannot serve, and two can. If this fails, the clients of a standby lose their writes, leases and logins. */
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import type { QuorateClient } from "../../../src/client/index.js";
+import {
+  startCluster,
+  startServer,
+  type TestCluster,
+  type TestMember,
+  type TestServer,
+} from "../../../src/embedded/testing.js";
+import { serverOf } from "../../net/api/routing/degrade.js";
+import { postJson } from "../../support/clients/http-post.js";
+import { patienceMs } from "../../support/patience.js";
+
+const root = { auth: { user: "root", password: "pw" } };
+let primary: TestCluster;
+let standby: TestServer;
+let client: QuorateClient;
+let token: string;
+
+beforeAll(async () => {
+  primary = await startCluster({ flags: { bcryptCost: 4 } });
+  const { auth } = primary.client();
+  await auth.userAdd("root", { password: "pw" });
+  await auth.userGrantRole("root", "root");
+  await auth.enable();
+  const standbyOf = primary.members.map(({ endpoint }) => endpoint);
+  standby = await startServer({ standbyOf, standbyForward: true, standbyUser: "root:pw" });
+  client = standby.client(root);
+  await vi.waitFor(() => client.kv.get("a", { serializable: true }), { timeout: patienceMs });
+  token = await logIn(standby);
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => Promise.all([standby.stop(), primary.stop()]));
+
+/** The JSON API repeats nothing, so its caller sees each failure. */
+async function post({ endpoint }: { endpoint: string }, path: string, body: object, authorization?: string) {
+  const headers = authorization === undefined ? {} : { authorization };
+  return (await postJson(`${endpoint}/v3/${path}`, body, { headers })).body as Record<string, never>;
+}
+
+async function logIn(at: { endpoint: string }): Promise<string> {
+  return (await post(at, "auth/authenticate", { name: "root", password: "pw" })).token!;
+}
+
+/** Writes through the standby, and returns the member of the primary that has answered. */
+async function put(): Promise<TestMember> {
+  const answer = await post(standby, "kv/put", { key: "YQ==" }, token);
+  expect(answer).toHaveProperty("header");
+  const { member_id: id } = answer.header! as { member_id: string };
+  return primary.members.find((member) => String(serverOf(member).member.memberId) === id)!;
+}
+
+/** As while it waits for a snapshot. */
+function join(member: TestMember): void {
+  const { gate } = serverOf(member).member;
+  vi.spyOn(gate, "admits").mockImplementation((needed) => needed === "none");
+  vi.spyOn(gate, "pass").mockReturnValue(new Promise(() => {}));
+}
+
+function loseVote(member: TestMember): void {
+  vi.spyOn(serverOf(member).member.cluster, "isLearner", "get").mockReturnValue(true);
+}
+
+const states = [
+  ["is joining", join],
+  ["is a learner", loseVote],
+] as const;
+
+test.each(states)("a write leaves a member that %s, and is applied once", async (_state, enter) => {
+  const used = await put();
+  const versionNow = async () => (await primary.client(root).kv.get("a")).kvs[0]!.version;
+  const before = await versionNow();
+  enter(used);
+  expect(await put()).not.toBe(used);
+  vi.restoreAllMocks();
+  expect(await versionNow()).toBe(before + 1n);
+});
+
+test.each(states)("a stream of keep-alives leaves a member that %s", async (_state, enter) => {
+  const { ID } = await post(standby, "lease/grant", { TTL: 600 }, token);
+  enter(await put());
+  expect(await post(standby, "lease/keepalive", { ID }, token)).toMatchObject({ result: { TTL: "600" } });
+});
+
+test("a token is looked up at another member than a joining one", async () => {
+  const used = await put();
+  const unknown = await logIn(used);
+  join(used);
+  const read = () => post(standby, "kv/range", { key: "YQ==", serializable: true }, unknown);
+  await expect.poll(read).toHaveProperty("header");
+});
+
+test("a joining member refuses replication at once, so that the standby does not take the primary for silent", async () => {
+  const [member] = primary.members;
+  const { standby: calls } = member!.client(root);
+  await calls.status();
+  join(member!);
+  const request = { history: "", index: 0n, term: 0n, endpoints: [] };
+  await expect(calls.follow(request)[Symbol.asyncIterator]().next()).rejects.toThrow("serves no data");
+});
+
+test("a member that lets a call miss its deadline is left, as one of release 0.6.0 does while it joins", async () => {
+  const used = await put();
+  vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Promise(() => {}) as never);
+  const isAnswered = () => client.kv.put("a", "", { timeoutMs: 2_000 }).then(Boolean, () => false);
+  expect(await isAnswered()).toBe(false);
+  await expect.poll(isAnswered).toBe(true);
+});
+
+test("a write leaves a member that is cut off", async () => {
+  const used = await put();
+  const others = primary.members.filter((member) => member !== used);
+  primary.partition([used], others);
+  onTestFinished(() => primary.heal());
+  await expect.poll(() => serverOf(used).member.cluster.isWithoutLeader).toBe(true);
+  await others[0]!.client(root).kv.get("a");
+  expect(await put()).not.toBe(used);
+});
