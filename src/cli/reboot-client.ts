@@ -26,7 +26,7 @@ export const locksmithFlag: FlagSpec = switchFlag(
   "change the semaphore of Flatcar's locksmith instead of that of FleetLock",
 );
 
-/** A member that has not answered within this time is down. */
+/** A member that has not answered within this time is down, unless --command-timeout is set. */
 const upTimeoutMs = 2_000;
 
 export function clusterStore(client: QuorateClient): RebootStore {
@@ -106,7 +106,7 @@ async function votersOf(session: Session): Promise<readonly Voter[]> {
     voters.map(async ({ ID, name, clientURLs }) => {
       const asked = clientURLs.map(async (endpoint) => {
         const own = session.client([endpoint]);
-        const options = { timeoutMs: upTimeoutMs };
+        const options = { timeoutMs: session.answerMs(upTimeoutMs) };
         if (lagsOnFullDisk(await own.maintenance.status(options))) return undefined;
         // etcd reports no links.
         const load = await own.load.member(options).catch(() => undefined);

@@ -34,6 +34,8 @@ export interface TopView extends ClusterView {
   readonly members: readonly TopMember[];
   readonly prefixes: readonly BusyName[];
   readonly users: readonly BusyName[];
+  /** The endpoints whose answer is late, but has not timed out. Their members show their last answer, if any. */
+  readonly awaited: readonly string[];
 }
 
 type MemberList = readonly Member[];
@@ -96,8 +98,7 @@ export class ClusterReader {
       for (const { ID, clientURLs } of this.members) if (!answering.includes(ID)) ask(clientURLs);
     };
     const wait = async (): Promise<void> => {
-      const hopeful = asked.filter(({ request }) => request.last?.status !== "rejected");
-      const ended = Promise.all(hopeful.map(({ request }) => request.ended));
+      const ended = Promise.all(asked.filter(isAwaited).map(({ request }) => request.ended));
       await (due === undefined ? ended : Promise.race([ended, due]));
       this.takeList(answersOf(asked));
     };
@@ -199,8 +200,13 @@ export class ClusterReader {
       ],
       prefixes,
       users,
+      awaited: asked.filter(isAwaited).map(({ urls }) => addressOf(urls[0]!)),
     };
   }
+}
+
+function isAwaited({ request }: Asked): boolean {
+  return request.isOpen && request.last?.status !== "rejected";
 }
 
 function answersOf(asked: readonly Asked[]): readonly Answer[] {

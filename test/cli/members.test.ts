@@ -35,26 +35,37 @@ test("members are named by their names", async () => {
   );
 });
 
+function sessionOf(client: QuorateClient, givenMs?: number) {
+  return { client: () => client, answerMs: (usualMs = 0) => givenMs ?? usualMs };
+}
+
+test("a distant cluster has all of --command-timeout to say which member has a name", async () => {
+  const memberList = vi.fn(async () => ({ members: [newMessage(Member, { ID: 1n, name: "m1" })] }));
+  const client = { cluster: { memberList } } as unknown as QuorateClient;
+  await findMember(sessionOf(client, 20_000), "m1", { timeoutMs: 19_000 });
+  expect(memberList).toHaveBeenCalledWith(expect.objectContaining({ timeoutMs: 19_000 }));
+});
+
 test("a name that could mean something else is refused, with the IDs to choose from", async () => {
   const members = ["same", "same", "beef"].map((name, at) =>
     newMessage(Member, { ID: BigInt(0xa0 + at), name }),
   );
   const client = { cluster: { memberList: async () => ({ members }) } } as unknown as QuorateClient;
-  await expect(findMember(client, "same")).rejects.toThrow(
+  await expect(findMember(sessionOf(client), "same")).rejects.toThrow(
     '2 members have the name "same"), expecting ID in Hex: a0, a1',
   );
-  await expect(findMember(client, "beef")).rejects.toThrow(
+  await expect(findMember(sessionOf(client), "beef")).rejects.toThrow(
     '"beef" is the name of a member, but could also be an ID), expecting ID in Hex: a2',
   );
-  expect(await findMember(client, "a2")).toBe(0xa2n);
-  expect(await findMember(client, "12")).toBe(0x12n);
+  expect(await findMember(sessionOf(client), "a2")).toBe(0xa2n);
+  expect(await findMember(sessionOf(client), "12")).toBe(0x12n);
 });
 
 test("a member that was just started is found by its name once it has joined", async () => {
   const names = ["", "", "m4"];
   const memberList = async () => ({ members: [newMessage(Member, { ID: 0xa4n, name: names.shift()! })] });
   const client = { cluster: { memberList } } as unknown as QuorateClient;
-  expect(await findMember(client, "m4")).toBe(0xa4n);
+  expect(await findMember(sessionOf(client), "m4")).toBe(0xa4n);
 });
 
 test("a repair that waits names the disk, because a learner without space never publishes its name", async () => {
@@ -63,7 +74,13 @@ test("a repair that waits names the disk, because a learner without space never 
     cluster: { memberList: async () => ({ members: [member] }), memberRepair: async () => ({ member }) },
     maintenance: { status: async () => ({}) },
   };
-  const session = { client: () => client, startClock: vi.fn, endpoints: [], printer: { print() {} } };
+  const session = {
+    client: () => client,
+    answerMs: () => 0,
+    startClock: vi.fn,
+    endpoints: [],
+    printer: { print() {} },
+  };
   const error = vi.fn(() => {
     member = { ...member, isLearner: false };
   });

@@ -39,6 +39,7 @@ const view: TopView = {
   alarms: [],
   revision: "7",
   newestIndex: 100,
+  awaited: [],
   prefixes: [{ name: utf8Bytes("/jobs/\x1b[2J"), requestsPerSecond: 12.3 }],
   users: [{ name: utf8Bytes("alice"), requestsPerSecond: 4 }],
 };
@@ -79,6 +80,11 @@ test("arrows sort by each column, r turns the order, and Enter opens the member 
   expect(opened).toMatch(/^m3 {2}follower/);
   expect(opened).toContain("http://10.0.0.3:2379");
   expect(press(start, keysIn(Buffer.from("\x03"))[0]!)).toBe("quit");
+});
+
+test("the screen says whose numbers are from an earlier look", () => {
+  const text = textOf(screenOf(looked(firstState, { ...view, awaited: ["10.0.0.3:2379"] }), size));
+  expect(text).toContain("waiting for 10.0.0.3:2379");
 });
 
 test("names of keys cannot control the terminal", () => {

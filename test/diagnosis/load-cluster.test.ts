@@ -68,7 +68,7 @@ function withSlowMember() {
       .map(({ text }) => text)
       .join("\n");
   };
-  return { state, look };
+  return { state, look, reader };
 }
 
 test("a distant member has the whole timeout to answer", async () => {
@@ -92,13 +92,14 @@ test("a member that has timed out does not hold up the next look, and counts aga
 });
 
 test("a live screen does not wait for a slow member, and calls it neither down nor lagging before its timeout", async () => {
-  const { state, look } = withSlowMember();
+  const { state, look, reader } = withSlowMember();
   const looking = look();
   state.open[0]!();
   await looking;
   state.index = 1_000_000n;
   expect(await look(setImmediate())).toBe("");
   expect(await look(setImmediate())).toBe("");
+  expect((await reader.read(new AbortController().signal, setImmediate())).awaited).toEqual(["copy:2379"]);
   expect(state.open).toHaveLength(2);
   state.open[1]!(new Error("context deadline exceeded"));
   expect(await look(setImmediate())).toContain("m3");

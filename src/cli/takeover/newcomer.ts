@@ -4,11 +4,11 @@
  */
 import { humanBytes } from "../../base/go/format.js";
 import { connectOptions, prepareTls } from "../../client/connection/tls-settings.js";
-import type { TlsOptions } from "../../client/index.js";
 import { singleRequest } from "../../http2/tls/client-tls.js";
 import { exchange } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
 import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../../server/flags/urls.js";
+import type { Session } from "../session.js";
 import type { Comer } from "./next-step.js";
 
 export interface Newcomer {
@@ -16,20 +16,24 @@ export interface Newcomer {
   readonly bytes: number | undefined;
 }
 
-const answerMsMax = 1_000;
+const usualAnswerMs = 1_000;
 
 /** Undefined if the member does not run, or if its peer port does not accept the certificate of the command line. */
-export async function lookAt({ peerUrls }: Comer, tls: TlsOptions = {}): Promise<Newcomer | undefined> {
+export async function lookAt(
+  { peerUrls }: Comer,
+  session: Pick<Session, "tls" | "answerMs">,
+): Promise<Newcomer | undefined> {
   const request = { method: "GET", path: etcdPaths.version, headers: {} } as const;
-  const prepared = prepareTls(tls);
+  const prepared = prepareTls(session.tls ?? {});
+  const answerMs = session.answerMs(usualAnswerMs);
   for (const url of peerUrls) {
     try {
       const to = parseServerUrl(url);
       const secure = usesTls(to) ? connectOptions(prepared, certifiedName(to)) : undefined;
       const answer = await exchange(
-        () => singleRequest(socketAddress(to), secure, { ...request, timeout: answerMsMax }),
+        () => singleRequest(socketAddress(to), secure, { ...request, timeout: answerMs }),
         url,
-        { ...request, body: new Uint8Array(0), timeoutMs: answerMsMax },
+        { ...request, body: new Uint8Array(0), timeoutMs: answerMs },
       );
       const { storedBytes } = JSON.parse(answer.body.toString()) as { readonly storedBytes?: number };
       return { bytes: storedBytes };

@@ -148,6 +148,7 @@ function headOf({ failure, isPaused }: TopState, view: TopView): Line {
       ? [isLed(view.members) ? "the leader does not answer" : "no leader", "red"]
       : `leader ${safe(leader.name)}`,
     `  revision ${view.revision}`,
+    view.awaited.length === 0 ? "" : [`  waiting for ${safe(view.awaited.join(", "))}`, "yellow"],
     isPaused ? ["  paused", "yellow"] : "",
     failure === undefined ? "" : [`  ${safe(failure)}`, "red"],
   ];

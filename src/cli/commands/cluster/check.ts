@@ -210,7 +210,7 @@ Other clients notice the load.`,
     await refuseUsedPrefix(client, prefix);
     const readMemory = async (when: string): Promise<number> => {
       try {
-        return await readMemberMemory(session.endpoints[0]!, await readTls(flags));
+        return await readMemberMemory(session.endpoints[0]!, await readTls(flags), session.answerMs());
       } catch (error) {
         const text = `Could not read process_resident_memory_bytes ${when} the put operations`;
         throw new CliFailure(ExitCode.Error, `${text}: ${(error as Error).message}`);
@@ -270,19 +270,25 @@ export async function writeKeys(
   return errors;
 }
 
-const timeoutMs = 5_000;
-
 /** Returns bytes. `tls`: the settings of the client for `endpoint`. Errors: Error with the reason. */
-async function readMemberMemory(endpoint: string, tls: TlsOptions | undefined): Promise<number> {
+async function readMemberMemory(
+  endpoint: string,
+  tls: TlsOptions | undefined,
+  timeoutMs: number,
+): Promise<number> {
   const { address, tls: use } = parseEndpoint(endpoint);
   const isSecure = use === "required" || (use === "optional" && tls !== undefined);
-  const metrics = await text(await openMetrics(address, isSecure ? (tls ?? {}) : undefined));
+  const metrics = await text(await openMetrics(address, isSecure ? (tls ?? {}) : undefined, timeoutMs));
   const value = /^process_resident_memory_bytes (\S+)$/m.exec(metrics)?.[1];
   if (value === undefined) throw new Error(`${endpoint} does not report it`);
   return Number(value);
 }
 
-function openMetrics(address: SocketAddress, tls: TlsOptions | undefined): Promise<IncomingMessage> {
+function openMetrics(
+  address: SocketAddress,
+  tls: TlsOptions | undefined,
+  timeoutMs: number,
+): Promise<IncomingMessage> {
   const host = "path" in address ? "localhost" : address.host;
   const secure = tls && connectOptions(prepareTls(tls), host);
   const request = singleRequest(address, secure, { path: "/metrics", timeout: timeoutMs });

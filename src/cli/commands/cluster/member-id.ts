@@ -5,6 +5,7 @@ import { parseInteger } from "../../../base/go/values.js";
 import { pause } from "../../../base/timers.js";
 import type { CallOptions, Member, QuorateClient } from "../../../client/index.js";
 import { badArguments, failureText, isTemporary, onlyArgument } from "../../failure.js";
+import type { Session } from "../../session.js";
 
 export const memberArgument = "<memberID or name>";
 
@@ -15,12 +16,15 @@ export function readMember(positional: readonly string[]): string {
 
 /** Asks the cluster which member `text` means. Errors: CliFailure if that is not clear, those of the call. */
 export async function findMember(
-  client: QuorateClient,
+  session: Pick<Session, "client" | "answerMs">,
   text: string,
   options: CallOptions = {},
 ): Promise<bigint> {
   const id = idOf(text);
-  const listed = id === undefined ? listWithName(client, text, options) : listMembers(client, options);
+  const client = session.client();
+  const timeoutMs = Math.min(options.timeoutMs ?? Number.POSITIVE_INFINITY, session.answerMs(usualNameMs));
+  const listed =
+    id === undefined ? listWithName(client, text, options, timeoutMs) : listMembers(client, options);
   const members = await listed.catch((error) => {
     if (id !== undefined || !isTemporary(error)) throw error;
     throw unclear(`no member says whose name ${JSON.stringify(text)} is: ${failureText(error)}`, "");
@@ -44,8 +48,8 @@ async function listMembers(client: QuorateClient, options: CallOptions): Promise
   return (await client.cluster.memberList({ serializable: true, ...options })).members;
 }
 
-/** A text that is no ID is mostly a mistake, and etcdctl says so at once. */
-const nameMsMax = 2_000;
+/** A text that is no ID is mostly a mistake, and etcdctl says so at once. --command-timeout overrides this. */
+const usualNameMs = 2_000;
 /** A member that has just been started says its name when it has joined. */
 const joinMsMax = 5_000;
 const joinLookMs = 200;
@@ -55,10 +59,11 @@ async function listWithName(
   client: QuorateClient,
   text: string,
   options: CallOptions,
+  timeoutMs: number,
 ): Promise<readonly Member[]> {
   const endMs = performance.now() + Math.min(joinMsMax, options.timeoutMs ?? joinMsMax);
   for (;;) {
-    const members = await listMembers(client, withPatience(options));
+    const members = await listMembers(client, { ...options, timeoutMs });
     const canAppear = members.some(isUnnamed) && !members.some(({ name }) => name === text);
     if (!canAppear || performance.now() + joinLookMs > endMs) return members;
     await pause(joinLookMs);
@@ -67,10 +72,6 @@ async function listWithName(
 
 function isUnnamed({ name }: Member): boolean {
   return name === "";
-}
-
-function withPatience(options: CallOptions): CallOptions {
-  return { ...options, timeoutMs: Math.min(options.timeoutMs ?? nameMsMax, nameMsMax) };
 }
 
 function idOf(text: string): bigint | undefined {

@@ -93,7 +93,7 @@ const memberRemoveCommand: Subcommand = {
     const text = readMember(context.positional);
     const session = await context.session();
     const [client, clock] = [session.client(), session.startClock()];
-    const id = await findMember(client, text, clock());
+    const id = await findMember(session, text, clock());
     const response = await client.cluster.memberRemove(id, clock());
     session.printer.print({ kind: "memberRemove", id, response });
   },
@@ -116,7 +116,7 @@ old member, which is removed in the same step.`,
     checkPeerUrls(peerUrls);
     const session = await open();
     const [client, clock] = [session.client(), session.startClock()];
-    const id = await findMember(client, text, clock());
+    const id = await findMember(session, text, clock());
     const response = await client.cluster.memberReplace(id, peerUrls.split(","), clock());
     session.printer.print({ kind: "memberAdd", response });
     if (session.printer.format !== "simple") return;
@@ -137,7 +137,7 @@ receives all data, and gets its vote again. If the process has exited, start it 
   async run({ flags, host, positional, session: open }) {
     const text = readMember(positional);
     const session = await open();
-    const id = await findMember(session.client(), text, session.startClock()());
+    const id = await findMember(session, text, session.startClock()());
     const { members } = await session.client().cluster.memberList(session.startClock()());
     const others = members.filter(({ ID }) => ID !== id);
     // The member itself comes last: it ends before it could answer.
@@ -221,7 +221,7 @@ const memberUpdateCommand: Subcommand = {
     checkPeerUrls(peerUrls);
     const session = await context.session();
     const [client, clock] = [session.client(), session.startClock()];
-    const id = await findMember(client, text, clock());
+    const id = await findMember(session, text, clock());
     const response = await client.cluster.memberUpdate(id, peerUrls.split(","), clock());
     session.printer.print({ kind: "memberUpdate", id, response });
   },
@@ -234,7 +234,7 @@ const memberPromoteCommand: Subcommand = {
     const text = readMember(context.positional);
     const session = await context.session();
     const [client, clock] = [session.client(), session.startClock()];
-    const id = await findMember(client, text, clock());
+    const id = await findMember(session, text, clock());
     const response = await client.cluster.memberPromote(id, clock());
     session.printer.print({ kind: "memberPromote", id, response });
   },

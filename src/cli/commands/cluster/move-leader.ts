@@ -11,7 +11,7 @@ export const moveLeaderCommand: CommandSpec = {
     const text = onlyArgument(context.positional, "move-leader command needs 1 argument");
     const session = await context.session();
     const clock = session.startClock();
-    const target = await findMember(session.client(), text, clock());
+    const target = await findMember(session, text, clock());
     const { maintenance, leader } = await findLeader(session, clock);
     const response = await maintenance.moveLeader(target, clock());
     session.printer.print({ kind: "moveLeader", leader, target, response });

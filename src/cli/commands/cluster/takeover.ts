@@ -179,7 +179,7 @@ class Takeover {
 
   /** False if the new member has not started, as far as this command can see. */
   private async showTransfer(comer: Comer, { members }: Survey): Promise<boolean> {
-    const found = await lookAt(comer, this.deps.session.tls);
+    const found = await lookAt(comer, this.deps.session);
     if (found === undefined) return false;
     const { name } = comer;
     const transfer = this.transfers.get(name) ?? new Transfer(name);

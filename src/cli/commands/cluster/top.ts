@@ -51,7 +51,8 @@ Into a file or a pipe, it prints one table.`,
       return;
     }
     const repeats = flags.changed("interval") && !flags.bool("once");
-    await printTables(context, reader, { interrupted, repeatMs: repeats ? intervalMs : undefined });
+    const repeatMs = repeats ? intervalMs : undefined;
+    await untilDone(interrupted, (signal) => printTables(context, reader, { interrupted: signal, repeatMs }));
   },
 };
 
@@ -68,7 +69,7 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
     const session = await open();
     const interrupted = host.untilInterrupted();
     try {
-      const found = await diagnose(session, interrupted);
+      const found = await untilDone(interrupted, (signal) => diagnose(session, signal));
       const problems = found.problems.map(escaped);
       const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
       const changes = automaticChanges(found.members).map((change) => escapeControls(change));
@@ -92,6 +93,16 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
     }
   },
 };
+
+/** Cancels the requests that `work` leaves open, for which the command's exit would wait. */
+async function untilDone<T>(interrupted: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const done = new AbortController();
+  try {
+    return await work(AbortSignal.any([interrupted, done.signal]));
+  } finally {
+    done.abort();
+  }
+}
 
 function readerOf(session: Session): ClusterReader {
   return new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints), session.answerMs());
