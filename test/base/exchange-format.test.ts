@@ -1,7 +1,8 @@
 /** If these fail, an import writes other keys than those of the file, because another program saved it, or because it is cut off. */
 import { expect, test } from "vitest";
-import { beginLine, type ExchangedPair, endLine, toLine, toRow } from "../../src/base/exchange/format.js";
+import { beginLine, type ExchangedPair, endLine, toLine } from "../../src/base/exchange/format.js";
 import { ExchangeReader, readPairs } from "../../src/base/exchange/reader.js";
+import { tableFormat, toRow } from "../../src/base/exchange/rows.js";
 
 /** Reads the file at once, and byte by byte. */
 function fromLines(text: string | Uint8Array): readonly ExchangedPair[] {
@@ -160,6 +161,65 @@ test("exports can follow each other, and repeat a pair", () => {
   reader.read(file);
   expect(reader.exported).toEqual([Buffer.from("app/"), Buffer.of(0xff)]);
 });
+
+const stored = '"key":"YQ==","create_revision":2,"mod_revision":2,"version":1';
+
+test.each([
+  [`{${stored},"value":"MQ=="}`, "Line 1: it has create_revision and mod_revision, like etcd's JSON output"],
+  [`${pair}\n{${stored}}`, "Line 2: it has create_revision"],
+  [`{${stored},"value":"MQ==","lease":7587900032001370117}`, "like etcd's"],
+  ['{"keyBase64":"YQ==","mod_revision":"2","value":"MQ=="}', "like etcd's"],
+  ['{"key":"YQ==","createRevision":"2","value":"MQ=="}', "like etcd's"],
+  ["key,create_revision,value\nYQ==,2,MQ==", "Line 1: it has create_revision, like etcd's"],
+  [`{"header":{},"kvs":[{${stored}}]}`, "a response of etcd"],
+  [`{"Header":{},"Events":[{"kv":{${stored}}}]}`, "a response of etcd"],
+  [`{"kv":{${stored}}}`, "a response of etcd"],
+  ['{"result":{"events":[]}}', "a response of etcd"],
+  ['{"key":"a","flags":0,"value":"MQ=="}', "it has flags, like Consul's"],
+  ['{"Key":"a","Flags":0,"Value":"MQ=="}', "it has Flags, like Consul's"],
+  ['[\n\t{"key":"a","flags":0,"value":"MQ=="}\n]', "belongs in keyBase64 and valueBase64"],
+  ['{\n  "header": {}\n}', "belongs in keyBase64 and valueBase64"],
+  ["PK\x03\x04\x14\0", "a ZIP archive or a workbook"],
+  [Buffer.from("28b52ffd00", "hex"), "compressed with zstd"],
+  ["key,value,Value\na,1,2", "two columns named value"],
+  ["sep=;\nkey,value\na,1", "Line 2: after sep=;"],
+  ["key,note,value\na,1", "Line 2: it has 2 cells, and the header has 3"],
+])("another program's file %j is refused with its cause", (file, message) => {
+  expect(() => fromLines(file)).toThrow(message);
+});
+
+test.each([
+  '{"keyBase64":"YQ==","create_revision":2,"valueBase64":"MQ=="}',
+  '{"key":"a","value":"1","version":3,"flags":"beta","header":"x"}',
+  'key,value,comment\na,1,"for the shop, mostly"',
+  "key,value,comment\na,1",
+  "Value;Note;Key\n1;x;a",
+  "\tkey\tvalue\tnote\n0\ta\t1\t",
+  "\ufeffsep=;\r\nkey;value\r\na;1\r\n",
+  "sep=\t\nkey\tvalue\na\t1",
+  "sep=|\nkey|value\na|1",
+])("%j has the key a with the value 1", (file) => {
+  expect(fromLines(file)).toEqual([{ key: Buffer.from("a"), value: Buffer.from("1"), lease: 0n }]);
+});
+
+test.each([",", "\t"])(
+  "an export as a table with %j loses nothing, and shows if it is cut off",
+  (separator) => {
+    const format = tableFormat(separator);
+    const blank = { key: Buffer.from(" "), value: Buffer.alloc(0), lease: 0n };
+    const binary = { key: Buffer.of(0, 0xff), value: Buffer.from("\ta\tb\r"), lease: 0n };
+    const all = [...pairs, leased, blank, binary];
+    const first = format.begin(Buffer.from("=a\n"));
+    const file = Buffer.from([first, ...all.map(format.pair), format.end].join("\n"));
+    expect(fromLines(file)).toEqual(all);
+    const reader = new ExchangeReader();
+    reader.read(file);
+    reader.end();
+    expect(reader.exported).toEqual([Buffer.from("=a\n")]);
+    for (let length = Buffer.byteLength(first); length < file.length; length++)
+      expect(() => readPairs(file.subarray(0, length))).toThrow("begins in line 2 is cut off");
+  },
+);
 
 test("a file without line ends does not fill the memory", () => {
   const reader = new ExchangeReader();

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { startCluster } from "../../src/embedded/testing.js";
 import { textAt } from "../embedded/text-at.js";
@@ -310,9 +311,9 @@ test("exported keys are imported again", async () => {
   expect(readFileSync(file)).toEqual((await run(["export", "", endpoints], { program: "quorate" })).out);
   await dashboard.server.reset();
   await page.getByLabel("Import a file").setInputFiles({
-    name: "keys.jsonl",
-    mimeType: "application/json",
-    buffer: readFileSync(file),
+    name: "keys.jsonl.gz",
+    mimeType: "application/gzip",
+    buffer: gzipSync(readFileSync(file)),
   });
   await page.getByText("None of them exists yet").waitFor();
   await page.getByText("leaves out 1 key that had a lease").waitFor();

@@ -1,13 +1,8 @@
 import { useState } from "preact/hooks";
-import {
-  beginLine,
-  type ExchangedPair,
-  endLine,
-  headerRow,
-  toLine,
-  toRow,
-} from "../../../src/base/exchange/format.js";
+import { beginLine, type ExchangedPair, endLine, toLine } from "../../../src/base/exchange/format.js";
+import { damagedGzipText, isGzip } from "../../../src/base/exchange/other-formats.js";
 import { readPairs } from "../../../src/base/exchange/reader.js";
+import { headerRow, toRow } from "../../../src/base/exchange/rows.js";
 import { joined, prefixEnd, toBase64 } from "../api/bytes.js";
 import { call } from "../api/gateway.js";
 import { range } from "../api/store.js";
@@ -56,7 +51,7 @@ export function Exchange({ prefix, readOnly, onImported }: ExchangeProps) {
     });
   const readFile = (file: File) =>
     run(async () => {
-      const all = readPairs(new Uint8Array(await file.arrayBuffer()));
+      const all = readPairs(await contentOf(file));
       const pairs = all.filter(({ lease }) => lease === 0n);
       setAsked({ pairs, existing: await countExisting(pairs), leased: all.length - pairs.length });
       return "";
@@ -81,7 +76,7 @@ export function Exchange({ prefix, readOnly, onImported }: ExchangeProps) {
             Import a file{" "}
             <input
               type="file"
-              accept=".jsonl,.csv"
+              accept=".jsonl,.ndjson,.csv,.tsv,.gz"
               onChange={({ currentTarget }) => {
                 const [file] = currentTarget.files ?? [];
                 if (file !== undefined) void readFile(file);
@@ -111,6 +106,17 @@ export function Exchange({ prefix, readOnly, onImported }: ExchangeProps) {
       )}
     </details>
   );
+}
+
+async function contentOf(file: File): Promise<Uint8Array> {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  if (!isGzip(bytes)) return bytes;
+  try {
+    const plain = file.stream().pipeThrough(new DecompressionStream("gzip"));
+    return new Uint8Array(await new Response(plain).arrayBuffer());
+  } catch {
+    throw new Error(`${damagedGzipText}, or joins several files, which a browser cannot read`);
+  }
 }
 
 /** A line for each key. All pages are of one revision. */

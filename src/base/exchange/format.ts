@@ -9,12 +9,12 @@
  *
  * The first line says that the file has all keys of a prefix, and the last that it was not cut off. Neither has a count or a revision, so
  * people can edit the lines between them, and the same keys give the same file. Other files need neither line. A file can also be a
- * table for spreadsheets (table.ts).
+ * table for spreadsheets (rows.ts).
  */
 import { base64Bytes, base64Text, utf8Bytes } from "../bytes.js";
 import { escapeControls } from "../text/printed-text.js";
 import { readableText } from "../text/readable-text.js";
-import { tableMark, tableRow } from "./table.js";
+import { otherObjectText, otherPairText } from "./other-formats.js";
 
 export interface ExchangedPair {
   readonly key: Uint8Array;
@@ -34,7 +34,14 @@ export class FormatError extends Error {
 }
 
 export const wantedText =
-  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value.';
+  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value. Base64, as from Consul or etcdctl -w json, belongs in keyBase64 and valueBase64 instead.';
+
+/** The text of an export, without line ends. */
+export interface ExportFormat {
+  begin(prefix: Uint8Array): string;
+  pair(pair: ExchangedPair): string;
+  readonly end: string;
+}
 
 export function beginLine(prefix: Uint8Array): string {
   return `{"export":"begin",${field("prefix", prefix)}}`;
@@ -43,8 +50,14 @@ export function beginLine(prefix: Uint8Array): string {
 export const endLine = '{"export":"end"}';
 
 export function toLine({ key, value, lease }: ExchangedPair): string {
-  const leaseField = lease === 0n ? "" : `,"lease":"${BigInt.asUintN(64, lease).toString(16)}"`;
+  const leaseField = lease === 0n ? "" : `,"lease":"${leaseText(lease)}"`;
   return `{${field("key", key)},${field("value", value)}${leaseField}}`;
+}
+
+export const jsonFormat: ExportFormat = { begin: beginLine, pair: toLine, end: endLine };
+
+export function leaseText(lease: bigint): string {
+  return BigInt.asUintN(64, lease).toString(16);
 }
 
 function field(name: string, bytes: Uint8Array): string {
@@ -55,13 +68,20 @@ function field(name: string, bytes: Uint8Array): string {
   return `"${name}":${text.length === bytes.length ? json : escapeControls(json)}`;
 }
 
-/** Ignores unknown fields. Errors: FormatError. */
+/** Ignores unknown fields, unless they show that another program wrote the line. Errors: FormatError. */
 export function fromLine(line: string): Line {
   const object = objectOf(line);
   if (object.key === undefined && object.keyBase64 === undefined) {
     if (object.export === "begin")
       return { kind: "begin", prefix: bytesOf("prefix", object.prefix, object.prefixBase64) };
     if (object.export === "end") return { kind: "end" };
+    throw new FormatError(otherObjectText(Object.keys(object)) ?? `it has no key. ${wantedText}`);
+  }
+  if (object.key !== undefined || object.value !== undefined) {
+    // Consul's flags are a number. People's own files may use the word for something else.
+    const names = Object.keys(object).filter((name) => name !== "flags" || typeof object.flags === "number");
+    const refusal = otherPairText(names);
+    if (refusal !== undefined) throw new FormatError(refusal);
   }
   const key = bytesOf("key", object.key, object.keyBase64);
   if (key.length === 0) throw new FormatError("it has no key");
@@ -95,7 +115,7 @@ function bytesOf(name: string, text: unknown, base64: unknown): Uint8Array {
 const exampleLengthMax = 80;
 
 /** Accepts what a browser's `atob` does. Node.js would skip all other characters. */
-function fromBase64(text: string, what: string): Uint8Array {
+export function fromBase64(text: string, what: string): Uint8Array {
   try {
     const bytes = base64Bytes(text);
     // The first check is many times faster, and nearly always enough.
@@ -110,39 +130,8 @@ function isBase64(digits: string): boolean {
   return /^[A-Za-z0-9+/]*={0,2}$/.test(digits) && (digits.endsWith("=") ? rest === 0 : rest !== 1);
 }
 
-function leaseOf(id: unknown): bigint {
+export function leaseOf(id: unknown): bigint {
   if (id === undefined || id === null || id === 0) return 0n;
   if (typeof id === "string" && /^[\da-f]{1,16}$/i.test(id)) return BigInt.asIntN(64, BigInt(`0x${id}`));
   throw new FormatError("the lease must be a hexadecimal ID in quotation marks");
-}
-
-/** Before the bytes of a cell that are no text. */
-const bytesMark = "base64:";
-
-export const headerRow = `${tableMark}key,value`;
-
-/** A row of a table for spreadsheets. It has no lease. */
-export function toRow({ key, value }: ExchangedPair): string {
-  return tableRow(
-    [key, value].map((bytes) => {
-      const text = readableText(bytes);
-      return text === undefined || text.startsWith(bytesMark) ? `${bytesMark}${base64Text(bytes)}` : text;
-    }),
-  );
-}
-
-/** Errors: FormatError. */
-export function fromRow(cells: readonly string[]): ExchangedPair {
-  if (cells.slice(2).some((cell) => cell.trim() !== ""))
-    throw new FormatError(`it has ${cells.length} cells, not a key and a value`);
-  if (cells.length < 2)
-    throw new FormatError("it has one cell, not a key and a value. An empty value needs its separator too");
-  const key = cellBytes(cells[0]!);
-  if (key.length === 0) throw new FormatError("it has no key");
-  return { key, value: cellBytes(cells[1]!), lease: 0n };
-}
-
-function cellBytes(cell: string): Uint8Array {
-  if (!cell.startsWith(bytesMark)) return utf8Bytes(cell);
-  return fromBase64(cell.slice(bytesMark.length), `what follows "${bytesMark}"`);
 }

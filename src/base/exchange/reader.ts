@@ -5,8 +5,9 @@
 import { bytesToLatin1, compareBytes, concatBytes } from "../bytes.js";
 import { Utf8Converter } from "../text/given-text.js";
 import { strictText } from "../text/readable-text.js";
-import { type ExchangedPair, endLine, FormatError, fromLine, fromRow, wantedText } from "./format.js";
-import { TableReader } from "./table.js";
+import { type ExchangedPair, endLine, FormatError, fromLine, type Line, wantedText } from "./format.js";
+import { binaryFileText } from "./other-formats.js";
+import { namedSeparator, openCellText, RowReader } from "./rows.js";
 
 export interface ReadPair extends ExchangedPair {
   /** Where it begins in the file, counted from 1. */
@@ -16,9 +17,6 @@ export interface ReadPair extends ExchangedPair {
 const lineFeed = 0x0a;
 /** Several times the largest request that etcd recommends. A file without line ends, or with an open cell, must not fill the memory. */
 const entryBytesMax = 64 * 1024 * 1024;
-/** Spreadsheets save empty columns after the used ones. */
-const tableHeader = /^"?key"?( *([,;\t]) *)"?value"?(?:[ \t,;]|"")*$/i;
-const openCellText = "a cell does not end, or has text after its quotation mark";
 const encodingText = "Open it in your editor, save it as UTF-8, and import it again.";
 
 export class ExchangeReader {
@@ -26,7 +24,9 @@ export class ExchangeReader {
   readonly exported: Uint8Array[] = [];
   private readonly converter = new Utf8Converter({ fatal: true });
   /** Undefined before the first line with text. */
-  private kind: "json" | TableReader | undefined;
+  private kind: "json" | RowReader | undefined;
+  /** From a line before a table's header. */
+  private separator: string | undefined;
   /** The parts of a line whose end has not come yet. */
   private parts: Uint8Array[] = [];
   private lines = 0;
@@ -53,9 +53,9 @@ export class ExchangeReader {
         return last;
       });
     } catch (error) {
-      throw open === undefined ? error : errorAt(this.entry.line, cutOffText(open.line));
+      throw open === undefined ? error : errorAt(this.entry.line, this.cutOffText(open.line));
     }
-    if (this.open !== undefined) throw errorAt(this.lines, cutOffText(this.open.line));
+    if (this.open !== undefined) throw errorAt(this.lines, this.cutOffText(this.open.line));
     if (this.kind === undefined)
       throw new FormatError("The input is empty. If an export should have written it, that has failed.");
     return pairs;
@@ -88,12 +88,12 @@ export class ExchangeReader {
         throw new FormatError(`it does not end within ${entryBytesMax} bytes. ${wantedText}`);
       if (end < 0) break;
       at = end + 1;
-      const text = strictText(this.parts.length === 1 ? part : concatBytes(this.parts));
-      if (text === undefined) throw new FormatError(`the file is not encoded as UTF-8. ${encodingText}`);
+      const text = this.textOf(this.parts.length === 1 ? part : concatBytes(this.parts));
       this.parts = [];
       this.lines++;
-      const pair = this.kind instanceof TableReader ? rowPair(this.kind, text) : this.linePair(text.trim());
-      if (pair === "open") continue;
+      const line = this.lineOf(text);
+      if (line === "open") continue;
+      const pair = line && this.pairOf(line);
       if (pair !== undefined)
         pairs.push({ key: pair.key, value: pair.value, lease: pair.lease, line: this.entry.line });
       this.entry = { line: this.lines + 1, bytes: 0 };
@@ -101,17 +101,41 @@ export class ExchangeReader {
     return pairs;
   }
 
-  private linePair(text: string): ExchangedPair | undefined {
-    if (text === "") return undefined;
-    this.kind ??= kindOf(text);
-    if (this.kind !== "json") return undefined;
-    const line = fromLine(text);
+  private textOf(bytes: Uint8Array): string {
+    const text = strictText(bytes);
+    // UTF-16 without its mark has NULs.
+    if (text !== undefined && (this.kind !== undefined || !text.includes("\0"))) return text;
+    const other = this.lines === 0 ? binaryFileText(bytes) : undefined;
+    throw new FormatError(other ?? `the file is not encoded as UTF-8. ${encodingText}`);
+  }
+
+  private lineOf(text: string): Line | "open" | undefined {
+    if (this.kind instanceof RowReader) return this.kind.read(text);
+    if (text.trim() === "") return undefined;
+    if (this.kind === undefined && this.separator === undefined) {
+      this.separator = namedSeparator(text);
+      if (this.separator !== undefined) return undefined;
+    }
+    this.kind ??= kindOf(text, this.separator);
+    return this.kind === "json" ? fromLine(text.trim()) : undefined;
+  }
+
+  /** The last line of an export, for messages. */
+  private get endText(): string {
+    return this.kind === "json" ? endLine : 'the row with "end" in the column export';
+  }
+
+  private cutOffText(beginLine: number): string {
+    return `the export that begins in line ${beginLine} is cut off: its last line, ${this.endText}, is missing`;
+  }
+
+  private pairOf(line: Line): ExchangedPair | undefined {
     const { open } = this;
     switch (line.kind) {
       case "begin":
-        if (open !== undefined) throw new FormatError(cutOffText(open.line));
+        if (open !== undefined) throw new FormatError(this.cutOffText(open.line));
         if (this.hasLoosePairs) throw new FormatError("an export begins here. Move the keys above into it");
-        this.open = { prefix: line.prefix, line: this.lines };
+        this.open = { prefix: line.prefix, line: this.entry.line };
         return undefined;
       case "end":
         if (open === undefined) throw new FormatError("an export ends here whose first line is missing");
@@ -120,32 +144,22 @@ export class ExchangeReader {
         return undefined;
       case "pair":
         if (open === undefined && this.exported.length > 0)
-          throw new FormatError(`this key follows the end of the export. Move it above ${endLine}`);
+          throw new FormatError(`this key follows the end of the export. Move it above ${this.endText}`);
         this.hasLoosePairs ||= open === undefined;
         return line.pair;
     }
   }
 }
 
-function kindOf(firstLine: string): "json" | TableReader {
-  // UTF-16 without its mark.
-  if (firstLine.includes("\0")) throw new FormatError(`the file is not encoded as UTF-8. ${encodingText}`);
-  if (firstLine.startsWith("{")) return "json";
-  const [, withSpaces, separator] = tableHeader.exec(firstLine) ?? [];
-  if (separator !== undefined) return new TableReader({ separator, isPadded: withSpaces !== separator });
-  const found = firstLine.startsWith("[") ? "a JSON array" : "neither JSON nor a table of keys";
+function kindOf(firstLine: string, separator: string | undefined): "json" | RowReader {
+  const text = firstLine.trim();
+  if (text.startsWith("{")) return "json";
+  const rows = RowReader.below(firstLine, separator);
+  if (rows !== undefined) return rows;
+  if (separator !== undefined)
+    throw new FormatError(`after sep=${separator}, this must be a header such as key${separator}value`);
+  const found = text.startsWith("[") ? "a JSON array" : "neither JSON nor a table of keys";
   throw new FormatError(`This is ${found}. ${wantedText}`);
-}
-
-function rowPair(table: TableReader, text: string): ExchangedPair | "open" | undefined {
-  const row = table.read(text);
-  if (row === "invalid") throw new FormatError(openCellText);
-  if (row === "blank") return undefined;
-  return row === "open" ? row : fromRow(row);
-}
-
-function cutOffText(beginLine: number): string {
-  return `the export that begins in line ${beginLine} is cut off: its last line, ${endLine}, is missing`;
 }
 
 export function errorAt(line: number, text: string): FormatError {

@@ -6,8 +6,13 @@
 export const tableMark = "\ufeff";
 const formula = /^'*[=+\-@\t\r]/;
 
-export function tableRow(cells: readonly string[]): string {
-  return cells.map((text) => `"${(formula.test(text) ? `'${text}` : text).replaceAll('"', '""')}"`).join(",");
+/** Many readers of tab-separated files know no quotation marks, so there only the cells that need them get them. */
+export function tableRow(cells: readonly string[], separator: string): string {
+  const written = cells.map((cell) => {
+    const text = formula.test(cell) ? `'${cell}` : cell;
+    return separator === "\t" && !/^\s|["\t\r\n]/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
+  });
+  return written.join(separator);
 }
 
 export interface TableDialect {

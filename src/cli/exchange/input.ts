@@ -5,6 +5,7 @@ import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/read
 import { fileErrorText } from "../../base/file-error.js";
 import { quoteBytes } from "../../base/go/format.js";
 import { CliFailure, ExitCode } from "../failure.js";
+import { decompressed } from "./gzip.js";
 import { SortedPairs } from "./sorted-pairs.js";
 import type { Spool } from "./spool.js";
 
@@ -70,12 +71,15 @@ export async function readInput(
       else outside++;
     }
   };
-  let bytes = 0;
-  for await (const part of parts) {
-    await add(reader.read(part));
-    bytes += part.length;
-    onRead(bytes);
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    let bytes = 0;
+    for await (const part of parts) {
+      yield part;
+      bytes += part.length;
+      onRead(bytes);
+    }
   }
+  for await (const part of decompressed(counted())) await add(reader.read(part));
   await add(reader.end());
   await pairs.flush();
   // Probably a typing error, or the prefix was meant as the destination.

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { fstatSync, realpathSync, rmSync, type Stats, statSync } from "node:fs";
 import { utf8Bytes } from "../../../base/bytes.js";
-import { beginLine, endLine, toLine } from "../../../base/exchange/format.js";
+import type { ExportFormat } from "../../../base/exchange/format.js";
 import { fileErrorText } from "../../../base/file-error.js";
 import { type FlagValues, intFlag, textFlag } from "../../../base/go/flags.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
@@ -11,6 +11,8 @@ import { replaceFile, unfinishedEnding } from "../../../storage/replace-file.js"
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { messageBytes } from "../../exchange/calls.js";
 import { clusterKeys, type ExportedKeys } from "../../exchange/cluster-keys.js";
+import { formatOfName } from "../../exchange/file-name.js";
+import { compressed } from "../../exchange/gzip.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
@@ -20,6 +22,7 @@ export const exportCommand: CommandSpec = {
   use: "export [options] <prefix>",
   description: `Writes all keys that begin with the prefix, as they were at one revision, for quorate import or the dashboard. The prefix ""
 means all keys. Each key is a line of JSON, and the same keys always give the same file. The revision goes to standard error.
+An --output that ends in .csv or .tsv is a table instead, and one that ends in .gz is compressed.
 
 With --from, it reads a snapshot or continuous backups, and needs no member. TMPDIR then needs up to twice the size of the store.`,
   examples: `  quorate export app/ > app.jsonl
@@ -44,17 +47,20 @@ With --from, it reads a snapshot or continuous backups, and needs no member. TMP
     );
     checkSource(flags);
     const output = outputOf(flags);
+    const { format, isCompressed, note } = formatOfName(flags.string("output"));
     await withKeys(context, prefix, async (keys) => {
       const progress = new Progress(host, String);
       // On one terminal, the bar would be in the midst of the keys.
       const hasBar = output !== undefined || host.screen === undefined;
-      const chunks = chunksOf(prefix, keys, (done) => hasBar && progress.show(done, keys.count));
+      const text = chunksOf(prefix, keys, format, (done) => hasBar && progress.show(done, keys.count));
+      const chunks = isCompressed ? compressed(text) : text;
       try {
         if (output !== undefined) await save(output, chunks, host);
         else for await (const chunk of chunks) await host.outAndWait(chunk);
       } finally {
         progress.end();
       }
+      if (note !== undefined) host.error(`${note}\n`);
       host.error(
         `Exported ${keys.count} ${keys.count === 1 ? "key" : "keys"} at revision ${keys.revision}\n`,
       );
@@ -91,18 +97,19 @@ async function withKeys(
 async function* chunksOf(
   prefix: Uint8Array,
   keys: ExportedKeys,
+  format: ExportFormat,
   onProgress: (done: number) => void,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  yield utf8Bytes(`${beginLine(prefix)}\n`);
+  yield utf8Bytes(`${format.begin(prefix)}\n`);
   let done = 0;
   for await (const pairs of keys.pages()) {
-    if (pairs.length > 0) yield utf8Bytes(`${pairs.map(toLine).join("\n")}\n`);
+    if (pairs.length > 0) yield utf8Bytes(`${pairs.map(format.pair).join("\n")}\n`);
     done += pairs.length;
     onProgress(done);
   }
   if (done !== keys.count)
     throw new CliFailure(ExitCode.Error, `the prefix has ${keys.count} keys, but ${done} were read`);
-  yield utf8Bytes(`${endLine}\n`);
+  yield utf8Bytes(`${format.end}\n`);
 }
 
 interface Output {

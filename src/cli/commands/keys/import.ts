@@ -20,7 +20,8 @@ import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.j
 export const importCommand: CommandSpec = {
   use: "import [options] [file]",
   description: `Writes the keys of a file or of standard input: an export, lines such as {"key":"a","value":"1"}, or a CSV table with the
-columns key and value. It checks the whole input first, and writes only the keys that differ. A large input needs its size in TMPDIR.
+columns key and value, each also compressed with gzip. It checks the whole input first, and writes only the keys that differ.
+A large input needs its size in TMPDIR.
 
 The changes are one transaction if they fit into one. Otherwise the command says so, and if it is interrupted, running it again
 completes it. A key that somebody changes meanwhile is not overwritten: the command names it, writes the others, and exits with 7.

@@ -1,0 +1,32 @@
+/** Compresses an export, and decompresses the input of an import, part by part. */
+import { pipeline } from "node:stream";
+import { createGunzip, createGzip } from "node:zlib";
+import { concatBytes, emptyBytes } from "../../base/bytes.js";
+import { FormatError } from "../../base/exchange/format.js";
+import { damagedGzipText, gzipSignatureBytes, isGzip } from "../../base/exchange/other-formats.js";
+
+/** Errors: those of `parts`. */
+export function compressed(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  // The returned stream reports each error to its reader.
+  return pipeline(parts, createGzip(), () => {});
+}
+
+/** The content decides: a pipe has no name, and a file named .gz may be plain. Errors: FormatError, and those of `parts`. */
+export async function* decompressed(parts: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let start: Uint8Array = emptyBytes;
+  while (start.length < gzipSignatureBytes) {
+    const part = await parts.next();
+    if (part.done === true) break;
+    start = concatBytes([start, part.value]);
+  }
+  async function* whole(): AsyncGenerator<Uint8Array> {
+    yield start;
+    yield* parts;
+  }
+  try {
+    yield* isGzip(start) ? pipeline(whole(), createGunzip(), () => {}) : whole();
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw String(code).startsWith("Z_") ? new FormatError(`${damagedGzipText}: ${message}`) : error;
+  }
+}
