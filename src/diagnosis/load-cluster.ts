@@ -87,7 +87,7 @@ export class ClusterReader {
       const addresses = asked.flatMap((one) => one.urls.map(addressOf));
       if (urls.length === 0 || urls.some((url) => addresses.includes(addressOf(url)))) return;
       const indexBefore = this.shown?.newestIndex ?? 0;
-      const request = this.requests.ask(urls.join(), async () => {
+      const request = this.requests.ask(urls.map(addressOf).join(), async () => {
         const options = { timeoutMs: this.timeoutMs, signal };
         return { urls, indexBefore, ...(await askMember(this.clientOf(urls), options)) };
       });

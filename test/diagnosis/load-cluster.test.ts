@@ -40,7 +40,8 @@ test("a copy of a member speaks only where it is asked", async () => {
 /** m1 and m2 answer at once, at `state.index`. Each request to the third member stays open until the test ends it. */
 function withSlowMember() {
   const state = { index: 1n, timeoutsMs: [] as unknown[], open: [] as ((error?: Error) => void)[] };
-  const clientOf = ([url]: readonly string[]) => {
+  const clientOf = ([endpoint]: readonly string[]) => {
+    const url = urls.find((each) => each.endsWith(endpoint!));
     const header = newMessage(ResponseHeader, { clusterId: 1n, memberId: BigInt(urls.indexOf(url!) + 1) });
     const status = async ({ timeoutMs }: { timeoutMs: number }) => {
       state.timeoutsMs.push(timeoutMs);
@@ -61,7 +62,7 @@ function withSlowMember() {
       load: { member: async () => undefined },
     } as never;
   };
-  const reader = new ClusterReader(urls, clientOf, 20_000);
+  const reader = new ClusterReader(["m1:2379", "m2:2379", "copy:2379"], clientOf, 20_000);
   const look = async (due?: Promise<void>): Promise<string> => {
     const view = await reader.read(new AbortController().signal, due);
     return problemsOf(view)
