@@ -81,7 +81,12 @@ export const columns: readonly Column[] = [
   numbers("sync p99", 5, ({ work }) => work && p99Ms(work.syncs), msText),
   numbers("behind", 4, behindOf, (entries) => entries.toLocaleString("en")),
   numbers("data", 4, ({ status }) => status?.usedBytes, bytesText),
-  numbers("disk free", 7, ({ load }) => load && Number(load.diskFreeBytes), bytesText),
+  numbers(
+    "disk free",
+    7,
+    ({ load }) => (load?.diskBytes ? Number(load.diskFreeBytes) : undefined),
+    bytesText,
+  ),
   numbers(
     "cpu",
     6,

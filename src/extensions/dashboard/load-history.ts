@@ -71,7 +71,8 @@ export class LoadHistory {
     this.before = now;
     const sample = { ...this.state(), ...workBetween(before, now) };
     const diskFreeBytes = await this.deps.disk().then(
-      ({ freeBytes }) => freeBytes,
+      // A disk that has not answered yet has no size.
+      ({ sizeBytes, freeBytes }) => (sizeBytes === 0 ? undefined : freeBytes),
       () => undefined,
     );
     this.kept.push({ ...sample, diskFreeBytes });

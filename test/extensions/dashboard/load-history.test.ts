@@ -21,7 +21,8 @@ const member = {
 test("samples hold the work since the one before, of the last hour", async () => {
   const clock = new VirtualClock();
   const [reads, writes, syncs] = [new DurationCounts(), new DurationCounts(), new DurationCounts()];
-  const disk = async () => ({ sizeBytes: 99, freeBytes: 9 });
+  let space = { sizeBytes: 99, freeBytes: 9 };
+  const disk = async () => space;
   const history = new LoadHistory({
     clock,
     member,
@@ -52,8 +53,10 @@ test("samples hold the work since the one before, of the last hour", async () =>
   // No requests took no time: a chart has a gap there.
   expect(first!.reads.p99Ms).toBeUndefined();
 
+  // A disk that has not answered is not full.
+  space = { sizeBytes: 0, freeBytes: 0 };
   await advance(10_000);
-  expect(history.after(first!.atMs)).toMatchObject([{ writes: { perSecond: 0 } }]);
+  expect(history.after(first!.atMs)).toMatchObject([{ writes: { perSecond: 0 }, diskFreeBytes: undefined }]);
   await advance(2 * 3_600_000);
   expect(history.after(0)).toHaveLength(360);
   history.stop();
