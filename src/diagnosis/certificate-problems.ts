@@ -16,7 +16,7 @@ const firstRenewalAdvice =
   "Make sure that a program renews it. This note ends with the first renewal, and a late one becomes a problem";
 const repairAdvice = "Repair the file or its permissions. The member reads it again without a restart";
 const handshakeAdvice =
-  "Restart neither until each accepts the peer certificate of the other: compare their CA bundles, revocation lists and allowed names. A CA's rotation may have missed a member";
+  "Each must accept the peer certificate of the other, or a restart separates them. Compare their CA bundles, revocation lists and allowed names: a CA's rotation may have missed a member, and etcd reads its bundle only at its start";
 
 interface Found extends OwnCertificate {
   readonly name: string;

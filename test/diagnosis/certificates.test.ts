@@ -1,7 +1,7 @@
 /** Running members and `quorate why`. If this fails, a cluster stops one day without a warning, or `why` blames the network. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import {
@@ -16,6 +16,7 @@ import {
 import { whyAt } from "../support/manual/advice.js";
 import { freePorts } from "../support/network/ports.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { changeLimits, restoreLimits } from "../support/vitest/changed-limits.js";
 
 let directory: TempDir;
 beforeAll(async () => {
@@ -95,8 +96,9 @@ test("the file of each flag with a certificate or a CA has a metric, which follo
     listenClientUrls: "https://127.0.0.1:0",
     listenMetricsUrls: `http://127.0.0.1:${metricsPort}`,
   });
+  const metrics = async () => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
   const daysLeft = async (name: string): Promise<number> => {
-    const text = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+    const text = await metrics();
     const [, seconds] =
       new RegExp(`^quorate_certificate_expiration.*/${name}.crt".* (\\d+)$`, "m").exec(text) ?? [];
     return Math.floor((Number(seconds) - Date.now() / 1_000) / 86_400);
@@ -108,6 +110,18 @@ test("the file of each flag with a certificate or a CA has a metric, which follo
     expect(await daysLeft(name), `${name} without its key`).toBe(5);
     pair(name, renewed);
     await expect.poll(() => daysLeft(name)).toBe(99);
+  }
+
+  changeLimits({ certificateRenewalMs: 0 });
+  onTestFinished(restoreLimits);
+  for (const name of names.filter((one) => one.endsWith("cert-file"))) {
+    saved(`${name}.crt`, pem([issue(name, fresh)]));
+    await expect.poll(metrics).toMatch(new RegExp(`^quorate_certificate_problems.*/${name}.crt".* 1$`, "m"));
+  }
+  // No pair matches now.
+  for (const name of names.filter((one) => one.endsWith("ca-file"))) {
+    saved(`${name}.crt`, pem([build({ name: "next", days: [-1, 200.5], extensions: [ext.ca()] })]));
+    await expect.poll(() => daysLeft(name)).toBe(200);
   }
 });
 

@@ -3,6 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions } from "node:tls";
 import { tlsErrorText } from "../../base/certificates/tls-error.js";
 import { type Trust, trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
+import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
 import { clientContext } from "../../http2/tls/tls-context.js";
 import {
@@ -41,6 +42,7 @@ export class ContextFiles {
   readonly source: CertificateSource;
   private readonly pair: WatchedFiles<LoadedPair> | undefined;
   private readonly bundle: WatchedFiles<LoadedFile> | undefined;
+  private readonly logged = new LoggedReasons();
   private readonly look: () => Promise<void>;
   /** A member dials an absent one every second. With the CAs of the system, a context takes 30 ms to create. */
   private made: TlsContext | undefined;
@@ -64,9 +66,10 @@ export class ContextFiles {
       : source;
   }
 
-  /** Looks at the disk first, and logs each file that cannot be used. */
+  /** Looks at the disk first, and logs why a file cannot be used, each reason once. */
   async latest(): Promise<TlsContext> {
     await this.look();
+    if (!this.pair?.failure && !this.bundle?.failure) this.logged.forget();
     const [certFile, keyFile] = this.options.pair;
     this.warnOf(this.pair, { "cert-file": certFile, "key-file": keyFile });
     this.warnOf(this.bundle, { "trusted-ca-file": this.options.trustedCaFile });
@@ -91,7 +94,8 @@ export class ContextFiles {
   ): void {
     if (watched?.failure === undefined) return;
     const error = watched.failure.error.message;
-    this.log.warn("server/tls", "failed to read new certificates", { ...files, error });
+    if (this.logged.isNew(error))
+      this.log.warn("server/tls", "failed to read new certificates", { ...files, error });
   }
 
   /** OpenSSL refuses some pairs that can be parsed, such as one with a short key. */

@@ -56,12 +56,21 @@ export function linkedPeers({
 export function peerTrials(files: TrialFiles, deps: TrialDeps): PeerTrials {
   let trials = new Map<string, Trial>();
   return async (changedMs) => {
-    const peers = deps.linked().filter(({ urls }) => urls.every((url) => usesTls(parseServerUrl(url))));
+    const peers = deps.linked().filter(({ urls }) => urls.every(hasTls));
     const keyOf = (peer: LinkedPeer): string => JSON.stringify(peer);
     trials = new Map(peers.map((peer) => [keyOf(peer), trials.get(keyOf(peer)) ?? new Trial(peer, deps)]));
     const found = await Promise.all([...trials.values()].map((trial) => trial.failure(changedMs)));
     return found.flatMap((one) => (one ? { ...one, path: pathFor(one.reason, files) } : []));
   };
+}
+
+/** The member list may have a URL that this release cannot parse. */
+function hasTls(url: string): boolean {
+  try {
+    return usesTls(parseServerUrl(url));
+  } catch {
+    return false;
+  }
 }
 
 function pathFor(reason: string, { certFile, clientCertFile, trustedCaFile }: TrialFiles): string {

@@ -68,14 +68,14 @@ export function listenTls(
     rules.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
   const lookAtClient = watchTogether([ofClient]);
-  const source: CertificateSource = async () => [
-    ...(address.endpoint === "peer" ? await peerSource(tls, files)() : await files.source()),
-    ...(await rules.states(requestCert ? failureEffects.refusing : failureEffects.kept)),
+  const sources: readonly CertificateSource[] = [
+    address.endpoint === "peer" ? peerSource(tls, files) : files.source,
+    () => rules.states(requestCert ? failureEffects.refusing : failureEffects.kept),
     // A start reads a separate client pair, even if nothing uses it.
-    ...(tls.clientCertFile === ""
-      ? []
-      : [await lookAtClient().then(() => failureOf(ofClient, failureEffects.kept))]),
+    async () =>
+      tls.clientCertFile === "" ? [] : lookAtClient().then(() => [failureOf(ofClient, failureEffects.kept)]),
   ];
+  const source = async () => (await Promise.all(sources.map((one) => one()))).flat();
   return { ...first, requestCert, alsoPlain, refreshed, admit, source };
 }
 

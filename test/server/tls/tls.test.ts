@@ -443,6 +443,7 @@ test("a member connects with its old certificate until the new key is there too"
   const renewed = authority.issue("server", localhost);
   writeFileSync(path("server.crt"), renewed.cert);
   expect((await dial("127.0.0.1")).secureContext).toBe(secureContext);
+  await dial("127.0.0.1");
   expect(logged).toEqual(["failed to read new certificates"]);
   writeFileSync(path("server.key"), renewed.key);
   expect((await dial("127.0.0.1")).secureContext).not.toBe(secureContext);
