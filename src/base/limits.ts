@@ -394,12 +394,6 @@ export const limits = {
   peerRetryMsMax: 1_000,
   /** Pause before a peer that speaks another protocol is called again with gRPC, ms. One of ours may have replaced it without calling first. */
   peerProtocolMs: 10_000,
-  /** Reports reuse a trial handshake with a peer for this long, ms, unless an own file changes. `top` asks every second. */
-  peerTrialMs: 60_000,
-  /** The same for one that failed, ms. Whoever repairs the files of the peer wants to see the effect. */
-  peerTrialFailedMs: 1_000,
-  /** Certificate files that do not fit together are reported after this time, ms. A renewal copies them one after the other. */
-  certificateRenewalMs: 20_000,
   /** Messages that are sent as requests at the same time, while a stream is missing; etcd's. */
   peerPostsMax: 4,
 } as const;

@@ -1,9 +1,10 @@
 /** Running members and `quorate why`. If this fails, a cluster stops one day without a warning, or `why` blames the network. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
+import { renewalMsMax } from "../../src/server/tls/certificate-inventory.js";
 import {
   type Built,
   build,
@@ -16,7 +17,6 @@ import {
 import { whyAt } from "../support/manual/advice.js";
 import { freePorts } from "../support/network/ports.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
-import { changeLimits, restoreLimits } from "../support/vitest/changed-limits.js";
 
 let directory: TempDir;
 beforeAll(async () => {
@@ -89,6 +89,10 @@ test("the file of each flag with a certificate or a CA has a metric, which follo
     ];
   });
   const [peerPort, metricsPort] = await freePorts(2);
+  const { now } = Date;
+  let laterMs = 0;
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + laterMs);
+  onTestFinished(() => clock.mockRestore());
   const peerUrl = `https://127.0.0.1:${peerPort}`;
   await using _server = await startServer({
     ...Object.fromEntries(files),
@@ -112,10 +116,9 @@ test("the file of each flag with a certificate or a CA has a metric, which follo
     await expect.poll(() => daysLeft(name)).toBe(99);
   }
 
-  changeLimits({ certificateRenewalMs: 0 });
-  onTestFinished(restoreLimits);
   for (const name of names.filter((one) => one.endsWith("cert-file"))) {
     saved(`${name}.crt`, pem([issue(name, fresh)]));
+    laterMs += renewalMsMax;
     await expect.poll(metrics).toMatch(new RegExp(`^quorate_certificate_problems.*/${name}.crt".* 1$`, "m"));
   }
   // No pair matches now.

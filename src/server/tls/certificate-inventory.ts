@@ -8,7 +8,6 @@ import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { CertificateReport, ClientCertificate } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
@@ -17,6 +16,9 @@ import { hostOf } from "../../loop/client.js";
 import type { CertificateFile, CertificateSource, FileState } from "./certificate-files.js";
 import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
 import type { FailedTrial, PeerTrials } from "./peer-trials.js";
+
+/** Files that do not fit together are reported after this time, ms. A renewal copies them one after the other. */
+export const renewalMsMax = 20_000;
 
 /** A report counts the other clients that are due. */
 const listedClients = 20;
@@ -141,7 +143,7 @@ export class CertificateInventory {
   }
 
   private hasLasted(sinceMs: number): boolean {
-    return this.deps.nowMs() - sinceMs >= limits.certificateRenewalMs;
+    return this.deps.nowMs() - sinceMs >= renewalMsMax;
   }
 
   /** Each once, although several listeners use a file. One that has never been read is not being renewed. */

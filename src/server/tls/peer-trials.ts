@@ -15,6 +15,11 @@ import { answerTo, type OpenRequest } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
 import { parseServerUrl, usesTls } from "../flags/urls.js";
 
+/** Reports reuse a handshake for this long, ms, unless an own file changes. `top` asks every second. */
+export const trialHoldsMs = 60_000;
+/** The same for one that failed, ms. Whoever repairs the files of the other member wants to see the effect. */
+const failedTrialHoldsMs = 1_000;
+
 /** A member that is connected, but to which a new connection fails for a certificate. */
 export interface FailedTrial {
   readonly peer: string;
@@ -110,7 +115,7 @@ class Trial {
     const reason = (await this.refusal()) && (await this.refusal());
     const sinceMs = this.failed?.sinceMs ?? changedMs;
     this.failed = reason === undefined ? undefined : { peer: this.peer.name, reason, sinceMs };
-    this.untilMs = deps.nowMs() + (this.failed ? limits.peerTrialFailedMs : limits.peerTrialMs);
+    this.untilMs = deps.nowMs() + (this.failed ? failedTrialHoldsMs : trialHoldsMs);
     this.triedChangeMs = changedMs;
   }
 

@@ -43,7 +43,7 @@ export function revokedBy(
 }
 
 /**
- * Go's `CreateCRL`, which cfssl uses, writes the name of the CA anew: in its own order and string types, and with only these
+ * Go's `CreateCRL`, which cfssl uses, writes the name of the CA again: in its own order and string types, and with only these
  * attributes (CN, serialNumber, C, L, ST, street, O, OU, postalCode).
  */
 const keptByGo = /^5504(0[356789ab]|11)$/;

@@ -1,8 +1,8 @@
 /** If this fails, a cluster that only its open connections hold together looks healthy, or a correct rotation raises an alert. */
 import { createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { limits } from "../../../src/base/limits.js";
 import { expiringProblems } from "../../../src/diagnosis/certificate-problems.js";
+import { trialHoldsMs } from "../../../src/server/tls/peer-trials.js";
 import { pem } from "../../support/certificates/built-certificates.js";
 import { makeAuthority } from "../../support/certificates/certificates.js";
 import {
@@ -30,7 +30,7 @@ async function problemsOf(members: readonly MemberFiles[]): Promise<readonly str
 
 /** After a time in which no trial is reused, and every renewal has ended. */
 function laterProblemsOf(members: readonly MemberFiles[]): Promise<readonly string[]> {
-  for (const member of members) member.wait(limits.peerTrialMs);
+  for (const member of members) member.wait(trialHoldsMs);
   return problemsOf(members);
 }
 

@@ -2,7 +2,6 @@
 import "../../support/vitest/own-modules.js";
 import { chmodSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { afterEach, expect, test, vi } from "vitest";
-import { limits } from "../../../src/base/limits.js";
 import { expiringProblems } from "../../../src/diagnosis/certificate-problems.js";
 import { bundleSource } from "../../../src/server/tls/certificate-files.js";
 import { WatchedFiles } from "../../../src/server/tls/file-watch.js";
@@ -163,7 +162,7 @@ test("a disk that does not answer yet is no problem of a file", async () => {
   const member = await memberFiles(plan);
   vi.spyOn(WatchedFiles.prototype, "refresh").mockReturnValue(new Promise(() => {}));
   member.inventory.add(bundleSource(member.path("ca.crt")));
-  member.wait(limits.certificateRenewalMs);
+  member.wait();
   expect([await problemsAt(member), await member.metric(), member.logged]).toEqual([[], [], []]);
 });
 

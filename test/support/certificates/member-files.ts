@@ -3,12 +3,11 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { limits } from "../../../src/base/limits.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
 import { peerDialers } from "../../../src/server/network/peer-connector.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
-import { CertificateInventory } from "../../../src/server/tls/certificate-inventory.js";
+import { CertificateInventory, renewalMsMax } from "../../../src/server/tls/certificate-inventory.js";
 import { type LinkedPeer, peerTrials } from "../../../src/server/tls/peer-trials.js";
 import { listenTls } from "../../../src/server/tls/tls.js";
 import { startServer } from "../network/grpc-server.js";
@@ -85,7 +84,7 @@ export async function memberFiles({ name = "m1", own, trusted, moreFiles = {}, f
       write("peer.key", keyPem(pair));
     },
     /** For the reports, the time that a renewal may take is then over. */
-    wait(ms: number = limits.certificateRenewalMs): void {
+    wait(ms = renewalMsMax): void {
       state.laterMs += ms;
     },
     view: async () => ({ name, certificates: await inventory.report({ withClients: false }) }),
