@@ -34,7 +34,7 @@ export class FormatError extends Error {
 }
 
 export const wantedText =
-  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value. Base64, as from Consul or etcdctl -w json, belongs in keyBase64 and valueBase64 instead.';
+  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table whose first row names the columns key and value. Base64 belongs in keyBase64 and valueBase64 instead: etcdctl -w json encodes both, and Consul the value.';
 
 /** The text of an export, without line ends. */
 export interface ExportFormat {

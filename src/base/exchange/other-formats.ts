@@ -6,8 +6,13 @@ import { bytesToLatin1 } from "../bytes.js";
 
 /** Of etcd's KeyValue, as etcdctl, the JSON gateway and gRPC tools print it, and of Consul's entries. */
 const pairFields = [
-  { pattern: /^(create|mod)_?revision$/i, source: "etcd's JSON output" },
-  { pattern: /^flags$/i, source: "Consul's JSON output" },
+  {
+    pattern: /^(create|mod)_?revision$/i,
+    source: "etcd",
+    encoded: "keys and values",
+    fields: "keyBase64 and valueBase64 instead of key and value",
+  },
+  { pattern: /^flags$/i, source: "Consul", encoded: "values", fields: "valueBase64 instead of value" },
 ] as const;
 
 /**
@@ -15,10 +20,10 @@ const pairFields = [
  * since the other program wrote it.
  */
 export function otherPairText(names: readonly string[]): string | undefined {
-  for (const { pattern, source } of pairFields) {
+  for (const { pattern, source, encoded, fields } of pairFields) {
     const found = names.filter((name) => pattern.test(name));
     if (found.length > 0)
-      return `it has ${found.join(" and ")}, like ${source}, where keys and values are base64. If they still are, use JSON lines with keyBase64 and valueBase64 instead of key and value. If they are plain text, remove ${found.join(" and ")}`;
+      return `it has ${found.join(" and ")}, like ${source}'s JSON output, where ${encoded} are base64. If they still are, use JSON lines with ${fields}. If they are plain text, remove ${found.join(" and ")}`;
   }
   return undefined;
 }

@@ -158,6 +158,8 @@ function kindOf(firstLine: string, separator: string | undefined): "json" | RowR
   if (rows !== undefined) return rows;
   if (separator !== undefined)
     throw new FormatError(`after sep=${separator}, this must be a header such as key${separator}value`);
+  if (text.includes("\r"))
+    throw new FormatError("the lines end with CR alone. Save the file with LF or CRLF");
   const found = text.startsWith("[") ? "a JSON array" : "neither JSON nor a table of keys";
   throw new FormatError(`This is ${found}. ${wantedText}`);
 }

@@ -82,6 +82,11 @@ export class RowReader {
     const twice = columnNames.find((name) => names.indexOf(name) !== names.lastIndexOf(name));
     const refusal = twice === undefined ? otherPairText(cells) : `the table has two columns named ${twice}`;
     if (refusal !== undefined) throw new FormatError(refusal);
+    // A converted export has empty cells in key or value where these columns have the data.
+    if (names.includes("keybase64") || names.includes("valuebase64"))
+      throw new FormatError(
+        `a table has no columns for base64. Put it in key or value, after "${bytesMark}"`,
+      );
     const at = header.indexOf(separator);
     const isPadded = header[at - 1] === " " || header[at + 1] === " ";
     return new RowReader(new TableReader({ separator, isPadded }), names);
