@@ -29,6 +29,8 @@ export const http2Limits = {
    * so this is time for all `connectionsForPeers`, however slow the host is.
    */
   peerHandshakeTurns: 50,
+  /** Characters of a name in a refused certificate that are logged. Anybody can send 100 KiB; real names have a tenth of this. */
+  loggedNameLengthMax: 1 * kib,
   /**
    * A gRPC call is ended so long after its deadline, ms. Clients end it themselves. If the server is first, because its clock is faster,
    * Go's clientv3 takes DeadlineExceeded for the end of one attempt and sends the call again, also a write that is in the log.

@@ -4,14 +4,17 @@
  * `allowPartialTrustChain`, and in some releases it discards the client's intermediate certificates. So our server makes each
  * `TLSSocket` with the public constructor.
  *
- * Undocumented: the four things below, most of which `tls.Server` would otherwise do. They concern one socket, and replace nothing.
+ * Undocumented: the five things below, most of which `tls.Server` would otherwise do. They concern one socket, and replace nothing.
  */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
 interface Internals {
   readonly _parent?: Socket;
-  readonly _handle?: { verifyError?(): { readonly code?: string } | null | undefined };
+  readonly _handle?: {
+    verifyError?(): { readonly code?: string } | null | undefined;
+    getServername?(): string | false;
+  };
   readonly _readableState?: { readonly ended?: boolean };
   _releaseControl?(): void;
 }
@@ -22,6 +25,11 @@ export function opensslRefusal(secure: TLSSocket): string | undefined {
   if (handle?.verifyError === undefined) return "UNKNOWN";
   const error = handle.verifyError();
   return error ? (error.code ?? "UNKNOWN") : undefined;
+}
+
+/** The host name that the client has asked for, or "". The property `servername` is set only when the handshake has ended. */
+export function requestedServerName(secure: TLSSocket): string {
+  return (secure as unknown as Internals)._handle?.getServername?.() || "";
 }
 
 /** Makes the socket emit "error" for TLS errors after the handshake too. */

@@ -1,4 +1,5 @@
 /** Tells from the errors of Node.js, OpenSSL and HTTP/2 why an endpoint takes no connection. */
+import type { X509Certificate } from "node:crypto";
 import { certificateFault, type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import { HandshakeError } from "../../http2/client/client-connect.js";
 import type { TlsProblem } from "../errors.js";
@@ -12,12 +13,11 @@ export interface ConnectFailure {
   readonly isFinal: boolean;
 }
 
-/** `name`: the endpoint. `tls`: if the client uses it, and has a certificate to show. */
-export function connectFailure(
-  name: string,
-  error: Error,
-  tls: { readonly hasCertificate: boolean } | undefined,
-): ConnectFailure {
+/** Undefined if the client does not use TLS. `certificate` is the one that it shows. */
+type OwnTls = { readonly certificate: X509Certificate | undefined } | undefined;
+
+/** `name`: the endpoint. */
+export function connectFailure(name: string, error: Error, tls: OwnTls): ConnectFailure {
   // A host with several addresses.
   if (error instanceof AggregateError) {
     const failures = error.errors.map((one) => connectFailure(name, one, tls));
@@ -38,11 +38,8 @@ function unreachableText(name: string, { code, message, syscall }: NodeJS.ErrnoE
   return `cannot connect to ${name}: ${message}`;
 }
 
-function handshakeFailure(
-  { stage, tlsError, message }: HandshakeError,
-  tls: { readonly hasCertificate: boolean } | undefined,
-): ConnectFailure {
-  if (tlsError !== undefined) return tlsFailure(tlsError, tls?.hasCertificate === true);
+function handshakeFailure({ stage, tlsError, message }: HandshakeError, tls: OwnTls): ConnectFailure {
+  if (tlsError !== undefined) return tlsFailure(tlsError, tls?.certificate);
   if (stage === "http2") return { problem: undefined, text: message, isFinal: false };
   // The server gave no reason. One that stops does the same, and so does a proxy without a server behind it.
   if (tls !== undefined) return { problem: "client-certificate", text: message, isFinal: false };
@@ -53,7 +50,8 @@ function handshakeFailure(
 
 const refusedCertificate = /_ALERT_(\w{0,20}CERTIFICATE|UNKNOWN_CA$|ACCESS_DENIED$)/;
 
-function tlsFailure(error: TlsSocketError, hasCertificate: boolean): ConnectFailure {
+function tlsFailure(error: TlsSocketError, own: X509Certificate | undefined): ConnectFailure {
+  const hasCertificate = own !== undefined;
   const { code = "", reason = error.message } = error;
   const fault = certificateFault(error);
   if (fault !== undefined) return { ...fault, isFinal: true };
@@ -61,7 +59,8 @@ function tlsFailure(error: TlsSocketError, hasCertificate: boolean): ConnectFail
   const isMissing = !hasCertificate && code.endsWith("_ALERT_HANDSHAKE_FAILURE");
   if (isMissing || refusedCertificate.test(code)) {
     const verb = hasCertificate ? "does not accept the" : "requires a";
-    const text = `the server ${verb} client certificate (${reason})`;
+    const dates = hasCertificate && code.endsWith("_EXPIRED") ? `; ${validityText(own)}` : "";
+    const text = `the server ${verb} client certificate (${reason})${dates}`;
     return { problem: "client-certificate", text, isFinal: true };
   }
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") {
@@ -72,4 +71,10 @@ function tlsFailure(error: TlsSocketError, hasCertificate: boolean): ConnectFail
     return { problem: "plain-server", text, isFinal: false };
   }
   return { problem: "handshake", text: `TLS handshake failed: ${reason}`, isFinal: false };
+}
+
+/** TLS has one alert for a certificate that has expired, one that is not valid yet, and one whose CA has expired. The dates tell which. */
+function validityText({ validFrom, validTo }: X509Certificate): string {
+  const [from, to] = [validFrom, validTo].map((time) => new Date(time).toJSON());
+  return `this client's own certificate is valid from ${from} to ${to}`;
 }

@@ -96,8 +96,7 @@ export class EndpointChannel {
       if (signal.aborted) return;
       this.failures++;
       const isLate = error instanceof RpcStatus && !(error instanceof HandshakeError);
-      const hasCertificate = tls?.options.certPem !== undefined;
-      const failure = connectFailure(name, error as Error, tls && { hasCertificate });
+      const failure = connectFailure(name, error as Error, tls);
       this.failure = isLate ? undefined : { ...failure, atMs: performance.now(), error };
     }
   }

@@ -1,4 +1,5 @@
 /** The TLS settings of a client, ready for use. */
+import type { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type PemFile, readKeyPair } from "../../base/certificates/pem.js";
 import { certificateWarningCode } from "../../base/certificates/tls-error.js";
@@ -10,6 +11,8 @@ import type { TlsOptions } from "../options.js";
 
 interface PreparedTls extends ServerTrust {
   readonly options: TlsOptions;
+  /** The one that the client shows. */
+  readonly certificate: X509Certificate | undefined;
   /** When a CA expires. The context must then be made again. */
   readonly endMs: number;
 }
@@ -32,7 +35,8 @@ export function prepareTls(options: TlsOptions): PreparedTls {
     const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
     // gRPC's libraries document this variable.
     const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, trusted);
-    return { context, trusted, warn, options, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
+    const endMs = trust?.endMs ?? Number.POSITIVE_INFINITY;
+    return { context, trusted, warn, options, certificate: pair?.chain[0], endMs };
   } catch (error) {
     const text = `cannot use the TLS settings: ${(error as Error).message}`;
     throw new TlsError(GrpcCode.InvalidArgument, text, "settings", true);

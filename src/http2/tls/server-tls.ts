@@ -1,12 +1,17 @@
 /** The server's side of a TLS handshake. Nothing is read from a client before its certificate is verified and admitted. */
 
-import { constants, type X509Certificate } from "node:crypto";
+import { constants, X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import { readCertificates } from "../../base/certificates/pem.js";
 import { type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import type { LogFields } from "../../base/logger.js";
-import { emitTlsErrors, hasPeerClosed, opensslRefusal } from "../../base/runtime/tls-server.js";
+import {
+  emitTlsErrors,
+  hasPeerClosed,
+  opensslRefusal,
+  requestedServerName,
+} from "../../base/runtime/tls-server.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
@@ -14,7 +19,9 @@ import { formatRemoteAddress } from "../server/remote-address.js";
 import type { GrpcServerOptions, TlsListenOptions } from "../server/server-contract.js";
 import { alternativeNames } from "./certificate-name.js";
 import { recordVerifiedCertificate } from "./connection-identity.js";
+import { LastFlight } from "./last-flight.js";
 import { verifyAgain } from "./refused-chain.js";
+import { alertFor } from "./tls-alert.js";
 import { trustingContext } from "./tls-context.js";
 
 interface Credentials {
@@ -64,8 +71,10 @@ export class ServerTls {
     // A closed socket has no address.
     const address = formatRemoteAddress(socket);
     const ALPNProtocols = ["h2", "http/1.1"];
+    const flight = requestCert ? new LastFlight(socket) : undefined;
     const settings = {
       isServer: true,
+      server: flight?.server,
       secureContext,
       requestCert,
       rejectUnauthorized: requestCert,
@@ -74,8 +83,8 @@ export class ServerTls {
     const secure = new TLSSocket(socket, settings);
     let certificate: X509Certificate | undefined;
     try {
-      if (!(await handshake(secure, socket, endpoint))) return undefined;
-      if (!requestCert) return secure;
+      if (!(await handshake(secure, socket, endpoint, flight))) return undefined;
+      if (flight === undefined) return secure;
       const refusal = opensslRefusal(secure);
       certificate =
         refusal === undefined
@@ -85,9 +94,11 @@ export class ServerTls {
       await admit(secure, certificate);
     } catch (error) {
       this.refused(refusalFields(secure, address, certificate, error as TlsSocketError));
-      secure.destroy();
+      if (flight === undefined) secure.destroy();
+      else flight.replace(secure, alertFor(error as TlsSocketError));
       return undefined;
     }
+    await flight.send();
     recordVerifiedCertificate(secure, certificate);
     return secure;
   }
@@ -105,11 +116,15 @@ function credentialsOf(options: SecureContextOptions): Credentials {
   return { secureContext: trustingContext({ ...ofServer, ...options, secureOptions }, trusted), trusted };
 }
 
-/** False if the client closed the connection without sending anything, like a load balancer that checks the port. */
+/**
+ * Waits for the end of the handshake, or with `flight`, for the end of the client's part. False if the client closed the connection
+ * without sending anything, like a load balancer that checks the port.
+ */
 function handshake(
   secure: TLSSocket,
   accepted: Socket,
   endpoint: GrpcServerOptions["endpoint"],
+  flight: LastFlight | undefined,
 ): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const late = (): void => reject(new Error("TLS handshake timeout"));
@@ -125,29 +140,61 @@ function handshake(
     emitTlsErrors(secure);
     // This listener stays: the connection may break while `admit` decides.
     secure.on("error", failed).once("close", closed);
-    secure.once("secure", () => {
+    const finished = (): void => {
       cancelTimeout();
       secure.off("close", closed);
       resolve(true);
-    });
+    };
+    if (flight === undefined) secure.once("secure", finished);
+    else flight.watch(secure, finished);
   });
 }
 
 const closedInHandshake =
   "the client closed the connection during the TLS handshake; it may not accept the certificate of this server";
 
+/** `verified`: the client's certificate, if a trusted CA has signed it. */
 function refusalFields(
   secure: TLSSocket,
   address: string,
-  certificate: X509Certificate | undefined,
+  verified: X509Certificate | undefined,
   error: TlsSocketError,
 ): LogFields {
-  const { servername } = secure as { readonly servername?: string | false };
-  const names = certificate && alternativeNames(certificate);
+  const names = verified && alternativeNames(verified);
+  const shown = verified ?? shownCertificate(secure);
   return {
     "remote-addr": address,
-    "server-name": typeof servername === "string" ? servername : "",
+    "server-name": requestedServerName(secure),
     ...(names && { "ip-addresses": names.addresses, "dns-names": names.names }),
+    ...(shown && certificateFields(shown)),
     error: tlsErrorText(error),
+  };
+}
+
+/** Only for the log: anybody may have made it. */
+function shownCertificate(secure: TLSSocket): X509Certificate | undefined {
+  try {
+    return new X509Certificate(secure.getPeerCertificate().raw);
+  } catch {
+    // The client has shown none, or the connection is closed.
+    return undefined;
+  }
+}
+
+function certificateFields({
+  subject,
+  issuer,
+  serialNumber,
+  validFrom,
+  validTo,
+}: X509Certificate): LogFields {
+  // Node.js gives undefined for an empty name, against its types.
+  const line = (text = ""): string => text.slice(0, http2Limits.loggedNameLengthMax).replaceAll("\n", ", ");
+  return {
+    "cert-subject": line(subject),
+    "cert-issuer": line(issuer),
+    "cert-serial": line(serialNumber).toLowerCase(),
+    "cert-not-before": new Date(validFrom).toJSON(),
+    "cert-not-after": new Date(validTo).toJSON(),
   };
 }

@@ -233,7 +233,7 @@ const peerCases: readonly ProcessCase[] = [
         await Promise.all(members.slice(0, 2).map((member) => refusal(binary, member, "peer", unknown)));
         await refusal(binary, members[2]!, "peer", /certificate/);
         // etcd has the address only in lines for debugging.
-        const dialed = /"url":"https:.*it may not accept the client certificate/;
+        const dialed = /"url":"https:.*remote error: .*unknown ca/;
         if (binary.ours)
           await members[2]!.process.stderr.waitFor(String(dialed), (line) => dialed.test(line));
         const outside = await members[2]!.get("/health", silenceMs).catch(() => undefined);

@@ -133,7 +133,9 @@ describe.each(["client", "peer"] as const)("for a %s", (endpoint) => {
     const address = expect.stringMatching(/^127\.0\.0\.1:[1-9]\d*$/);
     await expect
       .poll(() => refusals)
-      .toEqual(refusal === undefined ? [] : [{ "remote-addr": address, "server-name": "", error: refusal }]);
+      .toMatchObject(
+        refusal === undefined ? [] : [{ "remote-addr": address, "server-name": "", error: refusal }],
+      );
   });
 
   test.each(["revoked by intermediate", "revoked intermediate"])(
