@@ -1,5 +1,6 @@
 /** One member of the primary cannot serve, and two can. If this fails, the clients of a standby lose their writes, leases and logins. */
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { Later } from "../../../src/base/async/later.js";
 import type { QuorateClient } from "../../../src/client/index.js";
 import {
   startCluster,
@@ -10,7 +11,7 @@ import {
 } from "../../../src/embedded/testing.js";
 import { serverOf } from "../../net/api/routing/degrade.js";
 import { postJson } from "../../support/clients/http-post.js";
-import { patienceMs } from "../../support/patience.js";
+import { caughtUp } from "./sites.js";
 
 const root = { auth: { user: "root", password: "pw" } };
 let primary: TestCluster;
@@ -27,8 +28,7 @@ beforeAll(async () => {
   const standbyOf = primary.members.map(({ endpoint }) => endpoint);
   standby = await startServer({ standbyOf, standbyForward: true, standbyUser: "root:pw" });
   client = standby.client(root);
-  await vi.waitFor(() => client.kv.get("a", { serializable: true }), { timeout: patienceMs });
-  token = await logIn(standby);
+  token = await logIn(primary.members[0]!);
 });
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => Promise.all([standby.stop(), primary.stop()]));
@@ -46,9 +46,16 @@ async function logIn(at: { endpoint: string }): Promise<string> {
 /** Writes through the standby, and returns the member of the primary that has answered. */
 async function put(): Promise<TestMember> {
   const answer = await post(standby, "kv/put", { key: "YQ==" }, token);
-  expect(answer).toHaveProperty("header");
+  expect(answer, JSON.stringify(answer)).toHaveProperty("header");
   const { member_id: id } = answer.header! as { member_id: string };
   return primary.members.find((member) => String(serverOf(member).member.memberId) === id)!;
+}
+
+/** The member to which the standby forwards, once that has news of the primary and knows the token. */
+async function usedMember(): Promise<TestMember> {
+  await caughtUp(primary.client(root), client);
+  await expect.poll(put).toBeDefined();
+  return put();
 }
 
 /** As while it waits for a snapshot. */
@@ -68,7 +75,7 @@ const states = [
 ] as const;
 
 test.each(states)("a write leaves a member that %s, and is applied once", async (_state, enter) => {
-  const used = await put();
+  const used = await usedMember();
   const versionNow = async () => (await primary.client(root).kv.get("a")).kvs[0]!.version;
   const before = await versionNow();
   enter(used);
@@ -78,13 +85,14 @@ test.each(states)("a write leaves a member that %s, and is applied once", async 
 });
 
 test.each(states)("a stream of keep-alives leaves a member that %s", async (_state, enter) => {
+  const used = await usedMember();
   const { ID } = await post(standby, "lease/grant", { TTL: 600 }, token);
-  enter(await put());
+  enter(used);
   expect(await post(standby, "lease/keepalive", { ID }, token)).toMatchObject({ result: { TTL: "600" } });
 });
 
 test("a token is looked up at another member than a joining one", async () => {
-  const used = await put();
+  const used = await usedMember();
   const unknown = await logIn(used);
   join(used);
   const read = () => post(standby, "kv/range", { key: "YQ==", serializable: true }, unknown);
@@ -101,15 +109,15 @@ test("a joining member refuses replication at once, so that the standby does not
 });
 
 test("a member that lets a call miss its deadline is left, as one of release 0.6.0 does while it joins", async () => {
-  const used = await put();
-  vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Promise(() => {}) as never);
-  const isAnswered = () => client.kv.put("a", "", { timeoutMs: 2_000 }).then(Boolean, () => false);
-  expect(await isAnswered()).toBe(false);
-  await expect.poll(isAnswered).toBe(true);
+  const used = await usedMember();
+  vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Later());
+  const write = () => client.kv.put("a", "", { timeoutMs: 2_000 });
+  await expect(write()).rejects.toThrow(/deadline/i);
+  await expect.poll(write).toHaveProperty("header");
 });
 
 test("a write leaves a member that is cut off", async () => {
-  const used = await put();
+  const used = await usedMember();
   const others = primary.members.filter((member) => member !== used);
   primary.partition([used], others);
   onTestFinished(() => primary.heal());
