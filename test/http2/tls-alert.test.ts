@@ -2,7 +2,6 @@
  * A client whose certificate is refused learns why, and the log names the certificate. If these fail, an expired certificate looks
  * like a network fault, or a refused client is served.
  */
-import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
 import { tmpdir } from "node:os";
@@ -172,20 +171,25 @@ test("the log names the certificate and its dates", async () => {
 });
 
 test("a refused client that ignores the alert and keeps sending is not read, and loses its connection", async () => {
-  let bytesRead: Promise<number> | undefined;
+  let isJudged = false;
+  let closed = (_bytesRead: number): void => {};
+  const bytesRead = new Promise<number>((resolve) => {
+    closed = resolve;
+  });
   const admit = async (socket: TLSSocket): Promise<void> => {
-    bytesRead = once(socket, "close").then(() => socket.bytesRead);
+    isJudged = true;
+    socket.on("close", () => closed(socket.bytesRead));
     throw new Error("tls: refused");
   };
   const server = await listen("client", { admit });
   const tcp = connectTcp({ host: "127.0.0.1", port: server.port, allowHalfOpen: true }).on("error", () => {});
   const deaf = new Duplex({ read() {}, write: (chunk, _, done) => void tcp.write(chunk, () => done()) });
-  tcp.on("data", (chunk) => bytesRead ?? deaf.push(chunk));
+  tcp.on("data", (chunk) => isJudged || deaf.push(chunk));
   const socket = dial(server, good, { socket: deaf, minVersion: "TLSv1.3" });
   socket.write(Buffer.alloc(32 * 2 ** 20));
-  await new Promise((resolve) => tcp.on("close", resolve));
-  socket.destroy();
   expect(await bytesRead).toBeLessThan(2 ** 20);
+  socket.destroy();
+  tcp.destroy();
 });
 
 describe("our client", () => {
@@ -212,7 +216,13 @@ describe("our client", () => {
   });
 
   test("writes at its next endpoint", async () => {
-    await put(revoked, await listen("client"), await listen("client", { admit: async () => {} }));
+    // The client chooses where it begins.
+    let refusing: number | undefined;
+    const admit = async ({ localPort }: TLSSocket): Promise<void> => {
+      refusing ??= localPort;
+      if (localPort === refusing) throw new Error("tls: refused");
+    };
+    await put(good, await listen("client", { admit }), await listen("client", { admit }));
     expect(refusals).not.toEqual([]);
   });
 });
