@@ -7,7 +7,10 @@ export interface MemberView {
   /** Empty until the member has started. */
   readonly name: string;
   readonly urls: readonly string[];
+  readonly peerUrls?: readonly string[];
   readonly isLearner: boolean;
+  /** Of a learner that the leader will promote by itself. */
+  readonly joining?: Joining | undefined;
   /** Undefined: it does not answer. */
   readonly status: MemberStatus | undefined;
   /** It was asked once, and may only be slow. */
@@ -26,6 +29,13 @@ export interface MemberView {
   readonly brokenLinks?: ReadonlyMap<string, BrokenLink> | undefined;
   /** Why its peer port admits its clients. */
   readonly peerExposure?: string | undefined;
+}
+
+export interface Joining {
+  /** As the other members know it; "" if they do not. */
+  readonly name: string;
+  /** The cluster has one voter fewer until its promotion. */
+  readonly isRebuilt: boolean;
 }
 
 export interface BrokenLink {
@@ -105,12 +115,26 @@ export function alarmsIn(members: readonly Pick<MemberView, "status">[]): readon
 
 /** The order in which members are listed. */
 export function byName(a: MemberView, b: MemberView): number {
-  return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
+  const [one, other] = [shownName(a), shownName(b)];
+  return one < other ? -1 : one > other ? 1 : 0;
 }
 
-/** The name of a member for people. Its id would tell them nothing. */
-export function shownName({ name }: Pick<MemberView, "name">): string {
-  return name || "unstarted";
+/** The name of a member for people, or the host and port of its peer URL until it has one. Its id would tell them nothing. */
+export function shownName({
+  name,
+  joining,
+  peerUrls,
+}: Pick<MemberView, "name" | "joining" | "peerUrls">): string {
+  return name || joining?.name || (peerUrls?.[0]?.replace(/^\w+:\/\//, "") ?? "unstarted");
+}
+
+/** What the members say of `member`. One that has restarted knows less, and one that lags may take a voter for a learner. */
+export function joiningOf(
+  { id, isLearner }: Pick<MemberView, "id" | "isLearner">,
+  reports: readonly (ReadonlyMap<string, Joining> | undefined)[],
+): Joining | undefined {
+  const said = isLearner ? reports.flatMap((report) => report?.get(id) ?? []) : [];
+  return said.find(({ isRebuilt }) => isRebuilt) ?? said[0];
 }
 
 /** What is wrong now, and what to do. */

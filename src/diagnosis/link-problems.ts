@@ -32,6 +32,12 @@ export function isSilent({ status, isAwaited }: MemberView): boolean {
   return status === undefined && isAwaited !== true;
 }
 
+/** True for a member that is being rebuilt, and that the cluster reaches. It has no client URL, no leader and no data for most of that time. */
+export function isCatchingUp(member: MemberView, members: readonly MemberView[]): boolean {
+  const leader = members.find(({ status }) => status?.isLeader);
+  return member.joining?.isRebuilt === true && (reaches(leader, member.id) ?? !isLost(member, members));
+}
+
 /** True if `from` reaches the member `id`, directly or through a relay. Undefined if it does not report its links. */
 function reaches(from: MemberView | undefined, id: string): boolean | undefined {
   return from?.brokenLinks && (!from.brokenLinks.has(id) || Boolean(from.brokenLinks.get(id)?.relay));
@@ -111,7 +117,7 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
   return [
     ...cutOff
       // They know more about it.
-      .filter(({ status }) => !isApart(status!))
+      .filter((member) => !isApart(member.status!) && !isCatchingUp(member, members))
       .map(
         (member): Problem => ({
           text: `${shownName(member)} does not reach the leader: its writes wait`,
@@ -153,7 +159,7 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
   // It publishes its name and its client URLs once it has the data, so nobody can ask it yet.
   if (member.name === "" && !isLost(member, members))
     return {
-      text: "A new member runs, but has not caught up yet",
+      text: `The new member ${shownName(member)} runs, but has not caught up yet`,
       advice: "If that lasts, look at its log and its free disk space",
       page,
     };
@@ -171,15 +177,15 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
       advice: `Look at the peer certificates and --peer-trusted-ca-file. ${reasons}`,
       page,
     };
-  if (member.name === "")
+  if (member.name === "" && !member.joining?.name)
     return {
-      text: "An unstarted member does not answer",
+      text: `The unstarted member ${shownName(member)} does not answer`,
       advice: "Start it with the flags that `member add` has printed, or remove it",
       page,
     };
   const isConfirmed = members.some(({ brokenLinks }) => brokenLinks?.has(member.id));
   return {
-    text: `${member.name} does not answer${isConfirmed ? ", neither here nor to other members" : ""}`,
+    text: `${shownName(member)} does not answer${isConfirmed ? ", neither here nor to other members" : ""}`,
     advice: `It is down, cut off or overloaded. Look at its process and its log${tried}${reasons && `. ${reasons}`}`,
     page,
   };

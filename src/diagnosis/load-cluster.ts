@@ -15,6 +15,7 @@ import {
   type BusyCaller,
   byName,
   type ClusterView,
+  joiningOf,
   type MemberStatus,
   type MemberView,
 } from "./cluster-view.js";
@@ -152,6 +153,7 @@ export class ClusterReader {
     ];
     const answers = new Map(counted.map((answer) => [idOf(answer), answer]));
     const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
+    const reports = counted.map(({ load }) => new Map(load?.joining.map((one) => [String(one.member), one])));
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
       const before = this.loads.get(member.ID);
@@ -163,6 +165,7 @@ export class ClusterReader {
         urls: member.clientURLs,
         peerUrls: member.peerURLs,
         isLearner: member.isLearner,
+        joining: joiningOf({ id: String(member.ID), isLearner: member.isLearner }, reports),
         status: status && statusOf(status, member.ID),
         isStranger: member.clientURLs.some((url) => strangers.includes(addressOf(url))),
         showsExpiredCertificate: member.clientURLs.some((url) => expired.has(addressOf(url))),

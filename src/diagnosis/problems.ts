@@ -12,14 +12,15 @@ import {
   shownName,
 } from "./cluster-view.js";
 import {
+  isCatchingUp,
   isLed,
   isSilent,
   linkProblems,
   noLeaderProblem,
   silentProblem,
-  toleranceOf,
 } from "./link-problems.js";
 import { membershipProblems } from "./membership.js";
+import { rebuildProblems, toleranceProblems } from "./tolerance-problems.js";
 import { isApart, isConflict, isTwin, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
@@ -78,18 +79,22 @@ export function problemsOf(
       });
   }
   // A waiting process has said itself why it does not answer as a member.
-  const explained = silent.filter((member) => waiting.some(({ name }) => name === member.name));
-  const unexplained = silent.filter((member) => !explained.includes(member));
+  const explained = silent.filter((member) => waiting.some(({ name }) => name === shownName(member)));
+  const unexplained = silent.filter(
+    (member) => !explained.includes(member) && !isCatchingUp(member, members),
+  );
   if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited))
     problems.push(noLeaderProblem(members, explained));
-  problems.push(...membershipProblems(members));
+  problems.push(...membershipProblems(members), ...rebuildProblems(members));
   problems.push(...unexplained.map((member) => silentProblem(member, members)), ...linkProblems(members));
   problems.push(...toleranceProblems(members));
-  for (const { name, status } of members) {
-    const lag = status === undefined || isApart(status) ? 0 : newestIndex - status.appliedIndex;
+  for (const member of members) {
+    const { status, joining } = member;
+    const lag =
+      status === undefined || isApart(status) || joining?.isRebuilt ? 0 : newestIndex - status.appliedIndex;
     if (lag > lagEntries)
       problems.push({
-        text: `${name} is ${lag} entries behind`,
+        text: `${shownName(member)} is ${lag} entries behind`,
         advice: "Its disk or its network is slow, or it has just started",
       });
   }
@@ -225,10 +230,4 @@ function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[])
       page: "space",
     },
   ];
-}
-
-function toleranceProblems(members: ClusterView["members"]): readonly Problem[] {
-  const { spare, lost } = toleranceOf(members);
-  if (lost === 0 || spare !== 0) return [];
-  return [{ text: "No further member may fail", advice: "If one more stops, writes stop too" }];
 }

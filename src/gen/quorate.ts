@@ -228,7 +228,19 @@ export interface MemberLoadResponse {
   safeguards: Safeguards | undefined;
   fallbacks: Fallback[];
   /** Absent without TLS, and from an earlier release. */
-  certificates?: CertificateReport | undefined;
+  certificates?:
+    | CertificateReport
+    | undefined;
+  /** The learners that the leader will promote by itself. Absent from an earlier release. */
+  joining: JoiningMember[];
+}
+
+export interface JoiningMember {
+  member: bigint;
+  /** Also before the member has published it; empty if it is unknown. */
+  name: string;
+  /** True if it takes the place of a voter that was removed for that, so that the cluster has one voter fewer meanwhile. */
+  isRebuilt: boolean;
 }
 
 /** Times are in ms since 1970. */
@@ -2104,6 +2116,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     safeguards: undefined,
     fallbacks: [],
     certificates: undefined,
+    joining: [],
   };
 }
 
@@ -2219,6 +2232,9 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     if (message.certificates !== undefined) {
       CertificateReport.encode(message.certificates, writer.uint32(186).fork()).join();
+    }
+    for (const v of message.joining) {
+      JoiningMember.encode(v!, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -2448,6 +2464,85 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.certificates = CertificateReport.decode(reader, reader.uint32());
+            continue;
+          }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.joining.push(JoiningMember.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseJoiningMember(): JoiningMember {
+  return { member: 0n, name: "", isRebuilt: false };
+}
+
+export const JoiningMember: MessageFns<JoiningMember> = {
+  encode(message: JoiningMember, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.member !== 0n) {
+      if (BigInt.asUintN(64, message.member) !== message.member) {
+        throw new globalThis.Error("value provided for field message.member of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.member);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    if (message.isRebuilt !== false) {
+      writer.uint32(24).bool(message.isRebuilt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JoiningMember {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJoiningMember();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.member = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isRebuilt = reader.bool();
             continue;
           }
         }

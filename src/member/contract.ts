@@ -22,6 +22,7 @@ import type { OwnData } from "../core/identity/lineage.js";
 import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
+import type { JoiningMember } from "../core/membership/joining-members.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { KeyList } from "../core/mvcc/key-index/indexed-keys.js";
 import type { KeyIndex } from "../core/mvcc/key-index/key-index.js";
@@ -216,6 +217,8 @@ export interface Cluster {
   /** True for a learner that the leader will promote by itself. Clients have it among their endpoints, so it serves them as a voter does. */
   readonly awaitsPromotion: boolean;
   members(): readonly MemberRecord[];
+  /** The learners that the leader will promote by itself. */
+  joining(): readonly JoiningMember[];
   /** True if this member or another one that answers is settled (`Replication.isSettled`). */
   isSettled(): Promise<boolean>;
   /** What this member knows about a member and the link to it. */

@@ -1,6 +1,6 @@
 /** What `why` says of members that answer it, and not each other. */
 import { expect, test } from "vitest";
-import type { MemberView } from "../../src/diagnosis/cluster-view.js";
+import type { Joining, MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 
 interface Given {
@@ -8,6 +8,8 @@ interface Given {
   readonly isLeader?: boolean;
   readonly hasLeader?: boolean;
   readonly isLearner?: boolean;
+  readonly joining?: Joining;
+  readonly appliedIndex?: number;
   readonly isSilent?: boolean;
   readonly isWaiting?: boolean;
   readonly isRefusal?: boolean;
@@ -28,6 +30,8 @@ function problems(...given: readonly Given[]): readonly string[] {
         isSilent = false,
         isRefusal = false,
         relay,
+        joining,
+        appliedIndex = 9_000,
         brokenLinks,
       },
       at,
@@ -35,11 +39,13 @@ function problems(...given: readonly Given[]): readonly string[] {
       id: `${at + 1}`,
       name: name ?? `m${at + 1}`,
       urls: [],
+      peerUrls: [`http://host${at + 1}:2380`],
+      joining,
       isLearner,
       status: isSilent
         ? undefined
         : {
-            ...{ version: "", isLeader, hasLeader, raftIndex: 1, appliedIndex: 1, storeBytes: 1 },
+            ...{ version: "", isLeader, hasLeader, raftIndex: 1, appliedIndex, storeBytes: 1 },
             ...{ usedBytes: 1, quotaBytes: 0, errors: [], troubles: [] },
           },
       brokenLinks:
@@ -47,7 +53,7 @@ function problems(...given: readonly Given[]): readonly string[] {
         new Map(Object.entries(brokenLinks).map(([id, reason]) => [id, { reason, isRefusal, relay }])),
     }),
   );
-  const view = { members, alarms: [], revision: "1", newestIndex: 1 };
+  const view = { members, alarms: [], revision: "1", newestIndex: 9_000 };
   return problemsOf(
     view,
     members.filter((_, at) => given[at]!.isWaiting),
@@ -110,7 +116,7 @@ test("through one forwarded port, members that the cluster reaches are not calle
 
 test("the network is not blamed for a new member that has published no client URL yet", () => {
   expect(problems({ ...leader, brokenLinks: {} }, { name: "", isLearner: true, isSilent: true })).toEqual([
-    "A new member runs, but has not caught up yet. If that lasts, look at its log and its free disk space",
+    "The new member host2:2380 runs, but has not caught up yet. If that lasts, look at its log and its free disk space",
   ]);
 });
 
@@ -159,4 +165,42 @@ test("after two lost disks, the advice does not start members that are already w
   const survivor = { hasLeader: false, brokenLinks: { 2: "x", 3: "x" } };
   expect(problems(survivor, waiting, waiting)[0]).toContain("A process that waits does not count");
   expect(problems(survivor, waiting, { isSilent: true })[0]).toContain("Start the members that are down");
+});
+
+const rebuilt = { name: "", isLearner: true, joining: { name: "m3", isRebuilt: true } };
+const rebuilding = expect.stringMatching(/^m3 is being rebuilt, and has no vote yet\. /);
+
+test.each<[string, Given]>([
+  ["has no client URL", { isSilent: true }],
+  ["waits for its snapshot", { hasLeader: false, appliedIndex: 0 }],
+  ["has published its name", { name: "m3" }],
+])("a member that is being rebuilt and %s is named, with the true fault tolerance", (_phase, phase) => {
+  const member = { ...rebuilt, ...phase };
+  expect(problems(leader, {}, member)).toEqual([rebuilding, none]);
+  expect(problems(leader, {}, member, {}, {})).toEqual([
+    rebuilding,
+    "Only 1 further member may fail. If 2 more stop, writes stop too",
+  ]);
+  const oneDown = problems({ ...leader, brokenLinks: { 5: "" } }, {}, member, {}, { isSilent: true });
+  expect(oneDown).toEqual([rebuilding, expect.stringMatching(/^m5 does not answer/), none]);
+});
+
+test("a member that stops during its rebuild is reported as down", () => {
+  expect(problems({ ...leader, brokenLinks: { 3: "" } }, {}, { ...rebuilt, isSilent: true })).toEqual([
+    rebuilding,
+    expect.stringMatching(/^m3 does not answer, neither here nor to other members/),
+    none,
+  ]);
+});
+
+test("a learner that an admin has added costs no fault tolerance, and is known by its peer URL until it has a name", () => {
+  const learner = { isLearner: true };
+  expect(problems(leader, {}, learner)).toEqual([]);
+  expect(problems(leader, {}, {}, { ...learner, joining: { name: "", isRebuilt: false } })).toEqual([]);
+  expect(problems(leader, {}, {}, { ...learner, name: "", appliedIndex: 0 })).toEqual([
+    expect.stringMatching(/^host4:2380 is 9000 entries behind/),
+  ]);
+  expect(problems({ ...leader, brokenLinks: { 2: "" } }, { ...learner, name: "", isSilent: true })).toEqual([
+    expect.stringMatching(/^The unstarted member host2:2380 does not answer/),
+  ]);
 });

@@ -4,6 +4,7 @@ import {
   alarmsIn,
   byName,
   type ClusterView,
+  joiningOf,
   type MemberStatus,
 } from "../../../src/diagnosis/cluster-view.js";
 import { Trouble } from "../../../src/gen/trouble.js";
@@ -31,6 +32,7 @@ interface JsonMembers {
   readonly members: readonly {
     readonly ID: string;
     readonly name?: string;
+    readonly peerURLs?: readonly string[];
     readonly clientURLs?: readonly string[];
     readonly isLearner?: boolean;
   }[];
@@ -50,29 +52,32 @@ export async function loadCluster(signal: AbortSignal): Promise<ClusterView> {
   ]);
   meetMembers(list.members.flatMap(({ clientURLs = [] }) => clientURLs));
   const members = await Promise.all(
-    list.members.map(async ({ ID: id, name = "", clientURLs: urls = [], isLearner = false }) => {
-      const isOwn = id === own.header.member_id;
-      const answer = isOwn ? own : await statusOf(urls, signal);
-      const isStranger = answer !== undefined && answer.header.cluster_id !== own.header.cluster_id;
-      const status = isStranger ? undefined : answer;
-      const endpoint = isOwn ? "" : urls[0]!;
-      const [release, work] = status
-        ? await Promise.all([
-            releaseOf(endpoint),
-            workOf(id, { endpoint, signal: isOwn ? signal : inTime(signal) }),
-          ])
-        : [];
-      const view = status && viewOf(status, id, release);
-      if (answer === undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
-      else failures.delete(id);
-      // The browser can be slow, too.
-      const isAwaited = urls.length > 0 && failures.get(id) === 1;
-      return { id, name, urls, isLearner, status: view, isAwaited, isStranger, ...work, work };
-    }),
+    list.members.map(
+      async ({ ID: id, name = "", clientURLs: urls = [], peerURLs: peerUrls = [], isLearner = false }) => {
+        const isOwn = id === own.header.member_id;
+        const answer = isOwn ? own : await statusOf(urls, signal);
+        const isStranger = answer !== undefined && answer.header.cluster_id !== own.header.cluster_id;
+        const status = isStranger ? undefined : answer;
+        const endpoint = isOwn ? "" : urls[0]!;
+        const [release, work] = status
+          ? await Promise.all([
+              releaseOf(endpoint),
+              workOf(id, { endpoint, signal: isOwn ? signal : inTime(signal) }),
+            ])
+          : [];
+        const view = status && viewOf(status, id, release);
+        if (answer === undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
+        else failures.delete(id);
+        // The browser can be slow, too.
+        const isAwaited = urls.length > 0 && failures.get(id) === 1;
+        return { id, name, urls, peerUrls, isLearner, status: view, isAwaited, isStranger, ...work, work };
+      },
+    ),
   );
+  const reports = members.map(({ work }) => work?.learners);
   return {
     callers: busiestCallers(members.map(({ work }) => work)),
-    members: members.toSorted(byName),
+    members: members.map((member) => ({ ...member, joining: joiningOf(member, reports) })).toSorted(byName),
     alarms: alarmsIn(members),
     revision: own.header.revision,
     newestIndex: Math.max(...members.map(({ status }) => status?.raftIndex ?? 0)),

@@ -3,11 +3,12 @@ import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-vie
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
 
 /** Before its first start, a member has no name. Commands know it by its id in hexadecimal. */
-export function nameOf({ name, id }: MemberView): string {
-  return name || BigInt(id).toString(16);
+export function nameOf({ name, joining, id }: MemberView): string {
+  return name || joining?.name || BigInt(id).toString(16);
 }
 
-export function roleOf({ isLearner, status, isAwaited }: MemberView): string {
+export function roleOf({ isLearner, joining, status, isAwaited }: MemberView): string {
+  if (joining?.isRebuilt) return "learner, being rebuilt";
   const role = isLearner ? "learner" : status?.isLeader ? "leader" : "follower";
   return status === undefined ? `${isLearner ? "learner, " : ""}no answer${isAwaited ? " yet" : ""}` : role;
 }

@@ -1,5 +1,5 @@
 /** The work of the members since the last request of the page, and their busiest users and prefixes. `quorate top` measures the same. */
-import type { BrokenLink, BusyCaller, MemberPace } from "../../../src/diagnosis/cluster-view.js";
+import type { BrokenLink, BusyCaller, Joining, MemberPace } from "../../../src/diagnosis/cluster-view.js";
 import { busiestOf, type LoadCounts, paceOf, workBetween } from "../../../src/diagnosis/rates.js";
 import type { CertificateReport } from "../../../src/gen/quorate.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
@@ -24,6 +24,11 @@ interface JsonLoad {
   readonly busy_addresses?: readonly JsonBusyName[];
   readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
   readonly peer_exposure?: string;
+  readonly joining?: readonly {
+    readonly member: string;
+    readonly name?: string;
+    readonly is_rebuilt?: boolean;
+  }[];
   readonly certificates?: JsonCertificates;
   readonly broken_links?: readonly {
     readonly member: string;
@@ -65,6 +70,8 @@ export interface MemberWork {
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
+  /** What it says of the learners, by their ids. */
+  readonly learners: ReadonlyMap<string, Joining>;
   readonly certificates: CertificateReport | undefined;
 }
 
@@ -82,6 +89,12 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
   return {
     pace: work && paceOf(work),
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
+    learners: new Map(
+      load.joining?.map(({ member, name = "", is_rebuilt: isRebuilt = false }) => [
+        member,
+        { name, isRebuilt },
+      ]),
+    ),
     peerExposure: load.peer_exposure || undefined,
     certificates: load.certificates && certificatesOf(load.certificates),
     brokenLinks: new Map(

@@ -29,8 +29,9 @@ export function bytesText(bytes: number | bigint): string {
   return humanBytes(BigInt(bytes));
 }
 
-export function roleOf({ status, isLearner, name }: TopMember): string {
-  if (status === undefined) return name === "" ? "" : "no answer";
+export function roleOf({ status, isLearner, joining, name }: TopMember): string {
+  if (joining?.isRebuilt) return "rebuilding";
+  if (status === undefined) return name === "" ? "unstarted" : "no answer";
   return status.isLeader ? "leader" : isLearner ? "learner" : "follower";
 }
 

@@ -22,7 +22,7 @@ export function memberPage(member: TopMember, view: TopView, width: number): rea
   ];
   const busy = { prefixes: load?.busyPrefixes ?? [], users: load?.busyUsers ?? [] };
   return [
-    [[safe(shownName(member)), "bold"], `  ${roleOf(member) || "has not started yet"}`],
+    [[safe(shownName(member)), "bold"], `  ${roleOf(member)}`],
     [],
     ...rows.map(([label, value]): Line => [[label.padEnd(labelWidth), "dim"], safe(value)]),
     [],

@@ -2,6 +2,7 @@
 
 import { safe } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import { shownName } from "../../diagnosis/cluster-view.js";
 import { isLed } from "../../diagnosis/link-problems.js";
 import type { TopView } from "../../diagnosis/load-cluster.js";
 import { problemsOf } from "../../diagnosis/problems.js";
@@ -146,7 +147,7 @@ function headOf({ failure, isPaused }: TopState, view: TopView): Line {
     `  ${answering} of ${view.members.length} members answer  `,
     leader === undefined
       ? [isLed(view.members) ? "the leader does not answer" : "no leader", "red"]
-      : `leader ${safe(leader.name)}`,
+      : `leader ${safe(shownName(leader))}`,
     `  revision ${view.revision}`,
     view.awaited.length === 0 ? "" : [`  waiting for ${safe(view.awaited.join(", "))}`, "yellow"],
     isPaused ? ["  paused", "yellow"] : "",

@@ -53,6 +53,8 @@ export interface PublishedAttributes extends Pick<MemberRecord, "name" | "client
 }
 
 export class Membership {
+  /** Only for reports: it is not stored, so a restart or a snapshot forgets it. */
+  lastRemovedVoter: MemberRecord | undefined;
   private readonly byId = new Map<MemberId, MemberRecord>();
   private readonly removed = new Set<MemberId>();
   private readonly planned = new Map<MemberId, LearnerPlan>();
@@ -193,7 +195,8 @@ export class Membership {
   }
 
   remove(id: MemberId): void {
-    this.checkRemove(id);
+    const member = this.require(id);
+    if (!member.isLearner) this.lastRemovedVoter = member;
     this.byId.delete(id);
     this.etcds.delete(id);
     this.removed.add(id);

@@ -4,6 +4,7 @@ import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { LinkedMember } from "../../base/quorum.js";
 import type { Caller } from "../../core/auth/caller.js";
+import { type JoiningMember, joiningMembers } from "../../core/membership/joining-members.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
@@ -53,6 +54,10 @@ export class ClusterControl implements Cluster {
 
   members(): readonly MemberRecord[] {
     return this.deps.core.state.membership.members();
+  }
+
+  joining(): readonly JoiningMember[] {
+    return joiningMembers(this.deps.core.state.membership);
   }
 
   async isSettled(): Promise<boolean> {

@@ -3,7 +3,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import { quorumOf } from "../../base/quorum.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { forceCommand } from "../../core/identity/conflicts.js";
-import { hasJoined } from "../../core/identity/origin.js";
+import { hasJoined, sharesUrl } from "../../core/identity/origin.js";
 import type { MemberChange } from "../../core/membership/change.js";
 import { type MemberRecord, votersOf } from "../../core/membership/member-record.js";
 import { changeText } from "../../core/membership/self-managed-record.js";
@@ -212,7 +212,12 @@ export class SelfManagement implements SelfManagedPart {
     const count = countedMembers(view).length;
     if (count === size || isShrinking || this.deps.cluster.leader !== this.options.memberId) return [];
     const remedy = count < size ? "Start the missing members, which join by themselves" : "Remove members";
-    const text = `The cluster's size is ${size}, but its member count is ${count}`;
+    const missing = view.initialMembers.filter(
+      (one) => !view.members.some((member) => sharesUrl(member, one)),
+    );
+    const names =
+      count < size && missing.length > 0 ? `, without ${missing.map(({ name }) => name).join(", ")}` : "";
+    const text = `The cluster's size is ${size}, but its member count is ${count}${names}`;
     return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
   }
 
