@@ -77,3 +77,17 @@ tests:
           - exp_labels: { severity: warning, job: quorate, instance: m1 }
             exp_annotations:
               summary: "A failover or a failback would fail. Run quorate why at m1."
+
+  - name: a key that comes two minutes after its certificate, and later one that never does
+    interval: 1m
+    input_series:
+      - series: 'quorate_certificate_problems{job="quorate",instance="m1",file="server.crt"}'
+        values: 1 1 stale _ 1x10
+    alert_rule_test:
+      - { eval_time: 6m, alertname: CertificateFileUnusable, exp_alerts: [] }
+      - eval_time: 9m
+        alertname: CertificateFileUnusable
+        exp_alerts:
+          - exp_labels: { severity: warning, job: quorate, instance: m1, file: server.crt }
+            exp_annotations:
+              summary: "The next start or connection of m1 would fail for server.crt. Run quorate why before you restart a member."

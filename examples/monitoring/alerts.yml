@@ -126,6 +126,14 @@ groups:
         annotations:
           summary: "{{ $labels.subject }} in {{ $labels.file }} at {{ $labels.instance }} has expired, so new connections fail. Run quorate setup renew, or ask your CA."
 
+      # A rotation reaches the hosts one after the other.
+      - alert: CertificateFileUnusable
+        expr: quorate_certificate_problems{job="quorate"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The next start or connection of {{ $labels.instance }} would fail for {{ $labels.file }}. Run quorate why before you restart a member."
+
       - alert: FewFileDescriptors
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8
         for: 10m

@@ -47,7 +47,7 @@ export function isTlsFailure(reason: string): boolean {
 }
 
 function unusableProblems(member: Reporting): readonly Problem[] {
-  return (member.certificates?.unusable ?? []).map(({ reason, effect }) => ({
+  return (member.certificates?.faults?.unusable ?? []).map(({ reason, effect }) => ({
     text: `${shownName(member)} cannot use a certificate file: ${reason}`,
     advice: `${effect}. ${repairAdvice}`,
   }));
@@ -55,9 +55,9 @@ function unusableProblems(member: Reporting): readonly Problem[] {
 
 /** One for each two members. A member cannot know that the files of the other one are just being replaced. */
 function handshakeProblems(members: readonly Reporting[]): readonly Problem[] {
-  const changing = members.filter(({ certificates }) => certificates?.isChanging).map(shownName);
+  const changing = members.filter(({ certificates }) => certificates?.faults?.isChanging).map(shownName);
   const failed = members.flatMap((member) =>
-    (member.certificates?.failedHandshakes ?? [])
+    (member.certificates?.faults?.failedHandshakes ?? [])
       .filter(({ peer }) => !changing.includes(peer))
       .map(({ peer, reason }) => ({
         both: [shownName(member), peer].sort().join(" and "),

@@ -255,6 +255,12 @@ export interface CertificateReport {
   moreClients: number;
   /** For each file that is missing in `own`, because the member has never been able to read it: its path and the reason. */
   unreadable: string[];
+  /** Absent before release 0.6.1. */
+  faults?: CertificateFaults | undefined;
+}
+
+/** What would fail at the member's next start or connection. */
+export interface CertificateFaults {
   /** The files that differ from what the member uses, because it cannot use them. Only those that have done so for a while. */
   unusable: UnusableFile[];
   /** The members that are connected, but to which a new connection fails for a certificate. */
@@ -2559,16 +2565,7 @@ export const JoiningMember: MessageFns<JoiningMember> = {
 };
 
 function createBaseCertificateReport(): CertificateReport {
-  return {
-    nowMs: 0,
-    own: [],
-    clients: [],
-    moreClients: 0,
-    unreadable: [],
-    unusable: [],
-    failedHandshakes: [],
-    isChanging: false,
-  };
+  return { nowMs: 0, own: [], clients: [], moreClients: 0, unreadable: [], faults: undefined };
 }
 
 export const CertificateReport: MessageFns<CertificateReport> = {
@@ -2588,14 +2585,8 @@ export const CertificateReport: MessageFns<CertificateReport> = {
     for (const v of message.unreadable) {
       writer.uint32(42).string(v!);
     }
-    for (const v of message.unusable) {
-      UnusableFile.encode(v!, writer.uint32(50).fork()).join();
-    }
-    for (const v of message.failedHandshakes) {
-      FailedHandshake.encode(v!, writer.uint32(58).fork()).join();
-    }
-    if (message.isChanging !== false) {
-      writer.uint32(64).bool(message.isChanging);
+    if (message.faults !== undefined) {
+      CertificateFaults.encode(message.faults, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -2658,19 +2649,71 @@ export const CertificateReport: MessageFns<CertificateReport> = {
               break;
             }
 
+            message.faults = CertificateFaults.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCertificateFaults(): CertificateFaults {
+  return { unusable: [], failedHandshakes: [], isChanging: false };
+}
+
+export const CertificateFaults: MessageFns<CertificateFaults> = {
+  encode(message: CertificateFaults, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.unusable) {
+      UnusableFile.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.failedHandshakes) {
+      FailedHandshake.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.isChanging !== false) {
+      writer.uint32(24).bool(message.isChanging);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CertificateFaults {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCertificateFaults();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
             message.unusable.push(UnusableFile.decode(reader, reader.uint32()));
             continue;
           }
-          case 7: {
-            if (tag !== 58) {
+          case 2: {
+            if (tag !== 18) {
               break;
             }
 
             message.failedHandshakes.push(FailedHandshake.decode(reader, reader.uint32()));
             continue;
           }
-          case 8: {
-            if (tag !== 64) {
+          case 3: {
+            if (tag !== 24) {
               break;
             }
 

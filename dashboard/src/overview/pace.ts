@@ -1,7 +1,7 @@
 /** The work of the members since the last request of the page, and their busiest users and prefixes. `quorate top` measures the same. */
 import type { BrokenLink, BusyCaller, Joining, MemberPace } from "../../../src/diagnosis/cluster-view.js";
 import { busiestOf, type LoadCounts, paceOf, workBetween } from "../../../src/diagnosis/rates.js";
-import type { CertificateReport } from "../../../src/gen/quorate.js";
+import type { CertificateFaults, CertificateReport } from "../../../src/gen/quorate.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
 import { type CallOptions, call } from "../api/gateway.js";
 
@@ -56,9 +56,11 @@ interface JsonCertificates {
   }[];
   readonly more_clients?: number;
   readonly unreadable?: readonly string[];
-  readonly unusable?: CertificateReport["unusable"];
-  readonly failed_handshakes?: CertificateReport["failedHandshakes"];
-  readonly is_changing?: boolean;
+  readonly faults?: {
+    readonly unusable?: CertificateFaults["unusable"];
+    readonly failed_handshakes?: CertificateFaults["failedHandshakes"];
+    readonly is_changing?: boolean;
+  };
 }
 
 export interface MemberWork {
@@ -122,9 +124,7 @@ function certificatesOf({
   clients = [],
   more_clients = 0,
   unreadable = [],
-  unusable = [],
-  failed_handshakes = [],
-  is_changing = false,
+  faults: { unusable = [], failed_handshakes = [], is_changing = false } = {},
 }: JsonCertificates): CertificateReport {
   return {
     nowMs: now_ms,
@@ -140,9 +140,7 @@ function certificatesOf({
     clients: clients.map(({ user = "", address = "", end_ms: endMs }) => ({ user, address, endMs })),
     moreClients: more_clients,
     unreadable: [...unreadable],
-    unusable,
-    failedHandshakes: failed_handshakes,
-    isChanging: is_changing,
+    faults: { unusable, failedHandshakes: failed_handshakes, isChanging: is_changing },
   };
 }
 

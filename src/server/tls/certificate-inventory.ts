@@ -44,7 +44,8 @@ interface InventoryDeps {
 type Failure = NonNullable<FileState["failure"]>;
 
 /** What one look has found. Failures count once they have outlasted a renewal. */
-interface Found extends Pick<CertificateReport, "own" | "isChanging"> {
+interface Found extends Pick<CertificateReport, "own"> {
+  readonly isChanging: boolean;
   readonly failures: readonly Failure[];
   readonly trials: readonly FailedTrial[];
 }
@@ -105,11 +106,13 @@ export class CertificateInventory {
       clients,
       moreClients: due.length - clients.length,
       unreadable: failures.flatMap(({ error, effect }) => (effect === undefined ? error.message : [])),
-      unusable: failures.flatMap(({ path: file, error, effect }) =>
-        effect === undefined ? [] : { file, reason: error.message, effect },
-      ),
-      failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
-      isChanging,
+      faults: {
+        unusable: failures.flatMap(({ path: file, error, effect }) =>
+          effect === undefined ? [] : { file, reason: error.message, effect },
+        ),
+        failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
+        isChanging,
+      },
     };
   }
 
