@@ -116,6 +116,14 @@ test("a member that lets a call miss its deadline is left, as one of release 0.6
   await expect.poll(write).toHaveProperty("header");
 });
 
+test("so is one that does not answer a login, which the standby gives up before its deadline", async () => {
+  const used = await usedMember();
+  const stall = vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Later());
+  await logIn(standby);
+  stall.mockRestore();
+  expect(await put()).not.toBe(used);
+});
+
 test("a write leaves a member that is cut off", async () => {
   const used = await usedMember();
   const others = primary.members.filter((member) => member !== used);

@@ -8,6 +8,7 @@ import { cancelledStatus } from "../../../http2/served-call.js";
 import { pause } from "../../../member/pause.js";
 import { refused, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
+import type { Forwarding } from "./forwarder.js";
 import { handedBack } from "./hand-back.js";
 import { isLongLived } from "./needs.js";
 import { decide, type FailedForward, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
@@ -15,6 +16,7 @@ import { isUnavailable, onlyResponse, type RelayedCall, wasRefused } from "./rel
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
 const lateRefusalsMax = 2;
+const tooSlow = refused("etcdserver: the other member is too slow");
 
 export interface CallRouterDeps {
   /** The first one that does not serve a call decides. */
@@ -48,6 +50,8 @@ export class CallRouter {
   private passed: readonly RoutingPolicy[] = [];
   private failed: FailedForward | undefined;
   private startedMs = 0;
+  /** Of the last forward. */
+  private channel: Forwarding["channel"] | undefined;
 
   constructor(
     readonly routed: RoutedCall,
@@ -107,6 +111,7 @@ export class CallRouter {
   async open(plan: Plan, sink: ResponseSink<Uint8Array>, end?: End): Promise<RelayedCall> {
     const { routed } = this;
     const { relayed, channel } = await plan.policy.forwarder!.open(routed, sink, this.startedMs);
+    this.channel = channel;
     this.count(plan);
     if (!isLongLived(routed.method)) return relayed;
     const review = (): void => {
@@ -202,12 +207,13 @@ export class CallRouter {
     const { forwardMsMax } = plan.policy;
     if (forwardMsMax === undefined || !plan.canServe || !handlers.isRepeatable) return answer;
     await atMost(forwardMsMax, answer, this.deps.clock);
-    return Promise.race([answer, Promise.reject(refused("etcdserver: the other member is too slow"))]);
+    return Promise.race([answer, Promise.reject(tooSlow)]);
   }
 
   /** Throws `error` if the call may have had an effect. Otherwise prepares the next decision. */
   private async afterFailedForward(error: unknown, plan: Plan, handlers: Handlers<unknown>): Promise<void> {
     const forwarder = plan.policy.forwarder!;
+    if (error === tooSlow && this.channel !== undefined) forwarder.leave(this.channel);
     const objection = isUnvouched(error) ? error.message.replace("etcdserver: ", "") : undefined;
     if (objection === undefined && !(await forwarder.lacksToken(error, this.routed.call))) {
       if (!this.maySendAgain(error, handlers)) throw error;

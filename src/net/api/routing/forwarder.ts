@@ -119,10 +119,15 @@ export class Forwarder {
       },
       (error: unknown) => {
         const isUnanswered = !isLongLived(method) && isLate(call, startedMs) && this.isLongAgo(sentMs);
-        if (isUnanswered || cannotServe(error)) this.link?.leave(channel);
+        if (isUnanswered || cannotServe(error)) this.leave(channel);
       },
     );
     return { relayed, channel };
+  }
+
+  /** New calls go to the next target, unless they have left that of `channel` already. */
+  leave(channel: GrpcChannel): void {
+    this.link?.leave(channel);
   }
 
   /** Makes a call of this member's own, which is harmless to repeat, at the first target that serves it. Errors: RpcStatus. */
@@ -136,7 +141,7 @@ export class Forwarder {
         return await channel.unary(path, request, { timeoutMs: leftMs, metadata: {} });
       } catch (error) {
         const isOver = isLate({ timeoutMs }, startedMs);
-        if (isOver || cannotServe(error)) this.link?.leave(channel);
+        if (isOver || cannotServe(error)) this.leave(channel);
         const pauseMs = cannotServe(error) && !isOver ? this.retryPauseMs() : undefined;
         if (pauseMs === undefined) throw error;
         await pause(clock, pauseMs);
