@@ -38,8 +38,8 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
-import type { MembershipReport, SharedFlags } from "../gen/trouble.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
+import type { SelfManaged } from "./self-managed/contract.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -385,16 +385,4 @@ export interface IdentityChecks {
   /** Calls `listener` with that error at a stop, and with undefined at its end. Call the result to unsubscribe. */
   onChange(listener: (error: Error | undefined) => void): () => void;
   conflicts(): readonly Conflict[];
-}
-
-/** Self-managed membership. Errors: FailedPrecondition with the reason, also without --initial-cluster-state=auto. */
-export interface SelfManaged {
-  /** Resolves when the log has the size. Members come and go later. */
-  scale(size: number, caller: Caller): Promise<void>;
-  /** Restarts this member as the only one of its cluster, if it has these data and no quorum. */
-  force(dataId: string): Promise<void>;
-  /** Undefined without that flag. */
-  report(): MembershipReport | undefined;
-  /** For the one of `members` that was just added. Undefined if it must start with the state `existing`. */
-  sharedFlags(members: readonly MemberRecord[]): SharedFlags | undefined;
 }

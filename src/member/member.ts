@@ -34,7 +34,6 @@ import type {
   Member,
   Reachability,
   Requests,
-  SelfManaged,
   Stores,
   Timelines,
   Upkeep,
@@ -49,6 +48,7 @@ import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
+import type { SelfManaged } from "./self-managed/contract.js";
 import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { DiskIntake } from "./space/disk-intake.js";
 import type { QuorumSpace } from "./space/quorum-space.js";

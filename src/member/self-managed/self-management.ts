@@ -19,9 +19,9 @@ import {
 import type { MembershipProblem, MembershipReport, SharedFlags } from "../../gen/trouble.js";
 import { askOthers } from "../ask-others.js";
 import { planIntervalMs } from "../cluster/learner-plans.js";
-import type { SelfManaged } from "../contract.js";
 import { repeat } from "../repeat.js";
 import { canBeAlone } from "../start/lone-log.js";
+import type { SelfManaged } from "./contract.js";
 import { Joins } from "./joins.js";
 import { LeaderUpkeep } from "./leader-upkeep.js";
 import { logCaller, ManagedLog, type SelfManagedDeps, type SelfManagedOptions } from "./managed-log.js";

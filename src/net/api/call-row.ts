@@ -42,7 +42,7 @@ export interface Needs<Request> {
    * state alone. "none" is for probes, and for calls that tell why a member serves nobody.
    */
   readonly permissions?: KnownPermissions | ((request: Request) => KnownPermissions);
-  /** False for the calls of a standby, which has other members to ask: one that does not know the current permissions refuses them. */
+  /** False if the caller is another cluster, which has other members to ask: one that does not know the current permissions refuses them. */
   readonly waitsAtGate?: false;
 }
 

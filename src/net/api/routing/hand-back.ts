@@ -1,6 +1,6 @@
 /**
- * A standby chooses one member of its primary, and does not know how that one does. So a member that would keep its calls waiting hands
- * them back before they have any effect, and the standby tries the next one. A member that only lags still answers, and keeps them.
+ * Another cluster forwards to one member of this one, and does not know its state. So a member that would keep such a call waiting hands
+ * it back before it has any effect, and the forwarder tries the next one. A member that only lags still answers, and keeps it.
  */
 import type { Member } from "../../../member/contract.js";
 import { refused } from "./clients.js";
