@@ -45,8 +45,9 @@ const reasons: readonly MethodPath[] = [
 const rows = everyMethod({} as Member).filter(
   ({ path }) => !mayCall("nobody", sampleOf(path)) && !reasons.includes(path),
 );
+/** Over gRPC, a forwarded call is handed back as REFUSED_STREAM, which has the code 7 and no text. */
 const refused =
-  /user name is empty|not supported for learner|has not caught up|applying a snapshot|timed out|is a standby|still taking over|cannot serve a forwarded/;
+  /user name is empty|not supported for learner|has not caught up|applying a snapshot|timed out|is a standby|still taking over|cannot serve a forwarded|RST_STREAM with error code: 7$/;
 const serializable = { key: btoa("a"), serializable: true };
 
 /** Two members with keys and without authentication, and the plan of a third one. With `isInitial`, that one runs too. */
