@@ -92,7 +92,7 @@ spec:
             matchLabels: { app: quorate }
       containers:
         - name: etcd
-          image: registry.example.com/quorate/etcd:0.6.0
+          image: registry.example.com/quorate/etcd:0.6.1
           imagePullPolicy: IfNotPresent
           resources:
             limits:
