@@ -9,6 +9,7 @@ import {
   type TestMember,
   type TestServer,
 } from "../../../src/embedded/testing.js";
+import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { serverOf } from "../../net/api/routing/degrade.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { caughtUp } from "./sites.js";
@@ -79,7 +80,7 @@ test.each(states)("a write leaves a member that %s, and is applied once", async 
   const versionNow = async () => (await primary.client(root).kv.get("a")).kvs[0]!.version;
   const before = await versionNow();
   enter(used);
-  expect(await put()).not.toBe(used);
+  expect((await put()).name).not.toBe(used.name);
   vi.restoreAllMocks();
   expect(await versionNow()).toBe(before + 1n);
 });
@@ -92,11 +93,14 @@ test.each(states)("a stream of keep-alives leaves a member that %s", async (_sta
 });
 
 test("a token is looked up at another member than a joining one", async () => {
-  const used = await usedMember();
-  const unknown = await logIn(used);
-  join(used);
-  const read = () => post(standby, "kv/range", { key: "YQ==", serializable: true }, unknown);
-  await expect.poll(read).toHaveProperty("header");
+  join(await usedMember());
+  // The standby knows the tokens of real logins from the replicated log.
+  const lookUps = vi.spyOn(Forwarder.prototype, "read");
+  const isAnswered = async (): Promise<boolean> => {
+    await post(standby, "kv/range", { key: "YQ==", serializable: true }, "abcdefghijklmnop.1");
+    return lookUps.mock.settledResults.at(-1)?.type === "fulfilled";
+  };
+  await expect.poll(isAnswered).toBe(true);
 });
 
 test("a joining member refuses replication at once, so that the standby does not take the primary for silent", async () => {
@@ -121,7 +125,7 @@ test("so is one that does not answer a login, which the standby gives up before 
   const stall = vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Later());
   await logIn(standby);
   stall.mockRestore();
-  expect(await put()).not.toBe(used);
+  expect((await put()).name).not.toBe(used.name);
 });
 
 test("a write leaves a member that is cut off", async () => {
@@ -131,5 +135,7 @@ test("a write leaves a member that is cut off", async () => {
   onTestFinished(() => primary.heal());
   await expect.poll(() => serverOf(used).member.cluster.isWithoutLeader).toBe(true);
   await others[0]!.client(root).kv.get("a");
-  expect(await put()).not.toBe(used);
+  const proposals = vi.spyOn(serverOf(used).member.requests, "propose");
+  expect((await put()).name).not.toBe(used.name);
+  expect(proposals.mock.calls.length).toBe(0);
 });
