@@ -153,7 +153,9 @@ export class ClusterReader {
     ];
     const answers = new Map(counted.map((answer) => [idOf(answer), answer]));
     const strangers = all.filter((answer) => !this.isOwn(answer)).flatMap(({ urls }) => urls.map(addressOf));
-    const reports = counted.map(({ load }) => new Map(load?.joining.map((one) => [String(one.member), one])));
+    const reports = counted.map(
+      ({ load }) => new Map(load?.joining?.members.map((one) => [String(one.member), one])),
+    );
     const members = this.members.map((member): TopMember => {
       const { status, load } = answers.get(member.ID) ?? {};
       const before = this.loads.get(member.ID);

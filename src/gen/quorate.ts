@@ -231,8 +231,13 @@ export interface MemberLoadResponse {
   certificates?:
     | CertificateReport
     | undefined;
-  /** The learners that the leader will promote by itself. Absent from an earlier release. */
-  joining: JoiningMember[];
+  /** Absent before release 0.6.1. */
+  joining?: JoiningMembers | undefined;
+}
+
+/** The learners that the leader will promote by itself. */
+export interface JoiningMembers {
+  members: JoiningMember[];
 }
 
 export interface JoiningMember {
@@ -2122,7 +2127,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     safeguards: undefined,
     fallbacks: [],
     certificates: undefined,
-    joining: [],
+    joining: undefined,
   };
 }
 
@@ -2239,8 +2244,8 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     if (message.certificates !== undefined) {
       CertificateReport.encode(message.certificates, writer.uint32(186).fork()).join();
     }
-    for (const v of message.joining) {
-      JoiningMember.encode(v!, writer.uint32(194).fork()).join();
+    if (message.joining !== undefined) {
+      JoiningMembers.encode(message.joining, writer.uint32(194).fork()).join();
     }
     return writer;
   },
@@ -2477,7 +2482,53 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
               break;
             }
 
-            message.joining.push(JoiningMember.decode(reader, reader.uint32()));
+            message.joining = JoiningMembers.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseJoiningMembers(): JoiningMembers {
+  return { members: [] };
+}
+
+export const JoiningMembers: MessageFns<JoiningMembers> = {
+  encode(message: JoiningMembers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.members) {
+      JoiningMember.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): JoiningMembers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseJoiningMembers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.members.push(JoiningMember.decode(reader, reader.uint32()));
             continue;
           }
         }

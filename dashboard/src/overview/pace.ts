@@ -24,11 +24,13 @@ interface JsonLoad {
   readonly busy_addresses?: readonly JsonBusyName[];
   readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
   readonly peer_exposure?: string;
-  readonly joining?: readonly {
-    readonly member: string;
-    readonly name?: string;
-    readonly is_rebuilt?: boolean;
-  }[];
+  readonly joining?: {
+    readonly members?: readonly {
+      readonly member: string;
+      readonly name?: string;
+      readonly is_rebuilt?: boolean;
+    }[];
+  };
   readonly certificates?: JsonCertificates;
   readonly broken_links?: readonly {
     readonly member: string;
@@ -92,7 +94,7 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
     pace: work && paceOf(work),
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
     learners: new Map(
-      load.joining?.map(({ member, name = "", is_rebuilt: isRebuilt = false }) => [
+      load.joining?.members?.map(({ member, name = "", is_rebuilt: isRebuilt = false }) => [
         member,
         { name, isRebuilt },
       ]),

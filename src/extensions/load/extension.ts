@@ -68,7 +68,7 @@ function memberLoad(
         busyUsers: busy.users.map(wireName),
         busyAddresses: busy.addresses.map(wireName),
         members: member.cluster.members().map(wireMember),
-        joining: member.cluster.joining().map(({ id, ...known }) => ({ member: id, ...known })),
+        joining: { members: member.cluster.joining().map(({ id, ...known }) => ({ member: id, ...known })) },
         peerExposure: (await peerExposure()) ?? "",
         safeguards: safeguards(),
         fallbacks: fallbacks(),
