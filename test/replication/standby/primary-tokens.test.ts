@@ -46,13 +46,13 @@ test("a signed token of the primary expires at the standby too, and a simple one
   expect(areValid()).toEqual([false, false]);
 });
 
-/** A standby with the user root, whose primary answers as `unary` does. */
-function standbyWith(unary: () => Promise<Uint8Array>) {
+/** A standby with the user root, whose primary answers as `read` does. */
+function standbyWith(read: () => Promise<Uint8Array>) {
   const access = freshAccess();
   access.auth.addUser({ name: "root", passwordHash: new Uint8Array(1), noPassword: false });
   access.auth.grantRole("root", "root");
   access.auth.enable();
-  const primary = { isReachable: () => true, connected: async () => ({ unary }) } as unknown as Forwarder;
+  const primary = { isReachable: () => true, read } as unknown as Forwarder;
   const clock = { nowMs: () => 0, monotonicMs: () => 0 };
   const logger = { ...silentLogger, warn: vi.fn() };
   const deps = { own: noTokens, member: { access }, issuer: () => primary, clock, logger };
