@@ -83,6 +83,8 @@ tests:
     input_series:
       - series: 'quorate_certificate_problems{job="quorate",instance="m1",file="server.crt"}'
         values: 1 1 stale _ 1x10
+      - series: 'quorate_certificate_problems{job="quorate",instance="m1",file="ca.crt",peer="m2"}'
+        values: _x4 1x10
     alert_rule_test:
       - { eval_time: 6m, alertname: CertificateFileUnusable, exp_alerts: [] }
       - eval_time: 9m
@@ -90,4 +92,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: quorate, instance: m1, file: server.crt }
             exp_annotations:
-              summary: "The next start or connection of m1 would fail for server.crt. Run quorate why before you restart a member."
+              summary: "m1 cannot use server.crt. Run quorate why before you restart a member."
+          - exp_labels: { severity: warning, job: quorate, instance: m1, file: ca.crt, peer: m2 }
+            exp_annotations:
+              summary: "m1 cannot connect to m2 again, because of a certificate. Run quorate why before you restart a member."

@@ -132,7 +132,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The next start or connection of {{ $labels.instance }} would fail for {{ $labels.file }}. Run quorate why before you restart a member."
+          summary: "{{ $labels.instance }} {{ if $labels.peer }}cannot connect to {{ $labels.peer }} again, because of a certificate{{ else }}cannot use {{ $labels.file }}{{ end }}. Run quorate why before you restart a member."
 
       - alert: FewFileDescriptors
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
-import { renewalMsMax } from "../../src/server/tls/certificate-inventory.js";
+import { renewalMsMax } from "../../src/server/tls/certificate-files.js";
 import {
   type Built,
   build,

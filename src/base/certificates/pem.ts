@@ -46,7 +46,7 @@ export async function loadPemInPool(path: string): Promise<PemFile> {
 }
 
 function openError(path: string, error: unknown): Error {
-  return new Error(`open ${path}: ${fileErrorText(error)}`);
+  return new Error(`open ${path}: ${fileErrorText(error)}`, { cause: error });
 }
 
 /** Like Go, this skips blocks that are cut off or not in base64. */

@@ -3,6 +3,9 @@ import type { KeyObject, X509Certificate } from "node:crypto";
 import { type PemFile, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
 import { type FileFailure, WatchedFiles, watchTogether } from "./file-watch.js";
 
+/** Files that do not fit together are reported after this time, ms. A renewal copies them one after the other. */
+export const renewalMsMax = 20_000;
+
 export interface CertificateFile {
   readonly path: string;
   /**
@@ -49,7 +52,7 @@ export function watchBundle(path: string): WatchedFiles<LoadedFile> | undefined 
 export const failureEffects = {
   kept: "It uses what it read before, and its next start would fail",
   refusing: "It refuses new connections at the port of that file, and its next start would fail",
-  library: "It may fail to connect with that file",
+  library: "It may fail to connect with that file, and to start",
 } as const;
 
 export interface FileState {

@@ -13,12 +13,14 @@ import type { CertificateReport, ClientCertificate } from "../../gen/quorate.js"
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hostOf } from "../../loop/client.js";
-import type { CertificateFile, CertificateSource, FileState } from "./certificate-files.js";
+import {
+  type CertificateFile,
+  type CertificateSource,
+  type FileState,
+  renewalMsMax,
+} from "./certificate-files.js";
 import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
 import type { FailedTrial, PeerTrials } from "./peer-trials.js";
-
-/** Files that do not fit together are reported after this time, ms. A renewal copies them one after the other. */
-export const renewalMsMax = 20_000;
 
 /** A report counts the other clients that are due. */
 const listedClients = 20;

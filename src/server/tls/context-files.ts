@@ -8,6 +8,7 @@ import type { Logger } from "../../base/logger.js";
 import { clientContext } from "../../http2/tls/tls-context.js";
 import {
   type CertificateSource,
+  type FileState,
   type LoadedFile,
   type LoadedPair,
   sourceOf,
@@ -62,7 +63,7 @@ export class ContextFiles {
     const source = sourceOf(this.look, [this.pair, this.bundle]);
     // A start makes an automatic certificate again if it is gone. Deleting it is how it is renewed.
     this.source = autoTls
-      ? async () => (await source()).map((one) => ({ ...one, failure: undefined }))
+      ? async () => (await source()).map((one) => (isGone(one) ? { ...one, failure: undefined } : one))
       : source;
   }
 
@@ -117,4 +118,8 @@ export class ContextFiles {
       key: pair.key.export({ type: "pkcs8", format: "pem" }),
     };
   }
+}
+
+function isGone({ failure }: FileState): boolean {
+  return (failure?.error.cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT";
 }

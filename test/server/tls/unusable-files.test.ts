@@ -2,8 +2,10 @@
 import "../../support/vitest/own-modules.js";
 import { mkdirSync, renameSync, rmSync, statSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { afterEach, expect, test, vi } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
 import { expiringProblems } from "../../../src/diagnosis/certificate-problems.js";
 import { bundleSource } from "../../../src/server/tls/certificate-files.js";
+import { ContextFiles } from "../../../src/server/tls/context-files.js";
 import { WatchedFiles } from "../../../src/server/tls/file-watch.js";
 import { build, ext, keyPem, pem } from "../../support/certificates/built-certificates.js";
 import { makeAuthority } from "../../support/certificates/certificates.js";
@@ -104,6 +106,18 @@ test("a change that shows only in a file's ctime, as one of its permissions does
   }
   member.wait(hourMs);
   await expect.poll(() => problemsAt(member)).toEqual([expect.stringContaining("peer.key")]);
+});
+
+test("an automatic key is reported if it is damaged, but not if it is gone, because a start then makes a new one", async () => {
+  const member = await memberFiles(plan);
+  const pair = [member.path("peer.crt"), member.path("peer.key")];
+  const options = { pair, trustedCaFile: "", autoTls: true, verifies: false, common: {} };
+  const { source } = new ContextFiles(options, silentLogger);
+  const failure = async () => (await source())[0]!.failure?.error.message;
+  member.write("peer.key", "garbage");
+  await expect.poll(failure).toContain("no private key");
+  rmSync(member.path("peer.key"));
+  await expect.poll(failure).toBeUndefined();
 });
 
 test("a separate client pair and a revocation list are reported too", async () => {
