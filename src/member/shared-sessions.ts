@@ -7,8 +7,8 @@
  * - After a start, a snapshot or a long partition, a member lacks logins, so it asks for all sessions. It repeats that where it has failed,
  *   for one --auth-token-ttl: by then, a token that nobody has used here would have expired here anyway.
  *
- * The other member may not have applied what has ended a token, such as a new password. So its answer counts only if both members have the
- * same revision of the users.
+ * The other member may not have applied what has ended a token, such as a new password. So its answer counts only if this member has
+ * reached its revision of the users, and has ended no session since.
  */
 
 import type { MemberId } from "../base/brand.js";
@@ -156,6 +156,7 @@ export class SharedSessions {
     const { member, clock, logger } = this.deps;
     const { access, parts } = member;
     const askedMs = clock.monotonicMs();
+    const before = { revision: access.auth.revision, endings: access.sessions.endings };
     try {
       const { sessions, authRevision } = await parts.peers.ask(
         id,
@@ -163,8 +164,11 @@ export class SharedSessions {
         which,
         this.options.requestTimeoutMs,
       );
+      if (sessions.length > 0 && authRevision > access.auth.revision)
+        await member.requests.linearize(ownServer);
       if (!access.auth.enabled) return false;
-      if (sessions.length > 0 && authRevision !== access.auth.revision)
+      const oldest = access.sessions.endings === before.endings ? before.revision : access.auth.revision;
+      if (sessions.length > 0 && (authRevision < oldest || authRevision > access.auth.revision))
         throw new Error("one of the two members has yet to apply a change of the users");
       if (this.failures.get(id)?.isLasting)
         logger.info(caller, "gets the tokens of a member again", { "remote-peer-id": formatId(id) });

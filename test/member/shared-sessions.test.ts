@@ -206,3 +206,36 @@ test("an answer is bounded, has the sessions of open streams first, and the log 
   expect([await shared("held"), await shared("all"), await shared("all")]).toEqual(["a", "ac", "ac"]);
   expect(warn.mock.calls.map(([, , fields]) => fields)).toEqual([{ tokens: "all", sent: 2 }]);
 });
+
+test.each<[string, (auth: TestAccess["auth"]) => unknown, readonly string[]]>([
+  ["a new role", (auth) => auth.addRole("new"), ["token"]],
+  ["the deletion of its user", (auth) => auth.deleteUser("alice"), []],
+])(
+  "a copy counts after %s, which came meanwhile, only if that ends no token",
+  async (_title, change, left) => {
+    const [own, other] = [withUsers(), withUsers()];
+    other.auth.logIn("alice", "token");
+    const { tickAt, tokens } = start(own, async (id, which) => {
+      if (id === 2n || which === "held") return new Promise(() => {});
+      const answer = await sessionsToShare(which, other);
+      change(own.auth);
+      return answer;
+    });
+    await tickAt(0);
+    expect(tokens()).toEqual(left);
+  },
+);
+
+test("a member catches up with an answer that knows newer users", async () => {
+  const [own, other] = [withUsers(), withUsers()];
+  other.auth.logIn("alice", "token");
+  other.auth.addRole("new");
+  const answer = await sessionsToShare("all", other);
+  const linearize = vi
+    .spyOn(requests, "linearize")
+    .mockImplementationOnce((async () => own.auth.addRole("new")) as never);
+  onTestFinished(() => linearize.mockRestore());
+  const { tickAt, tokens } = start(own, async () => answer);
+  await tickAt(0);
+  expect(tokens()).toEqual(["token"]);
+});

@@ -40,6 +40,8 @@ export class SessionTable implements Sessions {
   isIncomplete = true;
   /** How often all sessions have ended. */
   generation = 0;
+  /** How often the log has ended sessions, of one user or of all. */
+  endings = 0;
 
   constructor(
     /** `nowMs`: the time at the start, on the clock that `tick` follows. */
@@ -83,6 +85,7 @@ export class SessionTable implements Sessions {
   }
 
   endOf(user: string): void {
+    this.endings++;
     for (const [token, session] of this.sessions) if (session.user === user) this.sessions.delete(token);
   }
 
@@ -90,6 +93,7 @@ export class SessionTable implements Sessions {
     this.sessions.clear();
     this.isIncomplete = true;
     this.generation++;
+    this.endings++;
   }
 
   /** Returns the user of a token, and renews it; undefined for an unknown one. */
