@@ -18,6 +18,7 @@ import type { Memory } from "../memory/memory.js";
 import { Identification, identityOf, isKnownToken } from "../net/api/auth/identification.js";
 import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
+import { refusalLog } from "../net/api/http/certificate-login.js";
 import { gated } from "../net/api/http/gated.js";
 import { createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
 import { createGateway, rpcPaths } from "../net/api/json/gateway.js";
@@ -82,6 +83,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
       ? createGateway(jsonPaths, service, {
           pool: member.memory.pool,
           requestTimeoutMs: config.member.requestTimeoutMs,
+          refusedName: refusalLog(logger),
         })
       : undefined,
     corsOrigins,

@@ -47,6 +47,7 @@ nginxTest("by default, it passes metrics and tokens on, and lends nobody its nam
     "lock/lock": { name: key.key },
   }))
     expect(await call(proxy, path, body)).toContain(needsFlag);
+  await cluster.logged(0, "refused a JSON call that has only a certificate");
   expect((await admin.kv.get("a", { prefix: true })).kvs).toEqual([]);
 
   const { body } = await postJson(`${proxy}/v3/auth/authenticate`, { name: "root", password: "pw" });

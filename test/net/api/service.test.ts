@@ -292,7 +292,11 @@ describe("the caller that a handler gets", () => {
     const callers: Caller[] = [];
     const methods = serve([putFor((caller) => callers.push(caller))]);
     const service = new GrpcService({ ...serviceOptions, methods }, undefined);
-    const http = createGateway(everyJsonPath, service, { pool: testMemory.pool, requestTimeoutMs: 100 });
+    const http = createGateway(everyJsonPath, service, {
+      pool: testMemory.pool,
+      requestTimeoutMs: 100,
+      refusedName() {},
+    });
     const server = await startServer({ service, http });
     const client = new GrpcJsClient(server.port);
     close = async () => {

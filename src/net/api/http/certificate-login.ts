@@ -7,6 +7,8 @@
  */
 
 import type { X509Certificate } from "node:crypto";
+import { LoggedReasons } from "../../../base/logged-reasons.js";
+import type { Logger } from "../../../base/logger.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
 
 /** The certificates that log in. "setup": those of `quorate setup`, whose settings of release 0.6.0 lack the flag. */
@@ -26,4 +28,16 @@ export function nameObjection(
     return `the header ${header} shows a proxy, whose certificate logs nobody in, with or without --json-cert-auth. Send a token`;
   if (login === "all" || (login === "setup" && setupIssuer.test(certificate.issuer))) return undefined;
   return "a client certificate logs a JSON call in only if the member has --json-cert-auth. Send a token, or set that flag if no HTTP proxy has a certificate with a user's name";
+}
+
+/** Some clients show only etcd's part of the refusal, so the log has it too, once for each name. */
+export function refusalLog(log: Logger): (ignored: NonNullable<HttpRequest["ignoredName"]>) => void {
+  const logged = new LoggedReasons();
+  return ({ name, reason }) => {
+    if (logged.isNew(name))
+      log.warn("api/http", "refused a JSON call that has only a certificate", {
+        "common-name": name,
+        reason,
+      });
+  };
 }

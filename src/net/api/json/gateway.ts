@@ -39,7 +39,7 @@ export function rpcPaths(
   return new Map(calls.flatMap(({ json, path }) => json.map((name) => [`/v3/${name}`, path] as const)));
 }
 
-interface GatewayOptions extends Pick<JsonCallOptions<unknown>, "requestTimeoutMs"> {
+interface GatewayOptions extends Pick<JsonCallOptions<unknown>, "requestTimeoutMs" | "refusedName"> {
   readonly pool: BufferPool;
 }
 
@@ -76,7 +76,7 @@ async function serve(
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
   admitted: HttpRequest,
-  { pool, requestTimeoutMs }: GatewayOptions,
+  { pool, requestTimeoutMs, refusedName }: GatewayOptions,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
@@ -94,6 +94,7 @@ async function serve(
     account,
     requestTimeoutMs,
     admitted,
+    refusedName,
   });
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);

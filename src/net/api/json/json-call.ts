@@ -1,7 +1,7 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
 import { performance } from "node:perf_hooks";
 import { partsBytes } from "../../../base/bytes.js";
-import { failures } from "../../../base/etcd/errors.js";
+import { explained, failures } from "../../../base/etcd/errors.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { setTimeout } from "../../../base/timers.js";
 import type { CallMeter } from "../../../http2/grpc/call-meter.js";
@@ -20,6 +20,7 @@ import { formatRemoteAddress } from "../../../http2/server/remote-address.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { connectionIdentity } from "../../../http2/tls/connection-identity.js";
 import type { MemoryAccount } from "../../../memory/budget.js";
+import { tokenOf } from "../auth/identification.js";
 import type { Frame } from "./answer-text.js";
 import { type LongText, TextSender } from "./text-sender.js";
 
@@ -51,6 +52,11 @@ const timedOut = new RpcStatus(StatusCode[failures.Timeout[0]], failures.Timeout
 const wholeBody: Frame = { before: "", after: "" };
 const streamLine: Frame = { before: '{"result":', after: "}\n" };
 
+type IgnoredName = NonNullable<CallContext["ignoredName"]>;
+
+/** `error` is a field of etcd's gateway before 3.6, which clients prefer to `message`. */
+type Failure = Pick<RpcStatus, "code" | "message"> & { readonly error?: string };
+
 export interface JsonCallOptions<Response> {
   readonly textOf: (response: Answered<Response>, frame: Frame) => LongText;
   readonly mapError: ErrorMapper;
@@ -58,6 +64,8 @@ export interface JsonCallOptions<Response> {
   readonly account: MemoryAccount;
   /** As `Settings.requestTimeoutMs`. */
   readonly requestTimeoutMs: number;
+  /** Called when a call is refused because the name in its certificate is ignored. */
+  readonly refusedName: (ignored: IgnoredName) => void;
   /** The request that has passed the access checks. For a WebSocket, that is its handshake. */
   readonly admitted: Pick<HttpRequest, "certificateName" | "ignoredName">;
 }
@@ -184,15 +192,28 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
       this.timeOut();
       return;
     }
+    const failure = this.withIgnoredName(status);
     if (this.streaming) {
       if (!this.response.headersSent) {
         this.response.statusCode = httpStatuses[status.code];
         this.response.setHeader("Content-Type", contentType);
       }
-      this.sender.send(errorLine(status));
+      this.sender.send(errorLine(failure));
       this.sender.end();
-    } else refuse(this.response, status);
+    } else refuse(this.response, failure);
     this.end(status.code);
+  }
+
+  /**
+   * Says why the certificate has named no user, also if another member has refused the call. `error` keeps etcd's text, because Patroni
+   * logs in with its password only after exactly that.
+   */
+  private withIgnoredName(status: RpcStatus): Failure {
+    const [{ ignoredName }, error] = [this, failures.UserEmpty[1]];
+    if (ignoredName === undefined || !status.message.startsWith(error) || tokenOf(this) !== undefined)
+      return status;
+    this.options.refusedName(ignoredName);
+    return { code: status.code, message: explained("UserEmpty", ignoredName.reason).message, error };
   }
 
   /** The text of an answer is made after the end of its call. */
@@ -218,15 +239,15 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
 }
 
 /** Answers with an error only: for a unary call, or one that fails before it begins. */
-export function refuse(response: HttpResponse, status: RpcStatus): void {
+export function refuse(response: HttpResponse, status: Failure): void {
   respond(response, httpStatuses[status.code], contentType, errorText(status));
 }
 
-function errorLine(status: RpcStatus): LongText {
+function errorLine(status: Failure): LongText {
   const line = Buffer.from(`{"error":${errorText(status)}}\n`).toString("latin1");
   return { isOver: true, heldBytes: 0, next: () => line, end: () => {} };
 }
 
-function errorText({ code, message }: RpcStatus): string {
-  return JSON.stringify({ code, message });
+function errorText({ code, message, error }: Failure): string {
+  return JSON.stringify({ code, message, error });
 }

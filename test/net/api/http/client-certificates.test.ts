@@ -163,6 +163,9 @@ test("without the flag, the name gives no rights, the refusal names the flag, an
   expect(await put({}, withoutFlag)).toMatch(refusal);
   expect(await putBySocket({}, withoutFlag)).toMatch(refusal);
   expect(await put({}, withoutFlag, nameless)).toBe(noUser);
+  // Patroni logs in with its password only after exactly this text.
+  const { text } = await send("POST", `${withoutFlag.endpoint}/v3/kv/put`, {});
+  expect(JSON.parse(text)).toMatchObject({ code: 3, error: noUser });
   const url = `${withoutFlag.endpoint}/v3/auth/authenticate`;
   const { body } = await postJson(url, { name: "root", password: "pw" }, { pem: root });
   const { token } = body as { token: string };

@@ -40,7 +40,11 @@ afterEach(() => {
 async function serve(...methods: readonly RpcMethod[]): Promise<string> {
   const mapError = (error: unknown): RpcStatus => new RpcStatus(StatusCode.Internal, String(error));
   const service = new GrpcService({ methods, mapError, receiveBytesMax }, { registry, withDurations: true });
-  const gateway = createGateway(everyJsonPath, service, { pool: testMemory.pool, requestTimeoutMs: 100 });
+  const gateway = createGateway(everyJsonPath, service, {
+    pool: testMemory.pool,
+    requestTimeoutMs: 100,
+    refusedName() {},
+  });
   const opened = createServer(gateway);
   server = opened;
   await new Promise<void>((resolve) => opened.listen({ host: "127.0.0.1", port: 0 }, resolve));

@@ -82,7 +82,11 @@ beforeEach(async () => {
     return new RpcStatus(StatusCode.Internal, "");
   };
   const service = new GrpcService({ ...serviceOptions, methods, mapError }, undefined);
-  const gateway = createGateway(everyJsonPath, service, { pool: testMemory.pool, requestTimeoutMs: 100 });
+  const gateway = createGateway(everyJsonPath, service, {
+    pool: testMemory.pool,
+    requestTimeoutMs: 100,
+    refusedName() {},
+  });
   server = await startServer({ http: gateway });
   url = `http://127.0.0.1:${server.port}/v3`;
   // The first request loads the descriptors.
