@@ -136,7 +136,7 @@ export function admitFromPeer(
 /** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
 export function admitFromClient(
   config: ServerConfig,
-  member: Pick<Member, "access" | "gate" | "cluster" | "health" | "identity">,
+  member: Pick<Member, "access" | "gate" | "cluster" | "identity">,
 ): AdmitForwarded {
   return (call, row) => {
     // Not the greeting: after a refusal of that, the standby would take the member for unreachable.

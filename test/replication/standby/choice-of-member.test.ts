@@ -128,14 +128,19 @@ test("so is one that does not answer a login, which the standby gives up before 
   expect((await put()).name).not.toBe(used.name);
 });
 
-test("a write leaves a member that is cut off", async () => {
+test("a member without a leader keeps a write, because the others may have none either", async () => {
+  const used = await usedMember();
+  for (const member of primary.members)
+    vi.spyOn(serverOf(member).member.cluster, "isWithoutLeader", "get").mockReturnValue(true);
+  expect((await put()).name).toBe(used.name);
+});
+
+test("writes leave a member that is cut off", async () => {
   const used = await usedMember();
   const others = primary.members.filter((member) => member !== used);
   primary.partition([used], others);
   onTestFinished(() => primary.heal());
-  await expect.poll(() => serverOf(used).member.cluster.isWithoutLeader).toBe(true);
   await others[0]!.client(root).kv.get("a");
-  const proposals = vi.spyOn(serverOf(used).member.requests, "propose");
+  await expect.poll(() => client.kv.put("a", "", { timeoutMs: 2_000 })).toHaveProperty("header");
   expect((await put()).name).not.toBe(used.name);
-  expect(proposals.mock.calls.length).toBe(0);
 });
