@@ -186,6 +186,11 @@ test.each([
   ["key,value,Value\na,1,2", "two columns named value"],
   ["sep=;\nkey,value\na,1", "Line 2: after sep=;"],
   ["key,note,value\na,1", "Line 2: it has 2 cells, and the header has 3"],
+  ["key,value,note,owner\nhosts,a,b", "it has 3 cells, and the header has 4. Give it all its separators"],
+  ["key,value,lease,export\nports,80,443", "Give it all its separators"],
+  ["key,value,,note\nhosts,a,b,", "its cell 3 should be empty"],
+  ["key\t\tvalue\nlonger-key\t2\t", "its cell 2 should be empty"],
+  ["key,value,lease,export\ncsv,a,,b", "its cell 4 should be empty"],
 ])("another program's file %j is refused with its cause", (file, message) => {
   expect(() => fromLines(file)).toThrow(message);
 });
@@ -193,8 +198,10 @@ test.each([
 test.each([
   '{"keyBase64":"YQ==","create_revision":2,"valueBase64":"MQ=="}',
   '{"key":"a","value":"1","version":3,"flags":"beta","header":"x"}',
+  '{"key":"a","flags":0,"valueBase64":"MQ=="}',
   'key,value,comment\na,1,"for the shop, mostly"',
   "key,value,comment\na,1",
+  "key,value;\na,1",
   "Value;Note;Key\n1;x;a",
   "\tkey\tvalue\tnote\n0\ta\t1\t",
   "\ufeffsep=;\r\nkey;value\r\na;1\r\n",

@@ -78,8 +78,9 @@ export function fromLine(line: string): Line {
     throw new FormatError(otherObjectText(Object.keys(object)) ?? `it has no key. ${wantedText}`);
   }
   if (object.key !== undefined || object.value !== undefined) {
-    // Consul's flags are a number. People's own files may use the word for something else.
-    const names = Object.keys(object).filter((name) => name !== "flags" || typeof object.flags === "number");
+    // Consul's flags are a number, and it encodes only values. People's own files may use the word for something else.
+    const hasConsulFlags = typeof object.flags === "number" && object.value !== undefined;
+    const names = Object.keys(object).filter((name) => name !== "flags" || hasConsulFlags);
     const refusal = otherPairText(names);
     if (refusal !== undefined) throw new FormatError(refusal);
   }

@@ -53,6 +53,8 @@ function cellBytes(cell: string): Uint8Array {
   return fromBase64(cell.slice(bytesMark.length), `what follows "${bytesMark}"`);
 }
 
+const quoteAdvice = "put a cell that contains the separator in quotation marks";
+
 export const openCellText = "a cell does not end, or has text after its quotation mark";
 
 /** The separator that a line such as "sep=;" names for Excel. Undefined for any other line. */
@@ -70,7 +72,7 @@ export class RowReader {
 
   /** Undefined if the line is no header with the columns key and value. `named`: see `namedSeparator`. Errors: FormatError. */
   static below(line: string, named: string | undefined): RowReader | undefined {
-    const header = line.trimEnd().replace(/^[ \ufeff]+/, "");
+    const header = line.replace(/^[ \ufeff]+/, "").replace(/(?<![,;\s])[,;\s]+$/, "");
     const separator = named ?? /^(?:"[^"]*" *|[^,;\t"]*)([,;\t])/.exec(header)?.[1];
     if (separator === undefined) return undefined;
     const cells = new TableReader({ separator, isPadded: true }).read(header);
@@ -104,18 +106,21 @@ export class RowReader {
     const { names } = this;
     const cell = (name: (typeof columnNames)[number]): string | undefined => cells[names.indexOf(name)];
     const [key, value] = [cell("key"), cell("value")];
-    if (
-      key === undefined ||
-      value === undefined ||
-      cells.slice(names.length).some((each) => each.trim() !== "")
-    ) {
-      const count = cells.length === 1 ? "one cell" : `${cells.length} cells`;
-      const advice =
-        cells.length < names.length
-          ? "An empty value needs its separator too"
-          : "Name each column, and put a cell that contains the separator in quotation marks";
-      throw new FormatError(`it has ${count}, and the header has ${names.length}. ${advice}`);
-    }
+    const count = cells.length === 1 ? "one cell" : `${cells.length} cells`;
+    const counts = `it has ${count}, and the header has ${names.length}`;
+    if (key === undefined || value === undefined)
+      throw new FormatError(`${counts}. An empty value needs its separator too`);
+    // Text in an unexpected cell may be the rest of a value. Only pandas' index, in the first column, needs no name.
+    const others = cells.flatMap((text, at) =>
+      text.trim() === "" || ["key", "value"].includes(names[at]!) ? [] : at,
+    );
+    if (others.some((at) => at >= names.length))
+      throw new FormatError(`${counts}. Name each column, and ${quoteAdvice}`);
+    if (cells.length < names.length && others.some((at) => at > names.indexOf("value")))
+      throw new FormatError(`${counts}. Give it all its separators, and ${quoteAdvice}`);
+    const stray = others.find((at) => (names[at] === "" && at > 0) || (names[at] === "export" && key !== ""));
+    if (stray !== undefined)
+      throw new FormatError(`its cell ${stray + 1} should be empty. Name each column, and ${quoteAdvice}`);
     if (key === "" && cell("export") === "begin") return { kind: "begin", prefix: cellBytes(value) };
     if (key === "" && cell("export") === "end") return { kind: "end" };
     const pair = { key: cellBytes(key), value: cellBytes(value), lease: leaseOf(cell("lease")?.trim() || 0) };

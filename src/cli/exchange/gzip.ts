@@ -19,12 +19,20 @@ export async function* decompressed(parts: AsyncGenerator<Uint8Array>): AsyncGen
     if (part.done === true) break;
     start = concatBytes([start, part.value]);
   }
+  let readBytes = start.length;
   async function* whole(): AsyncGenerator<Uint8Array> {
     yield start;
-    yield* parts;
+    for await (const part of parts) {
+      readBytes += part.length;
+      yield part;
+    }
   }
+  if (!isGzip(start)) return yield* whole();
   try {
-    yield* isGzip(start) ? pipeline(whole(), createGunzip(), () => {}) : whole();
+    const gunzip = createGunzip();
+    yield* pipeline(whole(), gunzip, () => {});
+    // zlib stops at a zero byte after a member, and would drop all later ones.
+    if (gunzip.bytesWritten < readBytes) throw new FormatError(`${damagedGzipText}: zeros follow its data`);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     throw String(code).startsWith("Z_") ? new FormatError(`${damagedGzipText}: ${message}`) : error;

@@ -54,6 +54,7 @@ test("gzip is recognized in a pipe that delivers single bytes, and files can fol
 });
 
 test.each([
+  ["with zeros before another one", Buffer.concat([zipped, Buffer.alloc(4), zipped])],
   ["without its end", zipped.subarray(0, -4)],
   ["with plain lines after it", Buffer.concat([zipped, Buffer.from(linesOf({ b: "2" }))])],
 ])("a gzip file %s is refused, and nothing is written", async (_what, file) => {
