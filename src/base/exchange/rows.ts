@@ -68,6 +68,8 @@ export class RowReader {
     private readonly table: TableReader,
     /** In lower case. */
     private readonly names: readonly string[],
+    /** The cells of the header, with the empty ones at its end. */
+    private readonly width: number,
   ) {}
 
   /** Undefined if the line is no header with the columns key and value. `named`: see `namedSeparator`. Errors: FormatError. */
@@ -91,7 +93,8 @@ export class RowReader {
       );
     const at = header.indexOf(separator);
     const isPadded = header[at - 1] === " " || header[at + 1] === " ";
-    return new RowReader(new TableReader({ separator, isPadded }), names);
+    const width = cells.length + line.slice(line.indexOf(header) + header.length).split(separator).length - 1;
+    return new RowReader(new TableReader({ separator, isPadded }), names, width);
   }
 
   /** Undefined for a blank row. "open": the row continues in the next line. Errors: FormatError. */
@@ -110,15 +113,18 @@ export class RowReader {
     const counts = `it has ${count}, and the header has ${names.length}`;
     if (key === undefined || value === undefined)
       throw new FormatError(`${counts}. An empty value needs its separator too`);
-    // Text in an unexpected cell may be the rest of a value. Only pandas' index, in the first column, needs no name.
+    // Text in an unexpected cell may be the rest of a value. Only pandas' index, in the first columns, needs no name.
     const others = cells.flatMap((text, at) =>
       text.trim() === "" || ["key", "value"].includes(names[at]!) ? [] : at,
     );
     if (others.some((at) => at >= names.length))
       throw new FormatError(`${counts}. Name each column, and ${quoteAdvice}`);
-    if (cells.length < names.length && others.some((at) => at > names.indexOf("value")))
-      throw new FormatError(`${counts}. Give it all its separators, and ${quoteAdvice}`);
-    const stray = others.find((at) => (names[at] === "" && at > 0) || (names[at] === "export" && key !== ""));
+    const isUneven = cells.length < names.length || cells.length > this.width;
+    if (isUneven && others.some((at) => at > names.indexOf("value")))
+      throw new FormatError(`${counts}. Give it a cell for each column, and ${quoteAdvice}`);
+    const stray = others.find(
+      (at) => (names[at] === "" && at > names.findIndex(Boolean)) || (names[at] === "export" && key !== ""),
+    );
     if (stray !== undefined)
       throw new FormatError(`its cell ${stray + 1} should be empty. Name each column, and ${quoteAdvice}`);
     if (key === "" && cell("export") === "begin") return { kind: "begin", prefix: cellBytes(value) };
