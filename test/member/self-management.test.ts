@@ -167,7 +167,7 @@ test("with authentication on, a peer port that admits clients lets nobody join, 
   expect(await join()).toEqual(admitted);
 });
 
-test("while the CAs of the peer port are unknown, nobody joins, and nobody is told that it admits clients", async () => {
+test("while the CAs of the peer port are unknown, nobody joins, and no report says that it admits clients", async () => {
   const { join, port, auth, problems } = setUp();
   auth.enabled = true;
   port.peerPortRisk = () => Promise.reject(new Error("ca.crt is empty"));
