@@ -11,6 +11,7 @@
  * reached its revision of the users, and has ended no session since.
  */
 
+import { someHolds } from "../base/async/some-holds.js";
 import type { MemberId } from "../base/brand.js";
 import { isStoreError } from "../base/etcd/errors.js";
 import type { MetricRegistry } from "../base/etcd/metrics.js";
@@ -138,7 +139,7 @@ export class SharedSessions {
     if (!auth.enabled || others.length === 0) return;
     this.retriesEndMs = this.deps.clock.monotonicMs() + this.options.sessionTtlMs;
     // Clients wait only for the first answer that has sessions, so that a frozen member holds up none.
-    const answers = others.map(async (id) => (await this.ask(id, "all")) || Promise.reject());
+    const answers = others.map((id) => this.ask(id, "all"));
     const end = (): void => {
       if (this.copying === copying) this.copying = undefined;
       if (others.every((id) => this.failures.has(id)))
@@ -147,7 +148,7 @@ export class SharedSessions {
           "got the tokens of no other member; clients may have to log in again here",
         );
     };
-    const copying = Promise.any(answers).then(end, end);
+    const copying = someHolds(answers).then(end);
     this.copying = copying;
   }
 

@@ -2,6 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { reverse } from "node:dns/promises";
+import { someHolds } from "../../base/async/some-holds.js";
 import { alternativeNames, isValidForHost } from "../../http2/tls/certificate-name.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
 import { namesInHostsFile } from "./hosts-file.js";
@@ -37,7 +38,7 @@ export async function checkAddress(
       throw new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
     }
   }
-  // All at once, because a DNS server may never answer one of them.
+  // All at once, because a DNS server may never answer one of them. One that fails counts as no match.
   const lookups = [
     resolver
       .reverse(address)
@@ -49,10 +50,4 @@ export async function checkAddress(
   if (await someHolds(lookups)) return;
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");
   throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
-}
-
-/** True as soon as one is. A lookup that fails counts as false. */
-function someHolds(lookups: readonly Promise<boolean>[]): Promise<boolean> {
-  const matches = lookups.map(async (lookup) => (await lookup) || Promise.reject());
-  return Promise.any(matches).catch(() => false);
 }
