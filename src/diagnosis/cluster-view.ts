@@ -125,7 +125,12 @@ export function shownName({
   joining,
   peerUrls,
 }: Pick<MemberView, "name" | "joining" | "peerUrls">): string {
-  return name || joining?.name || (peerUrls?.[0]?.replace(/^\w+:\/\//, "") ?? "unstarted");
+  return name || joining?.name || (peerUrls?.map(addressOf)[0] ?? "unstarted");
+}
+
+/** "10.0.0.1:2379" for "http://10.0.0.1:2379". */
+export function addressOf(url: string): string {
+  return url.replace(/^\w+:\/\//, "");
 }
 
 /** What the members say of `member`. One that has restarted knows less, and one that lags may take a voter for a learner. */

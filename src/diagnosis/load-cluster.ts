@@ -11,6 +11,7 @@ import type {
   StatusResponse,
 } from "../client/index.js";
 import {
+  addressOf,
   alarmsIn,
   type BusyCaller,
   byName,
@@ -268,11 +269,6 @@ async function askMember(
   ]);
   const isRefused = members instanceof RefusedList && load !== undefined && load.members.length > 0;
   return { status, load, members: isRefused ? load.members : members };
-}
-
-/** "10.0.0.1:2379" for "http://10.0.0.1:2379". */
-function addressOf(url: string): string {
-  return url.replace(/^\w+:\/\//, "");
 }
 
 function statusOf(status: StatusResponse, id: bigint): MemberStatus {
