@@ -31,6 +31,13 @@ export class RefusedStatus extends RpcStatus {}
 /** clientv3 repeats a unary call at its next endpoint after this status, also a write, because it says that the call was never sent. */
 export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no connection available");
 
+/** The name in a certificate that may be a proxy's, and so logs no JSON call in. */
+export interface IgnoredName {
+  readonly name: string;
+  /** For the client. */
+  readonly reason: string;
+}
+
 export interface CallContext {
   /** First value of a metadata key (lower case), ASCII. */
   metadata(key: string): string | undefined;
@@ -43,8 +50,8 @@ export interface CallContext {
    * certificate without a name gives "" by gRPC, and undefined by JSON, as in etcd.
    */
   readonly certificateCommonName: string | undefined;
-  /** Set instead of that name for a JSON call whose certificate may be a proxy's. `reason` is for the client. */
-  readonly ignoredName?: { readonly name: string; readonly reason: string } | undefined;
+  /** Set instead of that name, if it does not count for a JSON call. */
+  readonly ignoredName?: IgnoredName | undefined;
   /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded. */
   readonly certificate?: X509Certificate | undefined;
   /** Milliseconds that were left when the call arrived; undefined if the client set no deadline. */

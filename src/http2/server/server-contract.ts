@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Readable, Writable } from "node:stream";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
 import type { GrpcService } from "../grpc/grpc-service.js";
-import type { CallContext } from "../rpc.js";
+import type { IgnoredName } from "../rpc.js";
 
 /**
  * The part of a request that an HTTP handler may use. node:http's IncomingMessage implements it, and so do requests
@@ -20,7 +20,7 @@ export interface HttpRequest extends Readable {
   /** The common name in the client's certificate. A handler sets it once it knows that no foreign page has sent the request. */
   certificateName?: string;
   /** Set instead, if that name does not count. */
-  ignoredName?: CallContext["ignoredName"];
+  ignoredName?: IgnoredName;
   /**
    * Present if the client asks for a WebSocket. Accepts it, and returns what to serve instead of this request; undefined if the handshake
    * was malformed and is answered. A longer message than `messageBytesMax` closes the WebSocket with code 1009.

@@ -9,6 +9,7 @@
 import type { X509Certificate } from "node:crypto";
 import { LoggedReasons } from "../../../base/logged-reasons.js";
 import type { Logger } from "../../../base/logger.js";
+import type { IgnoredName } from "../../../http2/rpc.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
 
 /** The certificates that log in. "setup": those of `quorate setup`, whose settings of release 0.6.0 lack the flag. */
@@ -31,7 +32,7 @@ export function nameObjection(
 }
 
 /** Some clients show only etcd's part of the refusal, so the log has it too, once for each name. */
-export function refusalLog(log: Logger): (ignored: NonNullable<HttpRequest["ignoredName"]>) => void {
+export function refusalLog(log: Logger): (ignored: IgnoredName) => void {
   const logged = new LoggedReasons();
   return ({ name, reason }) => {
     if (logged.isNew(name))

@@ -11,6 +11,7 @@ import {
   type Answered,
   type CallContext,
   type ErrorMapper,
+  type IgnoredName,
   type ResponseSink,
   RpcStatus,
   StatusCode,
@@ -51,8 +52,6 @@ const timedOut = new RpcStatus(StatusCode[failures.Timeout[0]], failures.Timeout
 
 const wholeBody: Frame = { before: "", after: "" };
 const streamLine: Frame = { before: '{"result":', after: "}\n" };
-
-type IgnoredName = NonNullable<CallContext["ignoredName"]>;
 
 /** `error` is a field of etcd's gateway before 3.6, which clients prefer to `message`. */
 type Failure = Pick<RpcStatus, "code" | "message"> & { readonly error?: string };
@@ -126,7 +125,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     return this.options.admitted.certificateName;
   }
 
-  get ignoredName(): CallContext["ignoredName"] {
+  get ignoredName(): IgnoredName | undefined {
     return this.options.admitted.ignoredName;
   }
 
