@@ -4,7 +4,7 @@
  * A run is a row of bouts. In a bout several faults overlap; then all of them end, and the cluster must recover before the
  * next bout begins. At most one fault of a bout stops a member. Other faults can hit it at the same time.
  *
- * Some bouts only degrade a minority of the members, for their whole length. In those, availability is checked too.
+ * Every fourth bout only degrades a minority of the members, for their whole length. In those, availability is checked too.
  */
 import { Dice } from "../../test/support/dice.js";
 import { kindNamed, otherKinds, standbyKinds, stoppingKinds } from "./kinds/all.js";
@@ -61,7 +61,8 @@ export interface PlanOptions {
 
 const faultsMin = 3;
 const faultsMax = 7;
-const degradedBoutShare = 0.25;
+/** Not left to chance, so that a short run checks availability too. It starts with the second bout, when the members are warm. */
+const isDegradedBout = (at: number): boolean => at % 4 === 1;
 /** etcd asks for clocks that differ by less; leases are counted by the leader's clock. */
 const driftMax = 0.03;
 
@@ -88,7 +89,7 @@ export function drawPlan(options: PlanOptions): MixPlan {
     // Each bout has its own dice: it stays the same in a longer run.
     bouts: Array.from({ length: options.bouts }, (_, at) =>
       [
-        ...(drawDegradedBout(Dice.of(options.seed, `degraded ${at}`), options, setting) ??
+        ...(drawDegradedBout(at, options, setting) ??
           drawBout(Dice.of(options.seed, `bout ${at}`), options, setting)),
         ...(options.standby ? drawAtStandby(Dice.of(options.seed, `standby ${at}`), options, setting) : []),
       ].sort((one, other) => one.startMs - other.startMs),
@@ -131,14 +132,15 @@ function drawTimes(dice: Dice, boutMs: number): Omit<TimedFault, "fault"> {
 
 /** Undefined if this bout is an ordinary one. If only kinds that degrade were chosen, none is. */
 function drawDegradedBout(
-  dice: Dice,
+  bout: number,
   options: PlanOptions,
   setting: Setting,
 ): readonly TimedFault[] | undefined {
   const { members, boutMs, faults } = options;
+  const dice = Dice.of(options.seed, `degraded ${bout}`);
   const kinds = otherKinds.filter((kind) => kind.degrades && fits(kind, options, setting));
   const minority = Math.floor((members - 1) / 2);
-  const isDrawn = faults?.every((name) => kindNamed(name).degrades) || dice.chance(degradedBoutShare);
+  const isDrawn = faults?.every((name) => kindNamed(name).degrades) || isDegradedBout(bout);
   if (!isDrawn || kinds.length === 0 || minority === 0) return undefined;
   const first = dice.below(members);
   return Array.from({ length: 1 + dice.below(minority) }, (_, at) => {
