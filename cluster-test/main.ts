@@ -32,7 +32,8 @@ import { plansOfMix, scenarios } from "./scenarios/all.js";
 import { overloadOptions } from "./scenarios/overload/options.js";
 import { serverBugs } from "./scenarios/planted/bugs.js";
 import { buildPlanted } from "./scenarios/planted/build.js";
-import type { Scenario, ScenarioContext } from "./scenarios/scenario.js";
+import { runAll } from "./scenarios/run-all.js";
+import type { Scenario } from "./scenarios/scenario.js";
 
 printHelpIfAsked(import.meta.url);
 const { positionals, values } = parseArgs({
@@ -80,6 +81,7 @@ if (wanted === "list") {
   const list = chosen(replacement === undefined ? wanted : "mix");
   const choices = {
     rounds: positive("the number of rounds", argument),
+    from: values.from,
     minutes: positive("--minutes", values.minutes),
     members: positive("--members", values.members),
     etcd: positive("--etcd", values.etcd),
@@ -101,7 +103,9 @@ if (wanted === "list") {
     shrinkMinutes:
       values["shrink-minutes"] === "0" ? 0 : positive("--shrink-minutes", values["shrink-minutes"]),
   };
-  process.exitCode = await withServer(values.plant, (binary) => runAll(list, { binary, ...choices }));
+  process.exitCode = await withServer(values.plant, (binary) =>
+    runAll(list, { binary, ...choices }, console.log),
+  );
 }
 
 async function withServer<Result>(
@@ -134,32 +138,4 @@ function chosen(name: string): readonly Scenario[] {
     throw new Error(`no scenario ${name}; known are all, ${scenarios.map((known) => known.name).join(", ")}`);
   }
   return found;
-}
-
-/** Returns the exit code. The other scenarios run even if one fails. One that was asked for alone fails if it cannot run here. */
-async function runAll(
-  list: readonly Scenario[],
-  context: Omit<ScenarioContext, "from" | "log">,
-): Promise<number> {
-  let [failed, skipped] = [0, 0];
-  for (const { name, run } of list) {
-    const startedMs = performance.now();
-    const seconds = (): string => `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`;
-    try {
-      const report = await run({
-        ...context,
-        from: values.from,
-        log: (line) => console.log(`  ${name}: ${line}`),
-      });
-      if (typeof report === "string") {
-        skipped++;
-        console.log(`skip ${name}: ${report}`);
-      } else console.log(`ok   ${name} (${seconds()}) ${JSON.stringify(report)}`);
-    } catch (error) {
-      failed++;
-      console.log(`FAIL ${name} (${seconds()})`, error);
-    }
-  }
-  console.log(`${list.length - failed - skipped} of ${list.length} scenarios passed`);
-  return failed === 0 && skipped < list.length ? 0 : 1;
 }

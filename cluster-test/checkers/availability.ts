@@ -13,6 +13,7 @@ import { kindNamed } from "../faults/kinds/all.js";
 import type { MixPlan, TimedFault } from "../faults/plan.js";
 import { Timeline } from "../reports/timeline.js";
 import { type ClientLibrary, goLibrary, ownLibrary } from "../scenarios/degraded/clients.js";
+import type { Judged } from "../scenarios/judged.js";
 import type { CheckedWorkload } from "../workloads/chapters.js";
 import { type Sample, timeRequests } from "../workloads/timed-requests.js";
 import { type Breach, ofOneMember, type Timed } from "../workloads/workload.js";
@@ -36,9 +37,9 @@ export interface Window {
   readonly degraded: ReadonlySet<number | undefined>;
 }
 
-/** Undefined if the bout promises nothing. With members of etcd or of an older release, availability is best effort. */
+/** Undefined if the bout promises nothing. A member of etcd does not work around a degraded one. */
 export function windowOf(bout: readonly TimedFault[], plan: MixPlan): Window | undefined {
-  if (plan.etcd !== undefined || plan.from !== undefined || bout.length === 0) return undefined;
+  if (plan.etcd !== undefined || bout.length === 0) return undefined;
   const degraded = new Set(bout.map(({ fault }) => fault.member));
   if (2 * degraded.size >= plan.clockRates.length) return undefined;
   if (!bout.every(({ fault }) => kindNamed(fault.kind).degrades)) return undefined;
@@ -53,11 +54,15 @@ export interface Observed {
   readonly requests: readonly Sample[];
   /** Each from its last possible renewal to the time when its client gave it up. */
   readonly lostLeases: readonly Timed[];
+  /** Each lease that was granted, over its last TTL in the bout. */
+  readonly heldLeases: readonly Timed[];
   readonly pings: readonly Timed[];
 }
 
-export function checkAvailability({ requests, lostLeases, pings }: Observed): {
+export function checkAvailability({ requests, lostLeases, heldLeases, pings }: Observed): {
   readonly judged: readonly Sample[];
+  /** Those whose loss would have counted. */
+  readonly judgedLeases: readonly Timed[];
   readonly breaches: readonly Breach[];
 } {
   const slowPings = pings.filter(({ startedMs, endedMs }) => endedMs - startedMs > pingMsMax);
@@ -79,7 +84,12 @@ export function checkAvailability({ requests, lostLeases, pings }: Observed): {
       what: `${lease.client} lost a lease, although a majority was healthy`,
       operations: [lease],
     });
-  return { judged, breaches };
+  return { judged, judgedLeases: heldLeases.filter(isJudged), breaches };
+}
+
+function lastTtlOf(client: string): Timed {
+  const endedMs = performance.now();
+  return { client, startedMs: endedMs - 1_000 * leaseSeconds, endedMs };
 }
 
 export class Availability implements CheckedWorkload {
@@ -88,6 +98,8 @@ export class Availability implements CheckedWorkload {
   readonly timeline = new Timeline();
   readonly operations: Timed[] = [];
   readonly breaches: Breach[] = [];
+  /** For each library: the requests and leases that were judged. */
+  private readonly counts = new Map<string, { requests: number; leases: number }>();
   private readonly libraries: readonly (readonly [name: string, ClientLibrary])[];
 
   constructor(
@@ -96,6 +108,16 @@ export class Availability implements CheckedWorkload {
     private readonly log: (line: string) => void,
   ) {
     this.libraries = Object.entries({ "quorate/client": ownLibrary, ...(go && { clientv3: goLibrary(go) }) });
+    for (const [client] of this.libraries) this.counts.set(client, { requests: 0, leases: 0 });
+  }
+
+  get judged(): Judged {
+    return Object.fromEntries(
+      [...this.counts].flatMap(([client, { requests, leases }]) => [
+        [`availability for ${client}`, requests],
+        [`availability for leases of ${client}`, leases],
+      ]),
+    );
   }
 
   /** Runs `bout`, and checks what clients see meanwhile. */
@@ -108,16 +130,28 @@ export class Availability implements CheckedWorkload {
     try {
       const [requests] = await Promise.all([this.request(window), bout()]);
       over.abort();
-      const { judged, breaches } = checkAvailability({ requests, lostLeases, pings: (await pinging).flat() });
+      const heldLeases = holders.map(({ client }) => lastTtlOf(client));
+      const pings = (await pinging).flat();
+      const { judged, judgedLeases, breaches } = checkAvailability({
+        requests,
+        lostLeases,
+        heldLeases,
+        pings,
+      });
       this.log(
         `availability: the machine was fast enough to judge ${judged.length} of ${requests.length} requests`,
       );
       this.timeline.add(judged);
+      for (const [name, count] of this.counts) {
+        const own = ({ client }: Timed): boolean => client === name;
+        count.requests += judged.filter(own).length;
+        count.leases += judgedLeases.filter(own).length;
+      }
       this.breaches.push(...breaches);
       if (breaches.length > 0) this.operations.push(...judged, ...lostLeases);
     } finally {
       over.abort();
-      await Promise.all(holders.map((holder) => holder[Symbol.asyncDispose]()));
+      await Promise.all(holders.map(({ holder }) => holder[Symbol.asyncDispose]()));
     }
   }
 
@@ -133,15 +167,14 @@ export class Availability implements CheckedWorkload {
   }
 
   /** A lease that is not granted in time is left out: no fault has started yet, so the machine is too slow. */
-  private async holdLeases(onLost: (lease: Timed) => unknown): Promise<readonly AsyncDisposable[]> {
+  private async holdLeases(
+    onLost: (lease: Timed) => unknown,
+  ): Promise<readonly { readonly client: string; readonly holder: AsyncDisposable }[]> {
     const holding = this.libraries.flatMap(([client, { holdLease }]) =>
       Array.from({ length: leasesPerClient }, async () => {
         const holder = await holdLease!(this.access, leaseSeconds);
-        holder.lost.addEventListener("abort", () => {
-          const endedMs = performance.now();
-          onLost({ client, startedMs: endedMs - 1_000 * leaseSeconds, endedMs });
-        });
-        return holder;
+        holder.lost.addEventListener("abort", () => onLost(lastTtlOf(client)));
+        return { client, holder };
       }),
     );
     return (await Promise.allSettled(holding)).flatMap((one) =>

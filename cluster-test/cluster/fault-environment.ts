@@ -15,6 +15,13 @@ const skewedClock = `--import=${fileURLToPath(new URL("../../test/support/proces
 
 const diskMib = 256;
 
+/** The parts that not every host can provide, and why one is absent. */
+export const equipmentNeeds = {
+  disks: "this system cannot mount small disks",
+  faultyDisks: "failing disks need Linux and cc",
+} as const;
+export type Equipment = keyof typeof equipmentNeeds;
+
 interface EnvironmentOptions {
   readonly clockRates: readonly number[];
   /** For members of any program: returns the process of a running member. Undefined if all members are ours. */

@@ -2,9 +2,11 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { patienceMs } from "../../test/support/patience.js";
+import { equipmentNeeds } from "../cluster/fault-environment.js";
+import type { Judged } from "../scenarios/judged.js";
 import { kindNamed } from "./kinds/all.js";
 import { unlessRefused } from "./kinds/calls.js";
-import type { Field } from "./kinds/kind.js";
+import type { FaultKind, Field } from "./kinds/kind.js";
 import { describeFault, type TimedFault } from "./plan.js";
 
 /** A fault as it happened. Times are those of performance.now. */
@@ -20,8 +22,19 @@ const lateMsMax = 5_000;
 
 export class Nemesis {
   readonly spans: FaultSpan[] = [];
+  /** The kind of each fault that has begun. */
+  readonly begun: FaultKind[] = [];
 
   constructor(private readonly field: Field) {}
+
+  /** The kinds that have begun, but lacked their equipment. */
+  get leftOut(): Judged {
+    return Object.fromEntries(
+      this.begun.flatMap(({ name, uses }) =>
+        uses === undefined || this.field.environment[uses] ? [] : [[name, { missing: equipmentNeeds[uses] }]],
+      ),
+    );
+  }
 
   /** Resolves when all faults of the bout have ended. The members may still be starting. */
   async bout(faults: readonly TimedFault[]): Promise<void> {
@@ -77,7 +90,9 @@ export class Nemesis {
     const startedMs = performance.now();
     const span: FaultSpan = { what: describeFault(fault), startedMs, endedMs: Number.POSITIVE_INFINITY };
     this.spans.push(span);
-    const undo = await kindNamed(fault.kind).begin(fault, this.field);
+    const kind = kindNamed(fault.kind);
+    this.begun.push(kind);
+    const undo = await kind.begin(fault, this.field);
     if (undo !== undefined) {
       await delay(Math.max(0, startedMs + lastsMs - performance.now()));
       await undo();

@@ -3,6 +3,8 @@ import type { Timed } from "../workloads/workload.js";
 
 export class Timeline {
   total = 0;
+  /** Without the operations whose outcome is unknown. */
+  answered = 0;
   /** By the second of performance.now at which the answer came. */
   private readonly seconds = new Map<number, { answers: number; slowestMs: number }>();
 
@@ -14,6 +16,7 @@ export class Timeline {
     this.total += operations.length;
     for (const { startedMs, endedMs } of operations) {
       if (!Number.isFinite(endedMs)) continue;
+      this.answered++;
       const second = Math.floor(endedMs / 1_000);
       const { answers, slowestMs } = this.at(second);
       this.seconds.set(second, {

@@ -18,6 +18,7 @@ import { runWatchCrowd } from "./crowds/watch-crowd.js";
 import { degraded } from "./degraded/scenario.js";
 import { effects } from "./effects/scenario.js";
 import { greedy } from "./greedy/scenario.js";
+import { type JudgedReport, judgedByAll } from "./judged.js";
 import { kubeDay, kubeFailover, kubernetes } from "./kubernetes/scenarios.js";
 import { type MixedReport, runMixed } from "./live-migration/mixed-cluster.js";
 import { runStayingTakeover, runTakeover, type TakeoverReport } from "./live-migration/takeover.js";
@@ -210,7 +211,7 @@ const watchCrowd: Scenario = {
     }),
 };
 
-const upgrade: Scenario = {
+const upgrade: Scenario<JudgedReport> = {
   name: "upgrade",
   about:
     "a cluster of an older commit (--from) is upgraded member by member under load: no data lost, no outage",
@@ -233,7 +234,7 @@ const upgrade: Scenario = {
       log(JSON.stringify(report));
       reports.push(report);
     }
-    return reports;
+    return { judged: judgedByAll(reports.map(({ judged, images }) => ({ ...judged, snapshots: images }))) };
   },
 };
 

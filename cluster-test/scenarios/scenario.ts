@@ -39,10 +39,11 @@ export interface ScenarioContext {
   readonly log: (line: string) => void;
 }
 
-export interface Scenario {
+/** A release check has a `JudgedReport`, and fails if that shows a part that judged nothing (judged.ts). */
+export interface Scenario<Report extends object = object> {
   readonly name: string;
   /** What happens in the scenario, and what is checked. */
   readonly about: string;
   /** Returns a report, which is printed as JSON. A string is the reason why the scenario cannot run here. */
-  readonly run: (context: ScenarioContext) => Promise<object | string>;
+  readonly run: (context: ScenarioContext) => Promise<Report | string>;
 }

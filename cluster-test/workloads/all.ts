@@ -6,6 +6,7 @@ import { JsonKvClient } from "../clients/json-client.js";
 import { type KvClient, OwnKvClient } from "../clients/kv-client.js";
 import type { Compactions } from "../faults/kinds/kind.js";
 import type { HistorySink } from "../reports/history-file.js";
+import type { Judged } from "../scenarios/judged.js";
 import { Appends } from "./appends.js";
 import { Bank } from "./bank.js";
 import { Chapters, type CheckedWorkload } from "./chapters.js";
@@ -104,6 +105,14 @@ export class Workloads {
   /** True if a chapter that is over has broken a promise. */
   get isBroken(): boolean {
     return this.chapters.some((chapter) => chapter.isBroken);
+  }
+
+  /** The answered operations of each workload. `checked`: the result of `finish`. */
+  judgedOf(checked: readonly CheckedWorkload[]): Judged {
+    return {
+      ...Object.fromEntries(checked.map(({ name, timeline }) => [name, timeline.answered])),
+      ...(this.go === undefined && { clientv3: { missing: "go is not in PATH" } }),
+    };
   }
 
   /** Resolves when all clients have ended. */

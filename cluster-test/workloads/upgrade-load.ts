@@ -4,6 +4,7 @@
  */
 import { connect, type KeptLease, type QuorateClient } from "../../src/client/index.js";
 import { RetryingCallers } from "../clients/retrying-callers.js";
+import type { Judged } from "../scenarios/judged.js";
 import { Workloads } from "./all.js";
 
 export interface LoadCounts {
@@ -11,6 +12,7 @@ export interface LoadCounts {
   readonly operations: number;
   /** Calls that are repeated at any member until they are answered. */
   readonly repeatedCalls: number;
+  readonly judged: Judged;
 }
 
 const callers = 3;
@@ -71,7 +73,9 @@ export class UpgradeLoad {
     if (breaches.length > 0)
       throw new Error(`${breaches.length} broken promises:\n${breaches.slice(0, breachesShown).join("\n")}`);
     const operations = checked.reduce((sum, { timeline }) => sum + timeline.total, 0);
-    return { operations, repeatedCalls: this.callers.calls };
+    const { calls } = this.callers;
+    const judged = { ...this.workloads.judgedOf(checked), calls, leases: this.leases.length };
+    return { operations, repeatedCalls: calls, judged };
   }
 
   /** Ends the load without a check. */

@@ -33,10 +33,13 @@ function degrading(
 }
 
 /** No sync returns. A power failure meanwhile shows whether the member has relied on one. No effect on a member of etcd. */
-export const stalledDisk = degrading("stalled-disk", anyMember, async (member, { cluster, environment }) => {
-  await environment.faultyDisks?.stall(cluster.plan(member), true);
-  return () => environment.faultyDisks?.stall(cluster.plan(member), false);
-});
+export const stalledDisk: FaultKind<Degraded> = {
+  ...degrading("stalled-disk", anyMember, async (member, { cluster, environment }) => {
+    await environment.faultyDisks?.stall(cluster.plan(member), true);
+    return () => environment.faultyDisks?.stall(cluster.plan(member), false);
+  }),
+  uses: "faultyDisks",
+};
 
 /** Needs a free member, because it would end the pause of another fault. */
 export const starved = degrading("starved", freeMember, (member, { cluster }) => starve(cluster, member));

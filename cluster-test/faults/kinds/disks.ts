@@ -22,6 +22,7 @@ export const slowDisk: FaultKind<SlowDisk> = {
 
 export const fullDisk: FaultKind<OfMember> = {
   name: "full-disk",
+  uses: "disks",
   endsMembers: true,
   draw: anyMember,
   begin({ member }, { cluster, environment }) {
@@ -32,6 +33,7 @@ export const fullDisk: FaultKind<OfMember> = {
 /** Writes or syncs fail with EIO. The member ends itself then, and what it could not sync is lost in part. */
 export const failedWrites: FaultKind<OfMember & Lost & { readonly failure: Failure }> = {
   name: "failed-writes",
+  uses: "faultyDisks",
   endsMembers: true,
   draw(dice, field) {
     const hit = freeMember(dice, field);
@@ -64,6 +66,7 @@ function drawLost(dice: Dice): Lost {
 
 export const powerLoss: FaultKind<OfMember & Lost> = {
   name: "power-loss",
+  uses: "faultyDisks",
   draw(dice, field) {
     const hit = freeMember(dice, field);
     return hit && { ...hit, ...drawLost(dice) };
@@ -88,6 +91,7 @@ export const emptyDisk: FaultKind<OfMember> = {
 
 export const powerLossAll: FaultKind<Lost> = {
   name: "power-loss-all",
+  uses: "faultyDisks",
   draw: (dice, field) => allMembers(dice, field) && drawLost(dice),
   async begin({ lost }, field) {
     const { cluster, environment } = field;

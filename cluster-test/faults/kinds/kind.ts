@@ -6,7 +6,7 @@
 import type { Dice } from "../../../test/support/dice.js";
 import type { ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
-import type { FaultEnvironment } from "../../cluster/fault-environment.js";
+import type { Equipment, FaultEnvironment } from "../../cluster/fault-environment.js";
 import type { Users } from "../../workloads/users.js";
 import { callMs } from "./calls.js";
 import type { Restores } from "./restores.js";
@@ -39,6 +39,8 @@ export interface FaultKind<Data extends object = object> {
   readonly name: string;
   /** It is drawn only in runs whose cluster has this. */
   readonly needs?: keyof Setting;
+  /** Without this part of the environment, which not every host can provide, it has less effect or none. */
+  readonly uses?: Equipment;
   /** It is also drawn in runs with members of etcd. */
   readonly withEtcd?: true;
   /** It only degrades its member. While a minority has such faults and there is no other, clients must be served (availability.ts). */

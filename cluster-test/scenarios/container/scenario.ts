@@ -19,6 +19,7 @@ import type { Missing, ServerBinary } from "../../../test/support/processes/serv
 import { logMessage } from "../../../test/support/processes/server-log.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { User } from "../greedy/users.js";
+import type { JudgedReport } from "../judged.js";
 import type { Scenario } from "../scenario.js";
 import { MemoryGroup } from "./memory-group.js";
 import { type Workload, workloads } from "./workloads.js";
@@ -38,7 +39,7 @@ const sampleMs = 50;
 /** An earlier release may accept so much more ordinary data. The point of refusal depends on when garbage is collected. */
 const comparedFactor = 1.03;
 
-export const container: Scenario = {
+export const container: Scenario<JudgedReport> = {
   name: "container",
   about:
     "a member in a cgroup of 256 MiB and 1 GiB is filled until it refuses, restarted, emptied and compacted",
@@ -47,6 +48,7 @@ export const container: Scenario = {
     if (unknown !== undefined)
       throw new Error(`no workload ${unknown}; known are ${Object.keys(workloads).join(", ")}`);
     const ownItems = new Map<string, number>();
+    const judged = new Map<string, number>();
     const problems: string[] = [];
     const sizes = memoryMib === undefined ? [256, 1_024] : [memoryMib];
     for (const program of programs.toSorted((a, b) => Number(b === ours) - Number(a === ours))) {
@@ -64,12 +66,14 @@ export const container: Scenario = {
           if ("missing" in run) return run.missing;
           log(`${program}, ${title}: ${run.items} ${workload.unit}, ${JSON.stringify(run)}`);
           if (program === ours) ownItems.set(title, run.items);
+          // A member that has refused the first write has survived nothing.
+          if (program !== "etcd") judged.set(`${program}, ${title}`, run.items);
           const problem = problemOf(program, workload, run, itemsMax);
           if (problem !== undefined) problems.push(`${title}: ${problem}`);
         }
     }
     if (problems.length > 0) throw new Error(problems.join("\n"));
-    return { runs: programs.length * sizes.length * faults.length };
+    return { runs: programs.length * sizes.length * faults.length, judged: Object.fromEntries(judged) };
   },
 };
 

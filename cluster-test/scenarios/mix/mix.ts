@@ -11,6 +11,8 @@ import { FaultEnvironment } from "../../cluster/fault-environment.js";
 import { argsToFollow, StandbyFailure, StandbySite } from "../../cluster/standby-site.js";
 import { routesOf } from "../../faults/degradations.js";
 import type { Field } from "../../faults/kinds/kind.js";
+import { upgrade } from "../../faults/kinds/restarts.js";
+import { restore } from "../../faults/kinds/restore.js";
 import { Restores } from "../../faults/kinds/restores.js";
 import { expectRebuilds } from "../../faults/kinds/wipe.js";
 import { type FaultSpan, Nemesis } from "../../faults/nemesis.js";
@@ -23,6 +25,7 @@ import { Users } from "../../workloads/users.js";
 import { requestBytesMax } from "../../workloads/watches.js";
 import { callMs } from "../../workloads/workload.js";
 import { Writers } from "../../workloads/writers.js";
+import type { Judged } from "../judged.js";
 import { MixFailure } from "./failure.js";
 
 export interface MixOptions {
@@ -51,8 +54,14 @@ export interface MixReport {
   readonly revision: number;
   /** Snapshots that were restored elsewhere. */
   readonly restores: number;
+  /** Restarts with the release under test, in a cluster that began with an older one. */
+  readonly upgrades: number;
   /** Requests that the availability check has judged. On a starved machine there are none. */
   readonly judgedRequests: number;
+  /** The same for each client, and its leases. */
+  readonly availability: Judged;
+  /** The parts that each run has: its workloads and faults. */
+  readonly judged: Judged;
   /** Reads at the standby that were compared with the primary. Undefined without a standby. */
   readonly comparedReads: number | undefined;
   /** Acknowledged writes, and the operations of each workload. */
@@ -232,9 +241,23 @@ class MixRun {
       lostDisks: this.field.environment.lostDisks,
       revision,
       restores: this.field.restores.operations.length,
+      upgrades: this.nemesis.begun.filter((kind) => kind === upgrade).length,
       judgedRequests: availability.timeline.total,
+      availability: availability.judged,
+      judged: { ...this.workloads.judgedOf(checked), ...this.judgedBesideWorkloads() },
       comparedReads: standby?.comparedReads,
       operations: { writers: acknowledged.length, ...operations },
+    };
+  }
+
+  private judgedBesideWorkloads(): Judged {
+    const { nemesis, standby } = this;
+    return {
+      writers: this.writers.acknowledged.length,
+      faults: this.spans.length,
+      ...nemesis.leftOut,
+      ...(nemesis.begun.includes(restore) && { restores: this.field.restores.operations.length }),
+      ...(standby && { ...standby.nemesis.leftOut, standby: standby.comparedReads }),
     };
   }
 

@@ -8,8 +8,10 @@ import { etcdOf } from "../../../test/support/tools/go-tools.js";
 import { kindNamed } from "../../faults/kinds/all.js";
 import { describeCluster, describeFault, drawPlan, type MixPlan } from "../../faults/plan.js";
 import { shorten } from "../../faults/shorten.js";
+import type { JudgedReport } from "../judged.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { MixFailure } from "./failure.js";
+import { judgedOf } from "./judged.js";
 import { runMix } from "./mix.js";
 
 const boutMs = 15_000;
@@ -19,7 +21,7 @@ const minutesDefault = 3;
 const shrinkMinutesDefault = 15;
 const triesPerPart = 3;
 
-export const mix: Scenario = {
+export const mix: Scenario<JudgedReport> = {
   name: "mix",
   about:
     "overlapping faults of all kinds, drawn from --seed, for --minutes: no promise to any kind of client is broken",
@@ -42,7 +44,7 @@ export const mix: Scenario = {
     log(`${title}, plan: ${planFile}`);
     try {
       const lastsMs = choices.plan === undefined ? 60_000 * minutes : undefined;
-      return await runMix(binary, {
+      const report = await runMix(binary, {
         plan,
         lastsMs,
         old,
@@ -51,6 +53,8 @@ export const mix: Scenario = {
         reportPath: join(path, "report.html"),
         log,
       });
+      const { availability: _, ...figures } = report;
+      return { ...figures, judged: judgedOf(report, choices) };
     } catch (error) {
       if (!(error instanceof MixFailure) || shrinkMinutes === 0) throw error;
       log(error.message);

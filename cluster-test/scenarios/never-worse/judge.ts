@@ -1,4 +1,5 @@
 /** Decides where quorate's clients did worse than those of a control. */
+import type { Judged } from "../judged.js";
 import { type Disturbance, ttlSeconds } from "./disturbances.js";
 
 export type Subject =
@@ -86,6 +87,11 @@ function compare(ours: Outcome, theirs: Outcome): readonly Omit<Difference, "cli
 function commonest(texts: readonly string[]): string {
   const count = (text: string): number => texts.filter((other) => other === text).length;
   return texts.reduce((best, text) => (count(text) > count(best) ? text : best));
+}
+
+/** The calls of each client. One without any can have no more failures than in a control. */
+export function judgedCalls({ ours }: Run): Judged {
+  return Object.fromEntries([...ours].map(([client, { calls }]) => [client, calls]));
 }
 
 export interface Verdict {

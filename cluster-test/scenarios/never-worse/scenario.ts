@@ -4,16 +4,17 @@ import { findProgram, type ServerBinary } from "../../../test/support/processes/
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
+import { type Judged, type JudgedReport, judgedByAll } from "../judged.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { type Comparison, compare } from "./compare.js";
 import { type Disturbance, describeDisturbance, drawDisturbance, faultsNamed } from "./disturbances.js";
-import { controls } from "./judge.js";
+import { controls, judgedCalls } from "./judge.js";
 import { clientTable, describeDifference, totalsOf } from "./report.js";
 import { type Login, logins } from "./testbed.js";
 
 export type Plan = ReadonlyMap<Login, readonly Disturbance[]>;
 
-export const neverWorse: Scenario = {
+export const neverWorse: Scenario<JudgedReport> = {
   name: "never-worse",
   about:
     "the same faults hit quorate, quorate without mitigation, and etcd: no client loses what it keeps in a control",
@@ -56,16 +57,18 @@ export async function runNeverWorse(
   binary: ServerBinary,
   plan: Plan,
   options: Pick<Comparison, "linkDelayMs" | "args" | "log">,
-): Promise<{ readonly disturbances: number }> {
+): Promise<JudgedReport & { readonly disturbances: number }> {
   const etcd = await etcdOf("3.7");
   if ("missing" in etcd) throw new Error(etcd.missing);
   const { log } = options;
   const rows: string[][] = [];
   const found: string[] = [];
+  const judged: Judged[] = [];
   for (const [login, disturbances] of plan) {
     const verdicts = compare(disturbances, { ...options, binary, etcd, login });
     for await (const { disturbance, runs, differences } of verdicts) {
       const [title, last] = [describeDisturbance(disturbance), runs.at(-1)!];
+      judged.push(judgedCalls(runs[0]!));
       const totals = totalsOf(runs[0]!);
       const verdict = differences.length === 0 ? "ok" : "WORSE";
       rows.push([title, login, ...totals, String(runs.length), verdict]);
@@ -80,5 +83,5 @@ export async function runNeverWorse(
   const header = ["disturbance", "login", "quorate", ...controls, "runs", "verdict"];
   for (const line of alignedLines({ header, rows })) log(line);
   if (found.length > 0) throw new Error(`clients did better in a control:\n${found.join("\n")}`);
-  return { disturbances: rows.length };
+  return { disturbances: rows.length, judged: judgedByAll(judged) };
 }

@@ -16,9 +16,16 @@ const ping = (startedMs: number, tookMs: number) => ({
 });
 const requests = [put(10_000, 5), put(10_100, 4_500), put(10_200, 5, true), put(10_300, 5_000, true)];
 const lostLeases = [{ client: "clientv3", startedMs: 7_000, endedMs: 15_000 }];
+const heldLeases = lostLeases;
 
 test("failed and late requests and lost leases are breaches", () => {
-  const { breaches } = checkAvailability({ requests, lostLeases, pings: [ping(0, 900), ping(10_000, 20)] });
+  const { judged, judgedLeases, breaches } = checkAvailability({
+    requests,
+    lostLeases,
+    heldLeases,
+    pings: [ping(0, 900), ping(10_000, 20)],
+  });
+  expect([judged, judgedLeases]).toEqual([requests, heldLeases]);
   expect(breaches.map(({ what }) => what)).toEqual([
     "3 of 4 requests of clientv3 failed or took over 4000 ms, although a majority was healthy",
     "clientv3 lost a lease, although a majority was healthy",
@@ -27,7 +34,11 @@ test("failed and late requests and lost leases are breaches", () => {
 
 test("nothing is judged soon after a healthy member was slow", () => {
   const pings = [ping(6_000, 900)];
-  expect(checkAvailability({ requests, lostLeases, pings })).toEqual({ judged: [], breaches: [] });
+  expect(checkAvailability({ requests, lostLeases, heldLeases, pings })).toEqual({
+    judged: [],
+    judgedLeases: [],
+    breaches: [],
+  });
 });
 
 test.each([3, 5])(
@@ -41,6 +52,17 @@ test.each([3, 5])(
     expect(Math.max(...windows.map(({ degraded }) => degraded.size))).toBe((members - 1) / 2);
     const mixed = drawPlan({ ...options, etcd: 1 });
     expect(mixed.bouts.flatMap((bout) => windowOf(bout, mixed) ?? [])).toEqual([]);
+  },
+);
+
+test.each([{}, { from: "an older commit" }, { selfManaged: true }, { standby: true }])(
+  "with the options %j, each seed checks availability within its first two bouts",
+  (more) => {
+    for (let seed = 1; seed <= 50; seed++) {
+      const plan = drawPlan({ seed, members: 3, bouts: 2, boutMs: 15_000, ...more });
+      const atCluster = plan.bouts[1]!.filter(({ fault }) => !fault.atStandby);
+      expect(windowOf(atCluster, plan), `seed ${seed}`).toBeDefined();
+    }
   },
 );
 

@@ -1,5 +1,6 @@
 /** The rules by which `never-worse` compares quorate with its controls, and a short form of that comparison. */
 import { describe, expect, test } from "vitest";
+import { requireJudged } from "../../../cluster-test/scenarios/judged.js";
 import type { Report } from "../../../cluster-test/scenarios/never-worse/client.js";
 import { type Disturbance, faultsNamed } from "../../../cluster-test/scenarios/never-worse/disturbances.js";
 import {
@@ -173,5 +174,6 @@ if (refusal !== undefined) leaveOut([title], refusal);
 else
   longTest(title, async () => {
     const report = await runNeverWorse(requireOurBinary(), plan, { linkDelayMs: 0, args, log: console.log });
-    expect(report).toEqual({ disturbances: 4 });
+    expect(report.disturbances).toBe(4);
+    requireJudged(report.judged);
   });
