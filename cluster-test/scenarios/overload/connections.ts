@@ -64,6 +64,10 @@ export class PlainConnection {
   }
 }
 
+export function lossesOf(connections: readonly PlainConnection[]): number {
+  return connections.reduce((sum, { losses }) => sum + losses, 0);
+}
+
 /** HTTP/1.1 needs a connection for each running call, and closes it to cancel the call. */
 export class JsonPool {
   private readonly agent = new Agent({ keepAlive: true, maxSockets: 1_000, maxFreeSockets: 1_000 });

@@ -1,4 +1,7 @@
 /** What a flood did, and whether that meets the targets. */
+import { bystanderP99MsMax } from "../../../test/support/admission/bystander.js";
+import { type Judged, judgedByAll } from "../judged.js";
+import type { Felt } from "./bystanders.js";
 import type { Load } from "./loads.js";
 
 /** Rates are calls a second. */
@@ -9,9 +12,7 @@ export interface Figures {
   readonly offered: number;
   readonly goodput: number;
   readonly leasesLost: number;
-  readonly bystanderFailed: number;
-  readonly bystanderP99Ms: number;
-  readonly eventP99Ms: number;
+  readonly bystander: Felt;
   /** The time that a write spends on slow links and disks. */
   readonly travelMs: number;
   /** From the end of the flood to the start of the last light write that failed or was slow. */
@@ -24,6 +25,7 @@ export interface Figures {
   readonly refusedEffects: string;
   readonly lines: number;
   readonly memberCores: readonly number[];
+  readonly bystanderCores: number;
   readonly generatorCores: number;
   readonly generatorLagMs: number;
   readonly errors: readonly (readonly [kind: string, count: number])[];
@@ -39,8 +41,6 @@ export interface Targets {
 export const quietHost: Targets = { goodputPercent: 80, outageMs: 2_000, isQuiet: true };
 /** Other work changes the capacity while it is measured. A collapse still misses each of these by far. */
 export const noisyHost: Targets = { goodputPercent: 40, outageMs: 6_000, isQuiet: false };
-
-const bystanderP99MsMax = 1_000;
 
 /** Calls without a deadline may wait for the server's own timeout. */
 const serverTimeoutMs = 7_000;
@@ -58,13 +58,15 @@ export function isGeneratorBound({ offered, wanted }: Pick<Figures, "offered" | 
 }
 
 export function judge(figures: Figures, load: Load, targets: Targets): readonly Verdict[] {
-  const { capacity, offered, goodput } = figures;
+  const { capacity, offered, goodput, bystander } = figures;
   const percent = Math.round((100 * goodput) / Math.min(capacity, offered));
   const p99MsMax = bystanderP99MsMax + figures.travelMs;
   const outageMsMax = targets.outageMs + (load.hasDeadline ? 0 : serverTimeoutMs);
   const remark = isGeneratorBound(figures) ? "; the generator is the limit" : "";
   const ifQuiet = (...verdicts: readonly Verdict[]): readonly Verdict[] =>
-    targets.isQuiet ? verdicts : verdicts.map(({ figure, value }) => ({ figure, value }));
+    targets.isQuiet
+      ? verdicts
+      : verdicts.map(({ figure, value }) => ({ figure, value, target: "not judged" }));
   return [
     { figure: "capacity", value: `${Math.round(capacity)}/s` },
     {
@@ -79,9 +81,9 @@ export function judge(figures: Figures, load: Load, targets: Targets): readonly 
     },
     atMost("hosts that lost their lease", figures.leasesLost, 0),
     ...ifQuiet(
-      atMost("failed writes of the bystander", figures.bystanderFailed, 0),
-      atMost("p99 of the bystander", figures.bystanderP99Ms, p99MsMax, " ms"),
-      atMost("p99 of its events", figures.eventP99Ms, 2 * p99MsMax, " ms"),
+      atMost("failed writes of the bystander", bystander.errors.length, 0),
+      atMost("p99 of the bystander", bystander.writeP99Ms, p99MsMax, " ms"),
+      atMost("p99 of its events", bystander.eventP99Ms, 2 * p99MsMax, " ms"),
     ),
     atMost(
       `out of service afterwards${figures.hasRecovered ? "" : ", at least"}`,
@@ -101,11 +103,23 @@ export function judge(figures: Figures, load: Load, targets: Targets): readonly 
       figure: "cores of the members",
       value: figures.memberCores.map((cores) => cores.toFixed(2)).join(", "),
     },
-    {
-      figure: "generator",
-      value: `${figures.generatorCores.toFixed(2)} cores, p99 lag ${Math.round(figures.generatorLagMs)} ms`,
-    },
+    usageOf("generator", figures.generatorCores, figures.generatorLagMs),
+    usageOf("bystanders", figures.bystanderCores, bystander.lagP99Ms),
   ];
+}
+
+/** A noisy host may starve the generator, so only a quiet one owes the rate that was asked for. */
+export function judgedOf(floods: readonly Figures[], { isQuiet }: Targets): Judged {
+  const each = floods.map(({ bystander }) => ({
+    "writes of the bystander": bystander.writes,
+    events: bystander.events,
+  }));
+  const atFullRate = floods.filter((figures) => !isGeneratorBound(figures)).length;
+  return { ...judgedByAll(each), ...(isQuiet && { "floods at the wanted rate": atFullRate }) };
+}
+
+function usageOf(figure: string, cores: number, lagMs: number): Verdict {
+  return { figure, value: `${cores.toFixed(2)} cores, p99 lag ${Math.round(lagMs)} ms` };
 }
 
 /** NaN, the percentile of no samples, misses its bound. */

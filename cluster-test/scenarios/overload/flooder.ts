@@ -10,8 +10,8 @@ const patientPauseMs = 100;
 
 /** Counts errors by who got them, and by their text. */
 export class ErrorCounts extends Map<string, number> {
-  add(who: string, error: unknown): void {
-    const kind = `${who}: ${(error as Error).message.replace(/\d{3,}/g, "N")}`;
+  add(who: string, message: string): void {
+    const kind = `${who}: ${message.replace(/\d{3,}/g, "N")}`;
     this.set(kind, (this.get(kind) ?? 0) + 1);
   }
 }
@@ -87,7 +87,7 @@ export class Flooder {
       return true;
     } catch (error) {
       if ((error as Error).message.startsWith(refusalText)) this.refused.push(id);
-      this.errors.add(who, error);
+      this.errors.add(who, (error as Error).message);
       return false;
     } finally {
       this.running--;

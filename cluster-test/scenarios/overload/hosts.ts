@@ -1,4 +1,4 @@
-/** Service discovery: each host has a connection, a lease, a registration, and a watch of one service. */
+/** Service discovery: each host has a connection, a lease, a registration, and a watch of one service. They run until their process exits. */
 import { setTimeout as delay } from "node:timers/promises";
 import { emptyBytes, utf8Text } from "../../../src/base/bytes.js";
 import { toKeyRange } from "../../../src/client/bytes.js";
@@ -28,7 +28,6 @@ export class Hosts {
   leasesLost = 0;
   /** From the start of a call of `announce` to the event, for each host that got it. */
   eventDelaysMs: number[] = [];
-  private isClosed = false;
 
   constructor(
     private readonly count: number,
@@ -45,11 +44,6 @@ export class Hosts {
   /** Writes a key that the hosts of one service watch. */
   announce(connection: PlainConnection, number: number): Promise<unknown> {
     return sendPut(connection, `${this.service(number)}setting`, String(performance.now()), deadlineMs);
-  }
-
-  close(): void {
-    this.isClosed = true;
-    for (const connection of this.connections) connection.close();
   }
 
   private service(number: number): string {
@@ -84,7 +78,6 @@ export class Hosts {
     stream?.write(request);
     while (performance.now() - renewedMs < ttlMs) {
       await delay(repeatMs);
-      if (this.isClosed) return;
       if (performance.now() - renewedMs >= ttlMs / 3) stream?.write(request);
     }
     this.leasesLost++;
@@ -109,7 +102,7 @@ export class Hosts {
     path: MethodPath,
     { opened, received }: { opened(stream: GrpcClientStream): void; received(bytes: Uint8Array): void },
   ): Promise<void> {
-    for (; !this.isClosed; await delay(repeatMs)) {
+    for (; ; await delay(repeatMs)) {
       const channel = await connection.open().catch(() => undefined);
       if (channel === undefined) continue;
       await new Promise((onEnd) =>

@@ -2,9 +2,8 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../../test/support/processes/proc.js";
-import { percentileOf } from "../../../test/support/statistics.js";
 import { delaySyncs, type Heal } from "../../faults/degradations.js";
-import { PlainConnection } from "./connections.js";
+import { lossesOf, PlainConnection } from "./connections.js";
 import type { Figures } from "./figures.js";
 import { Flooder } from "./flooder.js";
 import { LightClient } from "./light-client.js";
@@ -33,13 +32,14 @@ const distantScale = 5;
 /** `isReusable`: the cluster is as it was before. */
 export async function measure(testbed: Testbed, flood: Flood): Promise<Figures & { isReusable: boolean }> {
   const { load } = flood;
-  const { cluster, limits, setup } = testbed;
+  const { cluster, limits, setup, bystanders } = testbed;
   const requests = await load.kind(testbed.operator, Buffer.alloc(load.valueBytes, "v"));
   const flooder = new Flooder(load, requests, await connectionsOf(testbed, load));
-  const bystanders = testbed.targets.map((target) => new PlainConnection(target));
-  const connections = [...flooder.connections, ...bystanders];
-  const losses = (): number =>
-    [...connections, ...testbed.hosts.connections].reduce((sum, one) => sum + one.losses, 0);
+  const { connections } = flooder;
+  const losses = async () => {
+    const lost = await bystanders.call("losses");
+    return { leases: lost.leases, connections: lost.connections + lossesOf(connections) };
+  };
   const heals: Heal[] = [];
   try {
     for (const connection of connections) await connection.open();
@@ -50,28 +50,23 @@ export async function measure(testbed: Testbed, flood: Flood): Promise<Figures &
     testbed.isWarm = true;
     if (load.syncDelayMs > 0)
       for (const at of testbed.targets.keys()) heals.push(await delaySyncs(cluster, at, load.syncDelayMs));
-    const [termBefore, lossesBefore] = [await testbed.term(), losses()];
+    const [termBefore, lossesBefore] = [await testbed.term(), await losses()];
     testbed.logged = { lines: 0, degraded: 0 };
     await limits.set(setup.cpuPercent);
     const patient = await flooder.patiently(capacityMs, scale);
     const capacity = flood.capacity ?? patient.perSecond;
     if (capacity === 0)
       throw new Error(`no patient call succeeded: ${[...flooder.errors.keys()].join("; ")}`);
-    const felt = await floodAndRecover(
-      testbed,
-      flooder,
-      bystanders,
-      flood.times * capacity,
-      1_000 * flood.seconds,
-    );
+    const felt = await floodAndRecover(testbed, flooder, flood.times * capacity, 1_000 * flood.seconds);
+    const lost = await losses();
     const figures = {
       ...{ ...felt, ...testbed.logged, capacity, patientFailed: patient.failed, errors: [...flooder.errors] },
-      ...{ leasesLost: testbed.hosts.leasesLost, closedConnections: losses() - lossesBefore },
+      ...{ leasesLost: lost.leases, closedConnections: lost.connections - lossesBefore.connections },
     };
     await limits.set(undefined);
     const elections = (await testbed.term()) - termBefore;
     const refusedEffects = felt.hasRecovered ? await flooder.checkEffects() : "not checked";
-    const isReusable = felt.hasRecovered && testbed.hosts.leasesLost === 0 && requests.undo !== undefined;
+    const isReusable = felt.hasRecovered && lost.leases === 0 && requests.undo !== undefined;
     if (isReusable) await requests.undo?.();
     return { ...figures, elections, refusedEffects, isReusable };
   } finally {
@@ -94,19 +89,15 @@ async function connectionsOf({ cluster, targets }: Testbed, load: Load): Promise
 }
 
 async function floodAndRecover(
-  { hosts, pids, setup }: Testbed,
+  { bystanders, pids, setup }: Testbed,
   flooder: Flooder,
-  bystanders: readonly PlainConnection[],
   perSecond: number,
   lastsMs: number,
 ) {
   // A write at a follower takes two round trips, and can wait for two syncs at two members.
   const travelMs = 4 * (setup.linkDelayMs ?? 0) + 4 * flooder.load.syncDelayMs;
-  hosts.eventDelaysMs = [];
-  using bystander = new LightClient(bystanders, travelMs, (connection, number) =>
-    hosts.announce(connection, number),
-  );
-  const processes = [process.pid, ...pids];
+  await bystanders.call("startWrites", travelMs);
+  const processes = [process.pid, bystanders.pid, ...pids];
   const cpuBefore = processes.map(cpuSeconds);
   const lag = monitorEventLoopDelay({ resolution: 5 });
   lag.enable();
@@ -119,16 +110,21 @@ async function floodAndRecover(
   using calmed = new LightClient(flooder.connections, travelMs, (connection) =>
     sendPut(connection, "/calmed", "", deadlineMs),
   );
-  const troubledUntilMs = (): number => Math.max(endedMs, bystander.troubledUntilMs, calmed.troubledUntilMs);
-  const hasRecovered = (): boolean => flooder.running === 0 && performance.now() - troubledUntilMs() > calmMs;
-  while (!hasRecovered() && performance.now() - endedMs < recoveryMsMax) await delay(100);
-  for (const error of bystander.errors) flooder.errors.add("bystander", error);
+  let troubledUntilMs = endedMs;
+  let hasRecovered = false;
+  while (!hasRecovered && performance.now() - endedMs < recoveryMsMax) {
+    await delay(100);
+    const ofBystander = (await bystanders.call("troubledUntilMs")) - performance.timeOrigin;
+    troubledUntilMs = Math.max(endedMs, ofBystander, calmed.troubledUntilMs);
+    hasRecovered = flooder.running === 0 && performance.now() - troubledUntilMs > calmMs;
+  }
+  const bystander = await bystanders.call("stopWrites");
+  for (const message of bystander.errors) flooder.errors.add("bystander", message);
   return {
     ...{ ...rates, wanted: perSecond, travelMs, generatorLagMs: lag.percentile(99) / 1e6 },
-    ...{ generatorCores: cores[0]!, memberCores: cores.slice(1) },
-    ...{ bystanderFailed: bystander.errors.length, bystanderP99Ms: percentileOf(bystander.tookMs, 0.99) },
-    eventP99Ms: percentileOf(hosts.eventDelaysMs, 0.99),
-    hasRecovered: hasRecovered(),
-    outageMs: hasRecovered() ? troubledUntilMs() - endedMs : recoveryMsMax,
+    ...{ generatorCores: cores[0]!, bystanderCores: cores[1]!, memberCores: cores.slice(2) },
+    bystander,
+    hasRecovered,
+    outageMs: hasRecovered ? troubledUntilMs - endedMs : recoveryMsMax,
   };
 }

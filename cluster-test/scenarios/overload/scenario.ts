@@ -4,9 +4,10 @@ import { alignedLines } from "../../../src/cli/printers/rows.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { ours, serverOf } from "../../cluster/programs.js";
 import { straceRefusal } from "../../faults/degradations.js";
+import type { JudgedReport } from "../judged.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { cpuLimitRefusal } from "./cpu-limits.js";
-import { type Figures, judge, noisyHost, quietHost, type Targets } from "./figures.js";
+import { type Figures, judge, judgedOf, noisyHost, quietHost, type Targets } from "./figures.js";
 import { type Load, loadsNamed } from "./loads.js";
 import { measure } from "./measure.js";
 import { plot } from "./plot.js";
@@ -27,7 +28,7 @@ interface Result {
   readonly misses: readonly string[];
 }
 
-export const overload: Scenario = {
+export const overload: Scenario<JudgedReport> = {
   name: "overload",
   about: "a client offers twice the capacity: goodput holds, and other clients keep their writes and leases",
   async run(context) {
@@ -36,7 +37,7 @@ export const overload: Scenario = {
     const plan = planOf(context);
     const refusal = plan.loads.some(({ syncDelayMs }) => syncDelayMs > 0) ? straceRefusal() : undefined;
     if (refusal !== undefined) return refusal;
-    const common = await setupOf(context, plan);
+    const { unlimited, ...common } = await setupOf(context, plan);
     const servers = new Map<string, ServerBinary>();
     const lines = new Map<string, readonly Figures[]>();
     const misses: string[] = [];
@@ -57,10 +58,12 @@ export const overload: Scenario = {
       }
     }
     if (misses.length > 0) throw new Error(`targets were missed:\n${misses.join("\n")}`);
+    const floods = [...lines.values()].flat();
     return {
-      floods: [...lines.values()].flat().length,
+      floods: floods.length,
       seconds: plan.seconds,
       cpuPercent: common.cpuPercent ?? "no limit",
+      judged: { ...judgedOf(floods, plan.targets), ...(unlimited && { "CPU limit": unlimited }) },
     };
   },
 };
@@ -75,12 +78,15 @@ function planOf({ overload: options, seconds }: ScenarioContext): Plan {
   };
 }
 
-async function setupOf({ overload: options, linkDelayMs, log }: ScenarioContext, { seconds }: Plan) {
+async function setupOf({ overload: options, linkDelayMs, log }: ScenarioContext, { seconds, targets }: Plan) {
   const { hosts = "300", "cpu-percent": percent = "25", logs } = options;
   const refusal = percent === "0" ? "--cpu-percent is 0" : await cpuLimitRefusal();
   if (refusal !== undefined)
     log(`the members have no CPU limit, so the generator may not overload them: ${refusal}`);
+  // The short form also runs without privileges.
+  const isLimitOwed = targets.isQuiet && percent !== "0";
   return {
+    unlimited: isLimitOwed && refusal !== undefined ? { missing: refusal } : undefined,
     ...{ linkDelayMs, logs, hosts: aboveZero("--hosts", hosts) },
     cpuPercent: refusal === undefined ? aboveZero("--cpu-percent", percent) : undefined,
     // A lease that outlasts the flood would prove nothing.

@@ -1,4 +1,4 @@
-/** Three members with TLS and a CPU limit, and the hosts that depend on them. */
+/** Three members with TLS and a CPU limit, and the bystanders that depend on them. */
 import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
@@ -6,9 +6,10 @@ import { connect, type QuorateClient } from "../../../src/client/index.js";
 import { patienceMs } from "../../../test/support/patience.js";
 import { type ClusterOptions, ProcessCluster } from "../../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { BystanderProcess } from "./bystander-process.js";
+import type { BystanderSetup } from "./bystanders.js";
 import type { Target } from "./connections.js";
 import { CpuLimits } from "./cpu-limits.js";
-import { Hosts } from "./hosts.js";
 
 export interface Setup {
   readonly binary: ServerBinary;
@@ -29,11 +30,12 @@ export interface Setup {
 export class Testbed {
   readonly targets: readonly Target[];
   readonly operator: QuorateClient;
-  readonly hosts: Hosts;
+  readonly bystanders = new BystanderProcess();
   readonly limits = new CpuLimits();
   /** Counts of lines in the members' logs. */
   logged = { lines: 0, degraded: 0 };
   isWarm = false;
+  private readonly tls: BystanderSetup["tls"];
 
   private constructor(
     readonly setup: Setup,
@@ -41,10 +43,10 @@ export class Testbed {
   ) {
     const { members } = cluster.certificates!;
     const tls = cluster.certificates!.forUser("root");
-    const secureContext = createSecureContext({ ca: tls.caPem, cert: tls.certPem, key: tls.keyPem });
+    this.tls = { ca: tls.caPem, cert: tls.certPem, key: tls.keyPem };
+    const secureContext = createSecureContext(this.tls);
     this.targets = members.map(({ clientPort }) => ({ port: clientPort, secureContext }));
     this.operator = connect({ endpoints: cluster.endpoints, tls, timeouts: { callMs: patienceMs } });
-    this.hosts = new Hosts(setup.hosts, setup.ttlSeconds);
     for (const at of members.keys()) {
       cluster.process(at).stderr.onLine((line) => {
         this.logged.lines++;
@@ -59,7 +61,9 @@ export class Testbed {
     try {
       if (setup.cpuPercent !== undefined) for (const pid of testbed.pids) await testbed.limits.add(pid);
       if (setup.beside !== undefined) await cluster.makeLeader(0);
-      await testbed.hosts.start(testbed.targets);
+      const { hosts, ttlSeconds } = setup;
+      const ports = testbed.targets.map(({ port }) => port);
+      await testbed.bystanders.call("start", { ports, tls: testbed.tls, hosts, ttlSeconds });
       return testbed;
     } catch (error) {
       await testbed.destroy();
@@ -77,7 +81,7 @@ export class Testbed {
 
   async destroy(): Promise<void> {
     const { cluster, setup } = this;
-    this.hosts.close();
+    await this.bystanders[Symbol.asyncDispose]();
     await this.operator.close();
     await cluster.destroy();
     await this.limits.remove();
