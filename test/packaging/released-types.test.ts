@@ -3,15 +3,16 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { API } from "typescript/unstable/sync";
 import { beforeEach, expect, test } from "vitest";
-import { findCommit, unpackSources, upgradableCommits } from "../support/processes/old-release.js";
+import { findCommit, unpackSources } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { upgradableReleases } from "../support/releases.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
 import { TypeBreaks } from "./type-breaks.js";
 
 /** 0.3.0 lacks `fallbacks` and 0.4.0 requires it, so no type fits both. The exported type follows 0.3.0, and the call's result 0.4.0. */
 const unavoidable: Readonly<Record<string, readonly string[]>> = {
-  e078aa20: ["./client.MemberLoadResponse.fallbacks became optional"],
+  "0.4.0": ["./client.MemberLoadResponse.fallbacks became optional"],
 };
 
 let directory: string;
@@ -54,14 +55,14 @@ function breaksBetween(old: Entries, now: Entries): readonly string[] {
   }
 }
 
-for (const commit of upgradableCommits) {
-  const title = `programs can read and build all that ${commit} exports`;
+for (const { version, commit } of upgradableReleases) {
+  const title = `programs can read and build all that ${version} exports`;
   const found = findCommit(commit);
   if ("missing" in found) leaveOut([title], found.missing);
   else
     test(title, async () => {
       const old = entriesOf(await unpackSources(found.hash, directory));
-      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual(unavoidable[commit] ?? []);
+      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual(unavoidable[version] ?? []);
     });
 }
 

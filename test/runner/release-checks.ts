@@ -8,8 +8,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 // @ts-expect-error: a program of the build, without types.
 import { packagedNode } from "../../packaging/node.mjs";
-import { lastReleaseCommit, upgradableCommits } from "../support/processes/old-release.js";
+import { lastReleaseCommit } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
+import { upgradableReleases } from "../support/releases.js";
 import { printHelpIfAsked } from "../support/script-help.js";
 import { type Check, Checklist, Refusal } from "./checklist.js";
 
@@ -29,8 +30,8 @@ const checks: readonly Check[] = [
     shows: "both levels of tests pass with the repetitions that CI leaves out",
   },
   { name: "gate", command: "npm run bench -- --gate", shows: "no row is slower than in the last release" },
-  ...upgradableCommits.map((commit) => ({
-    name: `upgrade-${commit}`,
+  ...upgradableReleases.map(({ version, commit }) => ({
+    name: `upgrade-${version}`,
     command: `npm run cluster-test -- upgrade --from ${commit}`,
     shows: "a rolling upgrade from that release loses nothing",
   })),

@@ -12,31 +12,30 @@ import {
   planCluster,
   startMember,
 } from "../../support/processes/cluster.js";
-import {
-  buildRelease,
-  findCommit,
-  formatOneCommit,
-  formatTwoCommit,
-  lastReleaseCommit,
-  previousMinorCommit,
-  upgradableCommits,
-} from "../../support/processes/old-release.js";
+import { buildRelease, findCommit } from "../../support/processes/old-release.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
+import {
+  formatReleases,
+  lastRelease,
+  previousMinor,
+  type Release,
+  upgradableReleases,
+} from "../../support/releases.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { isLongRun } from "../../support/vitest/runs.js";
 
 type Tests = Readonly<Record<string, (old: ServerBinary) => Promise<void>>>;
 
 /** Registers tests that need the server of an old commit. */
-function testsWith(commit: string, tests: Tests): void {
+function testsWith({ version, commit }: Release, tests: Tests): void {
   const found = findCommit(commit);
   if ("missing" in found) {
     leaveOut(Object.keys(tests), found.missing);
     return;
   }
-  describe(`with the members of ${commit}`, () => {
+  describe(`with the members of ${version} (${commit})`, () => {
     for (const [title, run] of Object.entries(tests))
       test(title, async () => run(await buildRelease(found.hash)));
   });
@@ -175,17 +174,17 @@ const repetitions: Tests = {
 };
 
 // A long run has all tests for each release.
-for (const commit of upgradableCommits) {
-  testsWith(commit, {
-    ...((isLongRun || commit === lastReleaseCommit) && ofLastRelease),
-    ...((isLongRun || commit === previousMinorCommit) && ofPreviousMinor),
+for (const release of upgradableReleases) {
+  testsWith(release, {
+    ...((isLongRun || release === lastRelease) && ofLastRelease),
+    ...((isLongRun || release === previousMinor) && ofPreviousMinor),
     ...(isLongRun && repetitions),
   });
 }
 
 // The releases that define the formats of the disk. Later ones read the data of both.
-for (const commit of [formatOneCommit, formatTwoCommit]) {
-  testsWith(commit, {
+for (const release of formatReleases) {
+  testsWith(release, {
     "today's members open their data whole, and then take their first user although one is down": async (
       binary,
     ) => {

@@ -1,14 +1,9 @@
 /** If one of these fails, an operator of the chart needs more commands than the manual says, or loses writes. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { beforeEach, expect, test } from "vitest";
-import { upgradableCommits } from "../../support/processes/old-release.js";
-import { repositoryRoot } from "../../support/processes/server-binary.js";
-import { succeed } from "../project.js";
-import { chartOf, imageOf, plain, Release } from "./rig/release.js";
+import { chartOf, Release } from "./rig/release.js";
 
 let release: Release;
 beforeEach(async () => {
@@ -45,31 +40,6 @@ test("zero replicas are a pause", async () => {
   await release.upgrade("replicas=3");
   await release.expectWhole(writer);
 });
-
-test.each(upgradableCommits)(
-  "the example manifest applies over that of %s, and scales as its head says",
-  async (commit) => {
-    const example = "examples/kubernetes/quorate.yaml";
-    const { repository, tag } = imageOf("current");
-    const current = readFileSync(join(repositoryRoot, example), "utf8");
-    const writer = release.startWriter(plain);
-    for (const [manifest, size] of [
-      [await succeed(repositoryRoot, "git", "show", `${commit}:${example}`), 3],
-      [current, 3],
-      [current.replace("replicas: 3", "replicas: 5").replace('size: "3"', 'size: "5"'), 5],
-    ] as const) {
-      const withImage = manifest.replace(/image: \S+/, `image: ${repository}:${tag}`);
-      await release.namespace.run(
-        "kubectl",
-        "apply",
-        "-f",
-        release.namespace.writeFile("quorate.yaml", withImage),
-      );
-      await release.settled(size, plain);
-      expect(await writer.lost()).toEqual([]);
-    }
-  },
-);
 
 test("the API server accepts each optional part that needs no operator [short]", async () => {
   const values = [

@@ -3,13 +3,9 @@
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runUpgrade } from "../../../cluster-test/scenarios/members/upgrade.js";
-import {
-  findCommit,
-  packageRelease,
-  packageServer,
-  upgradableCommits,
-} from "../../support/processes/old-release.js";
+import { findCommit, packageRelease, packageServer } from "../../support/processes/old-release.js";
 import { repositoryRoot } from "../../support/processes/server-binary.js";
+import { upgradableReleases } from "../../support/releases.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 let directory: TempDir;
@@ -18,9 +14,9 @@ beforeEach(async () => {
 });
 afterEach(() => directory.remove());
 
-test.each(upgradableCommits)(
-  "operators replace the archive of %s member by member, and lose nothing",
-  async (commit) => {
+test.each(upgradableReleases)(
+  "operators replace the archive of $version member by member, and lose nothing",
+  async ({ commit }) => {
     const found = findCommit(commit);
     if ("missing" in found) throw new Error(found.missing);
     const old = await packageRelease(found.hash, directory.path);

@@ -5,21 +5,10 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { cacheDirectory, fingerprint, makeOnce, run } from "../made-once.js";
+import { lastRelease } from "../releases.js";
 import { type Missing, repositoryRoot, type ServerBinary, versionOf } from "./server-binary.js";
 
-/** Defines disk format 1. Every later version must read the data directories of this commit. */
-export const formatOneCommit = "c572e56";
-/** Defines disk format 2, which every later version must read too. */
-export const formatTwoCommit = "f0e1c4a";
-export const lastReleaseCommit = "ab49259e";
-/** A release of the minor version before this checkout's. docs/internals/releasing.md says what to delete when it moves. */
-export const previousMinorCommit = "9ad1996c";
-/** Release 0.4, from which the changelog allows an upgrade too. */
-const oldestUpgradableCommit = "e078aa20";
-/** Users upgrade from these straight to this checkout, so their members must work in one cluster with its members. */
-export const upgradableCommits: readonly string[] = [
-  ...new Set([oldestUpgradableCommit, previousMinorCommit, lastReleaseCommit]),
-];
+export const lastReleaseCommit = lastRelease.commit;
 
 /** The full hash of `commit`, or the reason why it cannot be built here. */
 export function findCommit(commit: string): { readonly hash: string } | Missing {
