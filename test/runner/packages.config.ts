@@ -4,5 +4,9 @@ import all from "../../vitest.config.js";
 
 export default defineConfig({
   ...all,
-  test: { ...all.test, include: ["test/packaging/packages.test.ts", "test/packaging/long/*.check.ts"] },
+  test: {
+    ...all.test,
+    include: ["test/packaging/packages.test.ts", "test/packaging/long/*.check.ts"],
+    reporters: ["default", "./test/runner/some-test-ran.mjs"],
+  },
 });

@@ -4,6 +4,7 @@
  *
  * `npm run test:all` (`--all`) goes on with the second level: all that the first has left out (levels.ts). `--after=<tally>` runs only
  * that, after a first level that ran elsewhere (stranger.mjs), and first installs the programs that Debian has and this host lacks.
+ * `--no-short-forms` leaves out the last two steps of the second level, `overload --short` and `chart-test --short`.
  *
  * Further arguments are those of vitest. `npm test -- test/end-to-end` runs the files with this in their names, of both levels, in the
  * environment of the caller.
@@ -26,7 +27,7 @@ const bare = bareEnvironment(scratch);
 process.env.QUORATE_RUN_DIRECTORY = scratch;
 const tool = (name) => join(root, "node_modules/.bin", name);
 
-const args = process.argv.slice(2).filter((arg) => !/^--(?:all$|after=)/.test(arg));
+const args = process.argv.slice(2).filter((arg) => !/^--(?:all$|no-short-forms$|after=)/.test(arg));
 const after = process.argv.find((arg) => arg.startsWith("--after="))?.slice("--after=".length);
 const filesAreChosen = args.some((arg) => !arg.startsWith("-"));
 const testFiles = projectFiles("test/*.test.ts");
@@ -45,6 +46,8 @@ if (after !== undefined) {
   }
 }
 rmSync(scratch, { recursive: true, force: true });
+// With a filter, one level may have no test.
+if (Object.values(tally.files).every(({ ran }) => ran.length === 0)) tally.failures.push("no test has run");
 
 console.log(tally.closingLines().join("\n"));
 process.exitCode = tally.failures.length === 0 ? 0 : 1;
@@ -85,7 +88,7 @@ async function runSecondLevel() {
     );
   await runOnThisHost("tests of the second level", "rest", { QUORATE_LEFT_OUT: list });
   // These measure a capacity and pauses, so no other test may run beside them.
-  if (args.length === 0 && process.platform === "linux") {
+  if (args.length === 0 && process.platform === "linux" && !process.argv.includes("--no-short-forms")) {
     const program = (path) => [tool("vite-node"), "-c", "vitest.config.ts", path, "--"];
     await runStep("overload", [...program("cluster-test/main.ts"), "overload", "--short"], process.env);
     // CI must provide privileges and programs, but it cannot choose how its kernel was booted.
@@ -93,8 +96,12 @@ async function runSecondLevel() {
     if (refusal !== undefined) console.log(`left out: chart-test, because ${refusal}`);
     else await runStep("chart", [...program("test/packaging/chart/main.ts"), "--short"], process.env);
   }
-  if (process.env.CI === "true" && args.length === 0)
+  if (process.env.CI === "true" && args.length === 0) {
     tally.failures.push(...tally.skipped(started).map((test) => `${test}: skipped at the second level`));
+    // Many files skip their tests without an error if a program is missing.
+    const missing = missingPrograms();
+    if (missing !== undefined) tally.failures.push(missing);
+  }
 }
 
 async function runOnThisHost(part, name, env = {}) {
@@ -127,8 +134,11 @@ async function runTests(part, name, env) {
   const { failures } = tally;
   const failedBefore = failures.length;
   try {
-    const { testResults, snapshot } = JSON.parse(readFileSync(report, "utf8"));
+    const { testResults, snapshot, numPassedTests, numFailedTests } = JSON.parse(
+      readFileSync(report, "utf8"),
+    );
     for (const file of testResults) tally.addFile(file);
+    if (args.length === 0 && numPassedTests + numFailedTests === 0) failures.push(`${part}: no test has run`);
     tally.fileTimes.push(...JSON.parse(readFileSync(times, "utf8")));
     if (!hasPassed && failures.length === failedBefore)
       failures.push(`the tests of ${name}.config.ts, outside any test`);

@@ -5,7 +5,7 @@ import type { Release } from "./release.js";
 import type { Writer } from "./writer.js";
 
 /** The short form runs in CI, which a busy host must not fail. */
-export const isShort = process.env.QUORATE_SHORT === "true";
+export const isShort = process.env.QUORATE_CHART_PART === "short";
 export const rounds = isShort ? 1 : 10;
 
 /** The target for each client. */
