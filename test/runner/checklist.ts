@@ -1,20 +1,45 @@
-/** Runs checks one after the other, and records their results for the commit. An interrupted run so continues where it stopped. */
-import { execFileSync, spawnSync } from "node:child_process";
+/** Runs checks, and records their results for the commit. An interrupted run so continues where it stopped. */
+import { execFileSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
+import { undecidedStatus } from "../support/verdict.js";
+import { type Ending, runCommand } from "./check-process.js";
 
 export interface Check {
   readonly name: string;
-  /** For a shell in the root of the checkout. */
+  /** For a shell in the root of the checkout. It exits with 0 if the claim holds, and with `undecidedStatus` if it cannot tell. */
   readonly command: string;
-  /** What holds if it passes. */
+  /** What holds if it is green. */
   readonly shows: string;
+  /** Its usual time on two cores, beside the other checks of its stage. */
+  readonly minutes: number;
+  /** It is then stopped, and red: a hang is a failure. */
+  readonly limitMinutes: number;
 }
 
+/** Stages that run one after the other. The checks of a stage run at the same time. */
+export type Plan = readonly (readonly Check[])[];
+
+export interface RunOptions {
+  /** Runs once before the first check, if there is one to run. */
+  readonly prepare: () => void;
+  readonly print: (line: string) => void;
+  /** Stops the running checks. They get no result. */
+  readonly interruption: AbortSignal;
+}
+
+type Verdict = "green" | "red" | "undecided";
+
 interface Result {
-  readonly name: string;
-  readonly hasPassed: boolean;
+  readonly ending: Exclude<Ending, "interrupted">;
   readonly seconds: number;
+}
+
+interface Row {
+  readonly verdict: Verdict;
+  /** What a green check shows. For another one, the reason and its log. */
+  readonly note: string;
+  readonly seconds?: number;
 }
 
 /** The checks cannot run as asked. The message says why. */
@@ -22,81 +47,110 @@ export class Refusal extends Error {}
 
 export class Checklist {
   private readonly commit: string;
-  /** One result in each line. It is in git's directory, which neither `npm ci` nor `git clean` empties. */
-  private readonly record: string;
+  /** A folder for each check, with its results and logs. It is in git's directory, which neither `npm ci` nor `git clean` empties. */
+  private readonly records: string;
 
   constructor(
     private readonly root: string,
-    private readonly checks: readonly Check[],
+    private readonly plan: Plan,
   ) {
     this.commit = this.git("rev-parse", "HEAD");
-    this.record = resolve(root, this.git("rev-parse", "--git-common-dir"), "release-checks", this.commit);
+    const gitDirectory = resolve(root, this.git("rev-parse", "--git-common-dir"));
+    this.records = join(gitDirectory, "release-checks", this.commit.slice(0, 12));
   }
 
-  /** Runs the named checks, or without names all that have not passed. A failure stops no other check. Returns whether all of these pass. */
-  run(names: readonly string[], log: (line: string) => void): boolean {
-    const chosen = names.length > 0 ? names.map((name) => this.find(name)) : this.open();
+  /** Runs the named checks, or without names the undecided ones. A failure stops no other check. */
+  async run(names: readonly string[], options: RunOptions): Promise<void> {
+    const due = this.chosen(names).filter(
+      (check) => names.length > 0 || this.rowOf(check).verdict === "undecided",
+    );
     this.requireCommit("commit or remove them first");
-    for (const { name, command } of chosen) {
-      log(`== ${name}: ${command}`);
-      const startedMs = performance.now();
-      const { status } = spawnSync("sh", ["-c", command], {
-        cwd: this.root,
-        stdio: ["ignore", "inherit", "inherit"],
-      });
-      this.requireCommit(`the result of ${name} is not recorded`);
-      const result: Result = {
-        name,
-        hasPassed: status === 0,
-        seconds: (performance.now() - startedMs) / 1000,
-      };
-      mkdirSync(dirname(this.record), { recursive: true });
-      appendFileSync(this.record, `${JSON.stringify(result)}\n`);
+    if (due.length > 0) options.prepare();
+    for (const stage of this.plan) {
+      const runs = stage.filter((check) => due.includes(check)).map((check) => this.runCheck(check, options));
+      // No check may outlive this call.
+      await Promise.allSettled(runs);
+      await Promise.all(runs);
     }
-    return !this.open().some((check) => chosen.includes(check));
   }
 
-  /** A row for each check with its last result. Earlier failures stay visible, because a check that passes only sometimes has found a bug. */
+  /** The exit status for the named checks, or without names for all. */
+  status(names: readonly string[]): number {
+    const verdicts = this.chosen(names).map((check) => this.rowOf(check).verdict);
+    if (verdicts.includes("red")) return 1;
+    return verdicts.includes("undecided") ? undecidedStatus : 0;
+  }
+
   table(): readonly string[] {
-    const rows = this.checks.map((check) => {
-      const results = this.resultsOf(check);
-      const last = results.pop();
-      if (last === undefined) return [check.name, "not run", "", check.shows];
-      const failures = results.filter(({ hasPassed }) => !hasPassed).length;
-      const earlier = failures === 0 ? "" : `, ${failures} failed before`;
-      return [
-        check.name,
-        `${last.hasPassed ? "passed" : "FAILED"}${earlier}`,
-        minutes(last.seconds),
-        check.shows,
-      ];
-    });
-    const width = (column: number): number => Math.max(...rows.map((row) => row[column]!.length));
-    const seconds = this.checks.reduce((sum, check) => sum + (this.resultsOf(check).at(-1)?.seconds ?? 0), 0);
-    const passed = this.checks.length - this.open().length;
+    const rows = this.plan.flat().map((check) => ({ name: check.name, ...this.rowOf(check) }));
+    const nameWidth = Math.max(...rows.map(({ name }) => name.length));
+    const count = (verdict: Verdict) => `${rows.filter((row) => row.verdict === verdict).length} ${verdict}`;
+    const seconds = timeOf(this.plan, (check) => this.rowOf(check).seconds ?? 0);
     return [
-      ...rows.map(([name, state, time, shows]) =>
-        [name!.padEnd(width(0)), state!.padEnd(width(1)), time!.padStart(width(2)), shows].join("  "),
-      ),
-      `${passed} of ${this.checks.length} checks have passed for commit ${this.commit.slice(0, 12)}; ${minutes(seconds)} in all`,
+      ...rows.map(({ name, verdict, seconds, note }) => {
+        const time = seconds === undefined ? "" : asMinutes(seconds);
+        return [name.padEnd(nameWidth), verdict.padEnd(9), time.padStart(8), note].join("  ");
+      }),
+      `Commit ${this.commit.slice(0, 12)}: ${count("green")}, ${count("red")}, ${count("undecided")}; ${asMinutes(seconds)} in all`,
     ];
   }
 
-  private find(name: string): Check {
-    const check = this.checks.find((each) => each.name === name);
-    if (check === undefined) throw new Refusal(`there is no check "${name}"`);
-    return check;
+  private async runCheck(check: Check, { print, interruption }: RunOptions): Promise<void> {
+    const { name, command, minutes, limitMinutes } = check;
+    mkdirSync(join(this.records, name), { recursive: true });
+    const logFile = this.logOf(check, this.resultsOf(check).length);
+    print(`${name} starts, for about ${minutes} min: ${relative(this.root, logFile)}`);
+    const startedMs = performance.now();
+    const limitMs = limitMinutes * 60_000;
+    const ending = await runCommand(command, { cwd: this.root, logFile, limitMs, interruption });
+    if (ending === "interrupted") throw new Refusal("the run was interrupted");
+    this.requireCommit(`the result of ${name} is not recorded`);
+    const result: Result = { ending, seconds: (performance.now() - startedMs) / 1000 };
+    appendFileSync(this.recordOf(check), `${JSON.stringify(result)}\n`);
+    print(`${name} is ${this.rowOf(check).verdict} after ${asMinutes(result.seconds)}`);
   }
 
-  private open(): readonly Check[] {
-    return this.checks.filter((check) => this.resultsOf(check).at(-1)?.hasPassed !== true);
+  /** One failure makes a check red for the commit, because a check that passes only sometimes has found a bug. */
+  private rowOf(check: Check): Row {
+    const results = this.resultsOf(check);
+    const last = results.at(-1);
+    if (last === undefined) return { verdict: "undecided", note: "not run" };
+    const { seconds } = last;
+    const see = (run: number) => `see ${relative(this.root, this.logOf(check, run))}`;
+    const failed = results.findLastIndex(({ ending }) => ending !== 0 && ending !== undecidedStatus);
+    if (failed >= 0) {
+      const passes = results.filter(({ ending }) => ending === 0).length;
+      const flaky = passes === 0 ? "" : `flaky, passed ${passes} of ${results.length} runs; `;
+      const how = results[failed]!.ending === "limit" ? `stopped after ${check.limitMinutes} min` : "failed";
+      return { verdict: "red", seconds, note: `${flaky}${how}, ${see(failed)}` };
+    }
+    if (last.ending === undecidedStatus)
+      return { verdict: "undecided", seconds, note: `could not decide, ${see(results.length - 1)}` };
+    const earlier = results.filter(({ ending }) => ending === undecidedStatus).length;
+    const doubt = earlier === 0 ? "" : ` (undecided in ${earlier} of ${results.length} runs)`;
+    return { verdict: "green", seconds, note: `${check.shows}${doubt}` };
   }
 
-  private resultsOf({ name }: Check): Result[] {
-    const lines = existsSync(this.record)
-      ? readFileSync(this.record, "utf8").split("\n").filter(Boolean)
-      : [];
-    return lines.map((line): Result => JSON.parse(line)).filter((result) => result.name === name);
+  private chosen(names: readonly string[]): readonly Check[] {
+    const checks = this.plan.flat();
+    const unknown = names.find((name) => !checks.some((check) => check.name === name));
+    if (unknown !== undefined) throw new Refusal(`there is no check "${unknown}"`);
+    return checks.filter(({ name }) => names.length === 0 || names.includes(name));
+  }
+
+  private recordOf({ name }: Check): string {
+    return join(this.records, name, "results.jsonl");
+  }
+
+  /** `run` counts from 0. */
+  private logOf({ name }: Check, run: number): string {
+    return join(this.records, name, `${run + 1}.log`);
+  }
+
+  private resultsOf(check: Check): readonly Result[] {
+    const record = this.recordOf(check);
+    const lines = existsSync(record) ? readFileSync(record, "utf8").split("\n").filter(Boolean) : [];
+    return lines.map((line): Result => JSON.parse(line));
   }
 
   /** A result says something about the commit only if the files are those of the commit. */
@@ -112,6 +166,11 @@ export class Checklist {
   }
 }
 
-function minutes(seconds: number): string {
+/** The time of a whole plan: each stage takes as long as its slowest check. */
+export function timeOf(plan: Plan, timeOfCheck: (check: Check) => number): number {
+  return plan.reduce((sum, stage) => sum + Math.max(...stage.map(timeOfCheck)), 0);
+}
+
+function asMinutes(seconds: number): string {
   return `${(seconds / 60).toFixed(1)} min`;
 }

@@ -1,84 +1,45 @@
 /**
- * `npm run release-checks` runs each release check that has not passed for this commit yet, and prints a table with their times.
- * `npm run release-checks -- <name>...` runs these checks, also if they have passed.
+ * `npm run release-checks` runs each release check that is undecided for this commit, and prints a table of all checks.
+ * `npm run release-checks -- <name>...` runs these checks, whatever their verdicts are.
  * `npm run release-checks -- --list` prints only the table.
+ * The exit status is 0 if all chosen checks are green, 1 if one is red, 3 if one is undecided, and 2 if the run was refused or stopped.
  * The checkout must have no changes. docs/internals/releasing.md says what the host needs.
  */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { delimiter, dirname, join } from "node:path";
 // @ts-expect-error: a program of the build, without types.
-import { packagedNode } from "../../packaging/node.mjs";
-import { lastReleaseCommit } from "../support/processes/old-release.js";
+import { findNode } from "../../packaging/node.mjs";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { upgradableReleases } from "../support/releases.js";
 import { printHelpIfAsked } from "../support/script-help.js";
-import { type Check, Checklist, Refusal } from "./checklist.js";
+import { Checklist, Refusal } from "./checklist.js";
+import { releasePlan } from "./release-plan.js";
 
-const { engines } = JSON.parse(readFileSync(join(repositoryRoot, "package.json"), "utf8"));
-const oldestNode = /\d+/.exec(engines.node)![0];
-
-/** In the order in which they run. */
-const checks: readonly Check[] = [
-  ...[oldestNode, packagedNode.major].map((major) => ({
-    name: `ci-node-${major}`,
-    command: `.ci/run-in-clone ${major}`,
-    shows: `CI passes in a fresh clone on Node.js ${major}`,
-  })),
-  {
-    name: "long-tests",
-    command: "npm ci && CI=true QUORATE_LONG_TESTS=1 npm run test:all",
-    shows: "both levels of tests pass with the repetitions that CI leaves out",
-  },
-  { name: "gate", command: "npm run bench -- --gate", shows: "no row is slower than in the last release" },
-  ...upgradableReleases.map(({ version, commit }) => ({
-    name: `upgrade-${version}`,
-    command: `npm run cluster-test -- upgrade --from ${commit}`,
-    shows: "a rolling upgrade from that release loses nothing",
-  })),
-  {
-    name: "container",
-    command: "npm run cluster-test -- container",
-    shows: "a member survives a full container",
-  },
-  {
-    name: "never-worse",
-    command: "npm run cluster-test -- never-worse",
-    shows: "no client loses what it keeps without the mitigation, or with etcd",
-  },
-  {
-    name: "overload",
-    command: "npm run cluster-test -- overload --programs quorate",
-    shows: "a flood costs no lease, no leader and no write of a bystander",
-  },
-  {
-    name: "admission",
-    command: "npm run cluster-test -- admission",
-    shows: "admission control harms no client in a dozen of the simulator's cases",
-  },
-  {
-    name: "packages",
-    // It downloads systemd and Docker.
-    command: "apt-get update -qq && npm run package-test",
-    shows: "the packages, the example manifests, and the pages for systemd and Compose work",
-  },
-  { name: "chart", command: "npm run chart-test", shows: "the chart scales and recovers as the manual says" },
-  {
-    name: "mix",
-    command: `npm run cluster-test -- mix --minutes 60 --from ${lastReleaseCommit}`,
-    shows: "the guarantees hold under random faults and floods, also during an upgrade",
-  },
-  {
-    name: "mix-self-managed",
-    command: "npm run cluster-test -- mix --minutes 60 --self-managed",
-    shows: "the guarantees hold while members rebuild wiped volumes",
-  },
-];
+/** Installs and builds the commit for the Node.js of the packages, which the checks then find in PATH. */
+function prepare(): void {
+  const npm = (...args: readonly string[]) =>
+    execFileSync("npm", args, { cwd: repositoryRoot, stdio: "inherit" });
+  // It removes a Node.js that was fetched before, so it comes first.
+  npm("ci", "--no-audit", "--no-fund");
+  const node: string = findNode(join(repositoryRoot, "node_modules/.cache"));
+  // Debian installs nginx and runc in /usr/sbin.
+  process.env.PATH = [dirname(node), process.env.PATH, "/usr/sbin"].join(delimiter);
+  // A test that lacks a program then fails, and is not skipped.
+  process.env.CI = "true";
+  npm("run", "--silent", "build");
+}
 
 printHelpIfAsked(import.meta.url);
 const args = process.argv.slice(2).filter((word) => word !== "--");
-const checklist = new Checklist(repositoryRoot, checks);
+const names = args.filter((word) => word !== "--list");
+const interruption = new AbortController();
+// Each check has a process group of its own, which the terminal's signals do not reach.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interruption.abort());
+
+const checklist = new Checklist(repositoryRoot, releasePlan);
 try {
-  if (!args.includes("--list")) process.exitCode = checklist.run(args, console.log) ? 0 : 1;
+  if (!args.includes("--list"))
+    await checklist.run(names, { prepare, print: console.log, interruption: interruption.signal });
+  process.exitCode = checklist.status(names);
 } catch (error) {
   if (!(error instanceof Refusal)) throw error;
   console.error(`Stopped, because ${error.message}`);
