@@ -127,7 +127,7 @@ test("a check that hangs is stopped at its limit, and is red", async () => {
 
 test("an interruption lets all processes of a check clean up, and records nothing", async () => {
   const interruption = new AbortController();
-  const child = `sh -c 'trap "touch ../cleaned; exit" TERM; echo >../pipe; while :; do sleep 1; done'; true`;
+  const child = `sh -c 'trap "touch ../cleaned; exit" TERM; echo >../pipe; while [ -p ../pipe ]; do sleep 1; done'; true`;
   const running = runPlan(
     [[check("a", "true")], [check("b", child)], [check("c", "true")]],
     [],
