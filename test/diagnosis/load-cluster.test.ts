@@ -5,6 +5,7 @@ import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { ClusterReader } from "../../src/diagnosis/load-cluster.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import { Member, ResponseHeader, StatusResponse } from "../../src/gen/etcdserver.js";
+import type { Trouble } from "../../src/gen/trouble.js";
 
 /** The copy ran while m3 was down, so the member list has its client URL. */
 const urls = ["http://m1:2379", "http://m2:2379", "http://copy:2379"];
@@ -13,11 +14,15 @@ const members = urls.map((url, at) =>
 );
 const twin = { $case: "twin", value: { member: "3", text: "This process has a copy", advice: "" } } as const;
 
-async function whyAt(endpoint: string): Promise<string> {
+/** `troublesOf`: what each member reports. */
+async function whyAt(
+  endpoint: string,
+  troublesOf: Readonly<Record<number, readonly Trouble["kind"][]>> = { 3: [twin] },
+): Promise<string> {
   const clientOf = ([url]: readonly string[]) => {
     const memberId = BigInt(urls.indexOf(url!) + 1);
     const header = newMessage(ResponseHeader, { clusterId: 1n, memberId });
-    const troubles = memberId === 3n ? [{ kind: twin }] : [];
+    const troubles = (troublesOf[Number(memberId)] ?? []).map((kind) => ({ kind }));
     return {
       maintenance: { status: async () => newMessage(StatusResponse, { header, leader: 1n, troubles }) },
       cluster: { memberList: async () => ({ members }) },
@@ -35,6 +40,13 @@ test("a copy of a member speaks only where it is asked", async () => {
   const atMember = await whyAt(urls[0]!);
   expect(atMember).not.toContain(twin.value.text);
   expect(atMember).toContain("No further member may fail");
+});
+
+test("a member that reports a peer's copy is no copy itself, and hides no other problem", async () => {
+  const reported = { ...twin, value: { ...twin.value, text: "A second process has a copy" } };
+  const said = await whyAt(urls[0]!, { 1: [reported], 2: [{ $case: "backup", value: "no access" }] });
+  expect(said).toContain(reported.value.text);
+  expect(said).toContain("m2 cannot save backups");
 });
 
 /** m1 and m2 answer at once, at `state.index`. Each request to the third member stays open until the test ends it. */

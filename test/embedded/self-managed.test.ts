@@ -1,12 +1,19 @@
 /** Members with the state auto inside a program. */
 import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { waitingProblems } from "../../src/cli/top/waiting-problems.js";
 import { startServer } from "../../src/embedded/testing.js";
+import { askAt } from "../../src/net/peer/ask.js";
+import { waitingMethods } from "../../src/net/peer/waiting.js";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
+import { processOf } from "../core/start/heard.js";
+import { connectTo } from "../net/peer/link-member.js";
 import { advised } from "../support/manual/advice.js";
+import { startServer as startGrpcServer } from "../support/network/grpc-server.js";
 import { freePorts } from "../support/network/ports.js";
+import { patienceMs } from "../support/patience.js";
 import { planEmbedded } from "../support/processes/embedded-plan.js";
 
 test("a stop ends the wait, and leaves nothing on disk", async () => {
@@ -144,4 +151,34 @@ test("a lost primary restores itself only if an operator names the revision, bec
   const advice = await advised(said, "start all with --restore-as-primary=…");
   expect(advice.flags).toEqual([`--restore-as-primary=${revision}`]);
   await create(0, { ...flags, restoreAsPrimary: String(revision) }).start();
+});
+
+test("only the call of another process at its stored URL makes a member ignore --force-new-cluster", async () => {
+  const { create, urls } = await planEmbedded(2);
+  const members = await Promise.all([0, 1].map((at) => create(at).start()));
+  await Promise.all(members.map((member) => member.stop()));
+  // A process with data that answers, and never calls.
+  const process = processOf("m2", { hasData: true });
+  const methods = waitingMethods({ process, confirmJoin: () => false, noteCall() {} });
+  const peer = await startGrpcServer({ methods });
+  onTestFinished(peer.close);
+  const reasons: unknown[] = [];
+  const warn: Logger["warn"] = (_caller, _text, fields) => void reasons.push(fields?.reason);
+  const initialCluster = `m0=${urls[0]},m1=${urls[1]},m2=http://127.0.0.1:${peer.port}`;
+  // A round that times out on an overloaded host would count as silence.
+  create(0, {
+    forceNewCluster: true,
+    initialCluster,
+    electionTimeout: 10_000,
+    logger: { ...silentLogger, warn },
+  })
+    .start()
+    .catch(() => {}); // It has no quorum until the test stops it.
+  const decision = () => reasons.findLast((code) => String(code).startsWith("force_"));
+  await expect.poll(decision).toBeDefined();
+  expect(decision(), "it has only called itself, as a cloned host does").toBe("force_copy");
+
+  const asking = { connect: connectTo(100), metadata: {}, timeoutMs: patienceMs };
+  await expect(askAt([urls[0]!], "vitals", undefined, asking)).rejects.toThrow("waits to become a member");
+  await expect.poll(decision).toBe("force_ambiguous");
 });

@@ -55,7 +55,7 @@ function fakeLog(membership: Membership) {
 }
 
 /** The leader m1 of three members, of which m3 is down. `links`: the feature versions of those that it reaches. */
-function setUp({ term = 5, isAuto = true } = {}) {
+function setUp({ term = 5, isAuto = true, clientUrls = ["c"] } = {}) {
   vi.useFakeTimers();
   const membership = new Membership({ records: new MemoryState() });
   const voters = [1n, 2n, 3n];
@@ -64,11 +64,15 @@ function setUp({ term = 5, isAuto = true } = {}) {
       id,
       name: `m${id}`,
       peerUrls: [`http://m${id}:1`],
-      clientUrls: ["c"],
+      clientUrls,
       isLearner: false,
     });
   const links = new Map([1n, 2n].map((id) => [id, ownFeatureVersion]));
-  const about = (id: bigint) => ({ isActive: links.has(id), activeMs: 0, featureVersion: links.get(id) });
+  const refusing = new Set<bigint>();
+  const about = (id: bigint) => ({
+    ...{ isActive: links.has(id), activeMs: 0, featureVersion: links.get(id) },
+    problem: refusing.has(id) ? { isRefusal: true } : undefined,
+  });
   const learner = { match: 0, state: "probe" };
   const state = {
     membership,
@@ -98,14 +102,16 @@ function setUp({ term = 5, isAuto = true } = {}) {
   const ask = vi.fn<() => Promise<unknown>>();
   const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
   const warn = vi.fn();
+  const publisher = { clientUrls: ["c"] };
+  const identity = { checkServing: () => {}, origin: { dataId: "d1", isRestored: false } };
   const selfManaged = openSelfManagement(options, {
     reachability: { hasOtherScheme: false },
-    publisher: { clientUrls: ["c"] },
+    publisher,
     ...fakeLog(membership),
     core: { state, raft: { state: raft }, applied: 10 },
     cluster,
     peers: { about, ask },
-    identity: { checkServing: () => {}, origin: { dataId: "d1" } },
+    identity,
     selfManaged: isAuto ? port : undefined,
     clock: {
       nowMs: Date.now,
@@ -122,7 +128,8 @@ function setUp({ term = 5, isAuto = true } = {}) {
       .report()!
       .problems.map(({ text }) => text)
       .join("\n");
-  return { ...state, selfManaged, join, problems, links, learner, port, cluster, ask, unapplied, warn };
+  const fakes = { links, refusing, learner, port, cluster, identity, publisher, ask, unapplied, warn };
+  return { ...state, ...fakes, selfManaged, join, problems };
 }
 
 const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
@@ -290,10 +297,7 @@ test("a list with the members' names but other URLs is reported, and given to no
 });
 
 test("a member whose log removes it neither advises nor accepts force, after which its process would exit", async () => {
-  const { selfManaged, cluster, links, unapplied, ask, port } = setUp();
-  cluster.isWithoutLeader = true;
-  links.delete(2n);
-  ask.mockRejectedValue(new Error("silent"));
+  const { selfManaged, unapplied, port } = withoutQuorum();
   const advice = () => selfManaged.report()!.problems[0]!.advice;
   expect(advice()).toContain("member force");
   const removal = { type: ConfChangeType.RemoveNode, nodeId: 1n, context: new Uint8Array() };
@@ -318,4 +322,39 @@ test("the log advises force only if the quorum is still missing at the next look
   expect(advised()).toBe(0);
   await pass(3 * planIntervalMs);
   expect(advised()).toBe(1);
+});
+
+/** m1 is alone. `hasJoined`: false as after a restore, when no member has client URLs yet. */
+function withoutQuorum({ hasJoined = true } = {}) {
+  const given = setUp({ clientUrls: hasJoined ? ["c"] : [] });
+  given.cluster.isWithoutLeader = true;
+  given.links.delete(2n);
+  given.ask.mockRejectedValue(new Error("silent"));
+  given.identity.origin.isRestored = !hasJoined;
+  return given;
+}
+
+type Change = (given: ReturnType<typeof setUp>) => unknown;
+
+test.each<[string, Change]>([
+  ["a copy of a member", ({ identity }) => Object.assign(identity, { isTwin: true })],
+  ["a member without client URLs", ({ publisher }) => Object.assign(publisher, { clientUrls: undefined })],
+])("%s does not advise force", (_name, change) => {
+  const given = withoutQuorum();
+  expect(given.problems()).toContain("reaches no quorum");
+  change(given);
+  expect(given.problems()).toBe("");
+});
+
+test.each<[string, boolean, Change]>([
+  ["is empty", true, ({ identity }) => Object.assign(identity, { data: "empty" })],
+  ["has never had a leader", false, ({ identity }) => Object.assign(identity.origin, { isRestored: false })],
+  ["has not loaded its backup", false, ({ cluster }) => Object.assign(cluster, { members: () => [] })],
+  ["has a backup that a peer refuses", false, ({ refusing }) => refusing.add(2n)],
+])("a member that %s neither advises nor accepts force", async (_name, hasJoined, change) => {
+  const given = withoutQuorum({ hasJoined });
+  expect(given.problems()).toContain("reaches no quorum");
+  change(given);
+  expect(given.problems()).not.toContain("reaches no quorum");
+  await expect(given.selfManaged.force("d1")).rejects.toThrow("has not received the data");
 });

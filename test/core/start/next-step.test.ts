@@ -1,62 +1,13 @@
 /** The decisions of a starting process. A wrong one forms a second cluster, or replaces the last copy. */
 import { expect, test } from "vitest";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import type { ClusterDirectory, MemberOrigin } from "../../../src/core/ports/peer-rpcs.js";
 import { type Disk, emptyDisk } from "../../../src/core/start/disk.js";
 import type { StoredPlace } from "../../../src/core/start/force.js";
 import { nextStep, type Policy, type Round } from "../../../src/core/start/next-step.js";
-import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/start/waiting.js";
+import { emptyState, type Heard } from "../../../src/core/start/waiting.js";
+import { byService, member, origin, processOf, record, silent, waiting } from "./heard.js";
 
 const agreement = { dataIds: ["a", "b", "c"], backup: "", revisionBump: 0 };
-
-function processOf(name: string, change: Partial<WaitingProcess> = {}): WaitingProcess {
-  const flags = { token: "token", initialCluster: "a,b,c" };
-  return {
-    name,
-    ...flags,
-    dataId: name,
-    hasData: false,
-    isDamaged: false,
-    isForcing: false,
-    state: emptyState,
-    agreement: undefined,
-    ...change,
-  };
-}
-
-const at = (name: string) => ({ name, at: { url: `http://${name}` } });
-const waiting = (name: string, change?: Partial<WaitingProcess>): Heard => ({
-  kind: "waiting",
-  ...at(name),
-  process: processOf(name, change),
-});
-const silent = (name: string): Heard => ({ kind: "silent", ...at(name), error: "timeout" });
-const byService = (heard: Heard): Heard => ({ ...heard, name: undefined });
-
-const origin = {
-  dataIds: { 1: "a", 2: "b" },
-  forcedId: "",
-  terms: [{ term: 2, first: 4, last: 30, checksum: 0 }],
-};
-const record = { id: 1n, name: "a", peerUrls: ["http://a"], clientUrls: ["http://a:2379"], isLearner: false };
-
-function member(
-  name: string,
-  change: {
-    clusterId?: bigint;
-    origin?: Partial<MemberOrigin>;
-    a?: Partial<MemberRecord>;
-    said?: Partial<ClusterDirectory>;
-  } = {},
-): Heard {
-  const directory: Partial<ClusterDirectory> = {
-    clusterId: change.clusterId ?? 7n,
-    members: [{ ...record, ...change.a }],
-    origin: { ...origin, dataId: name, sinceMs: 0, isRestored: false, survivors: [], ...change.origin },
-    ...change.said,
-  };
-  return { kind: "member", ...at(name), directory: directory as ClusterDirectory };
-}
 
 type Own = Policy & Omit<Round, "answers"> & { readonly disk: Disk };
 

@@ -213,3 +213,9 @@ test("a standby adds no user of its own, and serves once its primary has authent
   await Promise.all([standby, start(1, { rootPasswordFile })]);
   expect(await read()).toContain("user name is empty");
 });
+
+test("once authentication is on, root's `member force` gets as far as without the flag", async () => {
+  await start(0, { rootPasswordFile: saved("secret") });
+  await using root = connect({ endpoints: [urls[0]!], auth: { user: "root", password: "secret" } });
+  await expect(root.cluster.memberForce("1")).rejects.toThrow("runs without");
+});

@@ -53,12 +53,12 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
     { dataId: "a", backupId: "", inLog: true, known: { 2: "b" }, sinceMs: 5, ...record },
     () => {},
   );
-  const removed = vi.fn();
+  const [removed, withdraw] = [vi.fn(), vi.fn()];
   const deps = {
     core: { state: { membership }, raft: { state: { log: { lastIndex: () => lastIndex } } } },
     driver: { onTick: queueMicrotask.bind(globalThis) },
     peers: { about },
-    requests: { linearize: async () => members.splice(2, 1, caughtUp), withdraw() {} },
+    requests: { linearize: async () => members.splice(2, 1, caughtUp), withdraw },
     describeAt: async (url: string) => {
       if (!(url in answers)) throw new Error("no answer");
       return { clusterId: 9n, members: [m1, m2, m3], ...answers[url] };
@@ -70,7 +70,7 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
     deps,
   );
   await nextTurn();
-  return { identity, knownPeers, removed };
+  return { identity, knownPeers, removed, withdraw };
 }
 
 const answers = { p3: { origin: earlier } };
@@ -146,3 +146,20 @@ test.each([
     expect(identity.conflicts().map(({ member }) => member)).toEqual(named);
   },
 );
+
+test("a copy stops once, and not after the member has closed", async () => {
+  const [copy, closed] = [await firstMember({ answers: {} }), await firstMember({ answers: {} })];
+  closed.identity.close();
+  for (const { identity } of [copy, copy, closed]) identity.stopAsTwin();
+  expect(copy.withdraw).toHaveBeenCalledOnce();
+  expect(closed.withdraw).not.toHaveBeenCalled();
+});
+
+test("a peer's copy hides no member that has other data", async () => {
+  const about = (id: bigint) => (id === 2n ? { ...withoutLink, twinUrls: ["copy"] } : withoutLink);
+  const { identity } = await firstMember({ answers, about });
+  expect(identity.conflicts()).toMatchObject([
+    { kind: "survivor", member: 3n },
+    { kind: "twin", member: 2n },
+  ]);
+});

@@ -2,6 +2,7 @@
 import "../../support/vitest/own-modules.js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
+import type { ClusterDirectory } from "../../../src/core/ports/peer-rpcs.js";
 import { type PeerState, withoutLink } from "../../../src/core/ports/peer-transport.js";
 import { MemberReachability } from "../../../src/member/health/reachability.js";
 import { advanceAlone } from "../../support/vitest/advance-alone.js";
@@ -32,13 +33,20 @@ function setUp(third: PeerState, advertised = "http://u1") {
     const timer = setInterval(act, ms);
     return () => clearInterval(timer);
   };
+  const identity = {
+    isTwin: false,
+    origin: { dataId: "own" },
+    readOwnUrl({ origin }: ClusterDirectory) {
+      identity.isTwin = origin?.processId === "original";
+    },
+  };
+  const warn = vi.fn();
   const member = new MemberReachability({ memberId: 1n }, {
-    ...{ cluster, describeAt, logger: silentLogger, fail: expect.unreachable },
+    ...{ cluster, describeAt, identity, logger: { ...silentLogger, warn }, fail: expect.unreachable },
     clock: { monotonicMs: Date.now, every },
-    identity: { origin: { dataId: "own" }, readOwnUrl() {} },
   } as never);
   member.start((url) => url === advertised);
-  return { member, members, links, cluster, describeAt };
+  return { member, members, links, cluster, describeAt, identity, warn };
 }
 
 test.each<[string, PeerState]>([
@@ -104,4 +112,21 @@ test("the only member needs no peer URL", async () => {
   const { member, members } = setUp(withoutLink, "http://new");
   members.length = 1;
   expect(await member.unready()).toBeUndefined();
+});
+
+test("a process that took itself for moved learns that it is a copy, and then calls and reports no more", async () => {
+  const { member, describeAt, identity } = setUp(linked, "http://new");
+  await advanceAlone(2_000);
+  expect(member.urlProblem).toContain("refused");
+  describeAt.mockResolvedValue({ origin: { dataId: "own", processId: "original" } });
+  await advanceAlone(4_000);
+  expect([identity.isTwin, member.urlProblem, vi.getTimerCount()]).toEqual([true, undefined, 0]);
+});
+
+test("a copy that finds its original at the first call logs no problem with its URL", async () => {
+  const { describeAt, warn } = setUp(linked, "http://new");
+  describeAt.mockResolvedValue({ origin: { dataId: "own", processId: "original" } });
+  await advanceAlone(2_000);
+  expect(describeAt).toHaveBeenCalled();
+  expect(warn).not.toHaveBeenCalled();
 });

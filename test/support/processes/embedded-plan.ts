@@ -37,5 +37,5 @@ export async function planEmbedded(count: number) {
     await expect(server.start()).rejects.toThrow("the server was stopped");
     return said;
   };
-  return { create, reason, path };
+  return { create, reason, path, urls };
 }
