@@ -102,3 +102,12 @@ test.each<[string, number, Step]>([
   hear(member);
   expect(revoked).toHaveBeenCalledTimes(times);
 });
+
+test("a state that is empty or half replaced says nothing about the users", () => {
+  const { gate, turn, setBusy } = restarted();
+  expect(gate.knowsPermissions).toBe(false);
+  turn(0, [1]);
+  expect(gate.knowsPermissions).toBe(true);
+  setBusy(true);
+  expect(gate.knowsPermissions).toBe(false);
+});

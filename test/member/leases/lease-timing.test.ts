@@ -152,3 +152,19 @@ test("the leader learns the delay that a member asks for, and gives release 0.5.
   expect(decodeRequest(encodeRequest(2_400))).toBe(2_400);
   expect(decodeRequest(new Uint8Array())).toBe(limits.leaseExpiryDelayMsMax);
 });
+
+test("no member can ask for more than the longest delay", () => {
+  const { leader, lifeMs } = start();
+  leader.core.leases.delayExpiry(2 * limits.leaseExpiryDelayMsMax, Number.POSITIVE_INFINITY);
+  expect(lifeMs(7n)).toBe(5_000 + tickMs + limits.leaseExpiryDelayMsMax);
+});
+
+test("a keep-alive that needs a second long turn to be forwarded renews its lease", () => {
+  const { cluster, pass } = start();
+  pass(4_500);
+  for (let turns = 0; turns < 2; turns++) {
+    cluster.nowMs += 2_000;
+    pass(tickMs);
+  }
+  expect(cluster.renew(7n)).toBe(5);
+});

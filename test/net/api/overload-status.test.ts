@@ -1,6 +1,7 @@
 /** If this fails, any user learns the name and the address of another one during an overload. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
+import { BusyNames } from "../../../src/extensions/load/busy-names.js";
 import type { RunningServer } from "../../../src/server/embed.js";
 import { postJson } from "../../support/clients/http-post.js";
 
@@ -31,4 +32,19 @@ test("only root sees who overloads a member, and nobody while the member does no
     ((await ask("auth/authenticate", { name, password: "pw" })) as { token: string }).token;
   expect(await seenWith(await login("root"))).toEqual([{ overload }]);
   expect(await seenWith(await login("guest"))).toEqual(nameless);
+});
+
+test("only root sees the busiest users", async () => {
+  await using cluster = await startCluster({ members: 1, clock: "virtual", flags: { bcryptCost: 4 } });
+  const { auth } = cluster.client();
+  for (const name of ["root", "guest"]) await auth.userAdd(name, { password: "pw" });
+  await auth.userGrantRole("root", "root");
+  await auth.enable();
+  const busiest = vi.spyOn(BusyNames.prototype, "busiest");
+  onTestFinished(() => busiest.mockRestore());
+  busiest.mockReturnValue({ prefixes: [], addresses: [], users: [{ name: "payroll", perSecond: 5 }] });
+  const seenBy = async (user: string) =>
+    (await cluster.client({ auth: { user, password: "pw" } }).load.member()).busyUsers;
+  expect(await seenBy("root")).toHaveLength(1);
+  expect(await seenBy("guest")).toEqual([]);
 });

@@ -6,6 +6,8 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Later } from "../../../src/base/async/later.js";
+import { silentLogger } from "../../../src/base/logger.js";
+import { AccessCheck } from "../../../src/replication/backups/access-check.js";
 import { hasBackups } from "../../../src/replication/backups/restore.js";
 import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
 
@@ -118,4 +120,68 @@ test.each([saver, undefined])("a standby needs no access, and forgets what faile
   cluster.requests.length = 0;
   await cluster.pass(hourMs);
   expect([cluster.backups.status().problem, cluster.requests]).toEqual([undefined, []]);
+});
+
+test("a saver's failure stays reported when its check passes again", async () => {
+  const cluster = await besideSaver(/./);
+  cluster.other = undefined;
+  await passMinutes(cluster, 2);
+  cluster.refused = /\.db/;
+  for (let looks = 0; looks < 24; looks++) {
+    await cluster.pass(5_000);
+    expect(cluster.backups.status().hasFailed).toBe(true);
+  }
+});
+
+/** A check without its member, in a bucket that refuses deletes. */
+function lockedCheck() {
+  const names: string[] = [];
+  const store = {
+    list: vi.fn(async () => names.map((name) => ({ name }))),
+    put: async (name: string) => void names.push(name),
+    get: vi.fn((): Uint8Array[] => []),
+    delete: () => Promise.reject(new Error(refusal)),
+  };
+  let nowMs = 0;
+  const deps = { archive: { store }, dataId: "d", clock: { monotonicMs: () => nowMs }, logger: silentLogger };
+  const check = new AccessCheck(deps as never, () => {});
+  const pass = (ms: number): Promise<void> => {
+    nowMs += ms;
+    check.beginIfDue();
+    return check.ended;
+  };
+  return { check, store, names, pass };
+}
+
+test("an object that stays is read only once, because it may move to cold storage", async () => {
+  const { store, pass } = lockedCheck();
+  for (const ms of [0, hourMs]) await pass(ms);
+  expect(store.list).toHaveBeenCalledTimes(2);
+  expect(store.get).toHaveBeenCalledOnce();
+});
+
+test("after a failed backup, the check writes again at once, and overwrites nothing", async () => {
+  const { check, names, pass } = lockedCheck();
+  await pass(0);
+  check.doubt();
+  await pass(0);
+  expect(names).toEqual(["access-check.d.1", "access-check.d.2"]);
+});
+
+test("the report of a single failure ends at the next look", async () => {
+  const { check, store, pass } = lockedCheck();
+  store.list.mockRejectedValueOnce(new Error(refusal));
+  await pass(0);
+  expect(check.problem).toBe(refusal);
+  await pass(1_000);
+  expect(check.problem).toBeUndefined();
+});
+
+test("a check that fails after the member has become a standby reports nothing", async () => {
+  const { check, store, pass } = lockedCheck();
+  store.list.mockRejectedValueOnce(new Error(refusal));
+  const ended = pass(0);
+  check.reset();
+  await ended;
+  expect(check.problem).toBeUndefined();
 });

@@ -1,7 +1,10 @@
 import { EventEmitter, once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { Later } from "../../../../src/base/async/later.js";
+import { nextTurn } from "../../../../src/base/async/next-turn.js";
 import { sharedIntervalMs } from "../../../../src/base/async/shared-interval.js";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
 import { newMessage } from "../../../../src/base/protobuf/new-message.js";
@@ -20,6 +23,7 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../../../src/http2/rpc.js";
+import type { ServedCall } from "../../../../src/http2/served-call.js";
 import { processLoop } from "../../../../src/loop/process-loop.js";
 import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
@@ -134,6 +138,29 @@ describe("gateway", () => {
     });
     expect(performance.now() - startedMs).toBeGreaterThan(90);
     expect(await postJson(`${url}/kv/put`, {})).toMatchObject({ status: 429, body: { message: rateLimit } });
+  });
+
+  test("a call that overload refuses gives up its reservation at once, and its earlier wait counts", async () => {
+    const endReservation = vi.fn();
+    const refusing = new Later<void>();
+    const url = await serve(
+      put(async (_request, call) => {
+        (call as unknown as ServedCall).reserve(1, { reserve() {}, endReservation } as never);
+        // The member's whole timeout.
+        await sleep(110);
+        refusing.resolve();
+        throw new RpcStatus(StatusCode.ResourceExhausted, "etcdserver: too many requests");
+      }),
+    );
+    const [arrived, answer] = [once(server!, "request"), postJson(`${url}/kv/put`, {})];
+    const [, response] = await arrived;
+    await refusing;
+    await nextTurn();
+    expect(endReservation).toHaveBeenCalled();
+    // Timers fire in the order of their times, also on an overloaded host.
+    await sleep(10);
+    expect(response.writableEnded).toBe(true);
+    expect((await answer).status).toBe(503);
   });
 
   test("a method gets the metadata, the deadline and the address of its client", async () => {

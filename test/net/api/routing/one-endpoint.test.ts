@@ -210,3 +210,10 @@ test.each([true, false])(
     expect(finalError(noLeader)).toBe(isJoining ? noConnection : noLeader);
   },
 );
+
+test("a joining member passes on other errors than that of no leader", async () => {
+  const { attempt, finalError } = cutOff({ isJoining: true });
+  await attempt(2_000);
+  const denied = storeError("PermissionDenied");
+  expect(finalError(denied)).toBe(denied);
+});
