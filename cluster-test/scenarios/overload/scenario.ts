@@ -40,7 +40,7 @@ export const overload: Scenario<JudgedReport> = {
     const { unlimited, ...common } = await setupOf(context, plan);
     const servers = new Map<string, ServerBinary>();
     const lines = new Map<string, readonly Figures[]>();
-    const misses: string[] = [];
+    const own: Result[] = [];
     for (const program of new Set([...programs, options.beside ?? programs[0]!])) {
       const server = await serverOf(program, context.binary);
       if ("missing" in server) return server.missing;
@@ -54,16 +54,20 @@ export const overload: Scenario<JudgedReport> = {
         const name = plan.loads.length === 1 ? program : `${program}, ${result.load.name}`;
         lines.set(name, [...(lines.get(name) ?? []), result.figures]);
         if (options.plot !== undefined) await writeFile(options.plot, plot(lines));
-        if (program === ours) misses.push(...result.misses);
+        if (program === ours) own.push(result);
       }
     }
+    const misses = own.flatMap((result) => result.misses);
     if (misses.length > 0) throw new Error(`targets were missed:\n${misses.join("\n")}`);
-    const floods = [...lines.values()].flat();
+    const judged = judgedOf(
+      own.map(({ figures }) => figures),
+      plan.targets,
+    );
     return {
-      floods: floods.length,
+      floods: [...lines.values()].flat().length,
       seconds: plan.seconds,
       cpuPercent: common.cpuPercent ?? "no limit",
-      judged: { ...judgedOf(floods, plan.targets), ...(unlimited && { "CPU limit": unlimited }) },
+      judged: { ...judged, ...(unlimited && { "CPU limit": unlimited }) },
     };
   },
 };
