@@ -49,6 +49,11 @@ export class Cpu {
     return Math.max(0, this.busyUntilUs - this.scheduler.nowUs);
   }
 
+  /** It never falls. `usedUs` runs ahead of the clock by the work that has begun. */
+  get idleUs(): number {
+    return this.scheduler.nowUs + this.busyUs - this.usedUs;
+  }
+
   /** The time that it would take to read all sockets. */
   get unreadUs(): number {
     return [...this.sockets.values()].flat().reduce((sum, { leftUs }) => sum + leftUs, 0);

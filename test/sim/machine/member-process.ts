@@ -96,7 +96,7 @@ export class MemberProcess implements Process {
   readonly cpu: Cpu | undefined;
   readonly loop = testLoop({
     nowMs: () => (this.deps.scheduler.nowUs + (this.cpu?.busyUs ?? 0)) / 1_000,
-    idleMs: () => (this.deps.scheduler.nowUs - (this.cpu?.usedUs ?? 0)) / 1_000,
+    idleMs: () => (this.cpu?.idleUs ?? this.deps.scheduler.nowUs) / 1_000,
     turnCount: () => this.cpu?.turnCount ?? 0,
     cpuMs: () => (this.cpu?.usedUs ?? 0) / 1_000,
   });
