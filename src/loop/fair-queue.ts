@@ -29,8 +29,6 @@ export interface Flow<Item> {
   last: Link<Item> | undefined;
   count: number;
   starts: number;
-  /** The time between two starts, for an owner that predicts waits. */
-  paceMs: number;
 }
 
 export class FairQueue<Item> {
@@ -71,7 +69,6 @@ export class FairQueue<Item> {
       last: undefined,
       count: 0,
       starts: 0,
-      paceMs: 0,
     };
     this.flows.set(client, flow);
     this.order.add(flow);

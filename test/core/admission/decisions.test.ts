@@ -1,40 +1,22 @@
 /** If these fail, overload refuses calls that would have been served, or fills the log with calls that nobody waits for. */
 import { expect, test } from "vitest";
-import { verdictOf } from "../../../src/core/admission/verdict.js";
+import { isRefused } from "../../../src/core/admission/verdict.js";
 import { nextWindow } from "../../../src/core/admission/window.js";
-
-const first = { sinceMs: 1_700, marginMs: 0, untilMs: 3_700 };
-const lasting = { sinceMs: -5_000, marginMs: 712.5, untilMs: 9_000 };
 
 // Each call has arrived at 0, and takes 100 ms.
 test.for([
-  // name, deadline, misses, now, forecast, the new margin if it is refused
-  ["just fits its deadline", 2_000, undefined, 1_899, 0, undefined],
-  ["would just miss it", 2_000, undefined, 1_900, 0, 0],
-  ["has no deadline", Infinity, lasting, 8_000, 0, undefined],
-  ["is part of a burst, whatever the forecast", 2_000, undefined, 0, 9_000, undefined],
-  ["fits, after others have missed in an election", 2_000, first, 1_899, 0, undefined],
-  ["arrives after those", 2_000, first, 0, 9_000, undefined],
-  ["misses 200 ms after the first one", 2_000, first, 1_900, 0, 100],
-  ["is within the margin of a flood", 2_000, lasting, 1_200, 0, 712.5],
-  ["arrives in a flood, behind a short queue", 2_000, lasting, 0, 400, undefined],
-  ["arrives in a flood, behind a long queue", 2_000, lasting, 0, 500, 712.5],
-  ["is more patient than the flood on its connection", 7_000, lasting, 0, 6_000, undefined],
-  ["comes after the flood", 2_000, { ...lasting, untilMs: 1_000 }, 1_200, 0, undefined],
-] as const)("a call that %s", ([, untilMs, misses, nowMs, waitMs, marginMs]) => {
-  expect(verdictOf({ startedMs: 0, untilMs }, misses, { nowMs, waitMs, takesMs: 100 })).toMatchObject(
-    marginMs === undefined ? { kind: "serve" } : { kind: "refuse", misses: { marginMs } },
-  );
-});
-
-test("refusals cannot keep their own margin for ever", () => {
-  const misses = { ...lasting, sinceMs: -31_500 };
-  const verdict = verdictOf({ startedMs: 0, untilMs: 2_000 }, misses, {
-    nowMs: 0,
-    waitMs: 600,
-    takesMs: 100,
-  });
-  expect(verdict).toMatchObject({ misses: { untilMs: 500 } });
+  // name, deadline, now, its client's backlog, since when that is refused, whether the call is
+  ["just fits its deadline", 2_000, 1_899, 0, Infinity, false],
+  ["would just miss it", 2_000, 1_900, 0, Infinity, true],
+  ["has no deadline", Infinity, 8_000, 90_000, -5_000, false],
+  ["is part of a burst, whatever the forecast", 2_000, 500, 9_000, Infinity, false],
+  ["fits, after others have missed in an election", 2_000, 1_899, 9_000, 1_700, false],
+  ["is the oldest of more than can be served", 2_000, 950, 1_900, -5_000, true],
+  ["is the oldest of as many as can be served", 2_000, 1_899, 1_899, -5_000, false],
+  ["is more patient than the flood on its connection", 7_000, 950, 1_900, -5_000, false],
+] as const)("a call that %s", ([, untilMs, nowMs, backlogMs, refusedSinceMs, expected]) => {
+  const outlook = { nowMs, takesMs: 100, backlogMs, refusedSinceMs };
+  expect(isRefused({ startedMs: 0, untilMs }, outlook)).toBe(expected);
 });
 
 // Costs are in small writes. The window is 300.
@@ -61,6 +43,7 @@ test.for([
     clusterWrites,
     voterCount: 3,
     diskMs: 1,
+    costPerBusyMs: 0,
   };
   expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
 });
@@ -73,7 +56,15 @@ test.for([
 ] as const)("when writes turn slow, the window %s", ([, diskMs, writes, newWrites]) => {
   const meanCost = 4_096;
   const cost = writes * meanCost;
-  const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
+  const round = {
+    delayMs: 400,
+    peakCost: cost,
+    meanCost,
+    clusterWrites: writes,
+    voterCount: 1,
+    diskMs,
+    costPerBusyMs: 0,
+  };
   const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
   expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });
@@ -81,6 +72,28 @@ test.for([
 test("a window that a thin link has shrunk stays small while it is hardly in use", () => {
   const meanCost = 4_096;
   const window = { cost: 20 * meanCost, bestMs: 100, leastMs: 1, lastMs: 100, delayMs: 100 };
-  const round = { delayMs: 100, peakCost: meanCost, meanCost, clusterWrites: 1, voterCount: 3, diskMs: 1 };
+  const round = {
+    delayMs: 100,
+    peakCost: meanCost,
+    meanCost,
+    clusterWrites: 1,
+    voterCount: 3,
+    diskMs: 1,
+    costPerBusyMs: 0,
+  };
   expect(nextWindow(window, round).cost).toBe(window.cost);
+});
+
+test.for([
+  // name, time of a sync, the writes that the CPU handles in 400 ms, new window
+  ["opens at once if the disks explain the delay, and the CPU has time", 200, 900, 900],
+  ["gets only a burst's room if the CPU has none", 200, 16, 500],
+  ["does not open if a thin link causes the delay", 20, 9_000, 50],
+] as const)("a small window %s", ([, diskMs, writes, newWrites]) => {
+  const meanCost = 4_096;
+  const cost = 16 * meanCost;
+  const window = { cost, bestMs: 400, leastMs: 1, lastMs: 400, delayMs: 400 };
+  const load = { peakCost: cost, meanCost, clusterWrites: 16, voterCount: 1 };
+  const round = { ...load, delayMs: 400, diskMs, costPerBusyMs: (writes * meanCost) / 400 };
+  expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });

@@ -1,5 +1,4 @@
 /** What a flood measures, and its targets. */
-import { requestTimeoutMs } from "../machine/process.js";
 import { usualFlood } from "./options.js";
 
 export interface OverloadResult {
@@ -27,12 +26,14 @@ export interface OverloadResult {
 /** The figures that miss their targets, which are those of the real flood. */
 export function missesOf(
   result: OverloadResult,
-  { linkDelayMs, deadlineMs = requestTimeoutMs } = usualFlood,
+  { linkDelayMs, deadlineMs, times, floodSeconds } = usualFlood,
 ): readonly string[] {
+  // Calls without a deadline are all served, so their connections have a backlog.
+  const drainMs = deadlineMs ?? 1_000 * floodSeconds * Math.max(0, times - 1);
   const bounds = {
     ...{ patientFailed: 0, bystanderFailed: 0, leasesLost: 0, elections: 0, degraded: 0 },
     bystanderP99Ms: 1_000 + 4 * linkDelayMs,
-    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : deadlineMs),
+    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : drainMs),
   };
   const above = (Object.keys(bounds) as (keyof typeof bounds)[]).filter(
     (name) => result[name] > bounds[name],
