@@ -31,6 +31,7 @@ import { sendPut } from "../overload/requests.js";
 const cpuPercent = 25;
 const listedKeys = 200;
 const lookMs = 100;
+const serverTimeoutMs = 7_000;
 /** So many callers measure a capacity, for so long. */
 const patientCallers = 32;
 const measureMs = 1_500;
@@ -69,7 +70,6 @@ export async function runOnProcesses(
 }
 
 class RealCase implements CaseCluster {
-  readonly serverTimeoutMs = 7_000;
   private readonly limits = new CpuLimits();
   private readonly operator: QuorateClient;
   private readonly targets: readonly Target[];
@@ -160,7 +160,7 @@ class RealCase implements CaseCluster {
     const fresh = new PlainConnection(usual.target);
     const isConfirmed = await Promise.race([
       read(fresh),
-      delay(deadlineMs ?? this.serverTimeoutMs, false, { ref: false }),
+      delay(deadlineMs ?? serverTimeoutMs, false, { ref: false }),
     ]);
     fresh.close();
     return isConfirmed;
@@ -168,11 +168,7 @@ class RealCase implements CaseCluster {
 
   async renew(lease: number): Promise<boolean | undefined> {
     const request = LeaseKeepAliveRequest.encode({ ID: idOf(lease) }).finish();
-    return this.holders[lease]!.call(
-      "/etcdserverpb.Lease/LeaseKeepAlive",
-      request,
-      this.serverTimeoutMs,
-    ).then(
+    return this.holders[lease]!.call("/etcdserverpb.Lease/LeaseKeepAlive", request, serverTimeoutMs).then(
       (answer) => LeaseKeepAliveResponse.decode(answer).TTL > 0n,
       () => undefined,
     );

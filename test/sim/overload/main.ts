@@ -12,13 +12,13 @@
  *   --link-delay-ms N   between members, in each direction
  *   --sync-ms N         the time of a sync; default 1
  *   --no-deadline       the calls of the flood have none, instead of 2 s
- *   --case N            instead of a flood, runs the case of this seed with and without the rules
+ *   --case N            instead of a flood, runs the case of this seed with and without the rules, in up to five timings
  *   --trace             prints for each second where work waits
  */
 import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../../support/script-help.js";
 import { type OverloadOptions, usualFlood } from "./options.js";
-import { compareCase } from "./simulate-case.js";
+import { judgeCase } from "./simulate-case.js";
 import { simulateOverload } from "./simulate-overload.js";
 import { missesOf } from "./targets.js";
 
@@ -47,9 +47,9 @@ const values: Readonly<Record<string, unknown>> = parseArgs({
 }).values;
 
 if (values.case !== undefined) {
-  const { harms, text } = await compareCase(Number(values.case));
-  console.log([text, ...harms.map((harm) => harm.text)].join("\n"));
-  process.exit(harms.length > 0 ? 1 : 0);
+  const { kind, text } = await judgeCase(Number(values.case), { isSuspect: true });
+  console.log(`${text}\nverdict: ${kind}`);
+  process.exit(kind === "harmed" ? 1 : 0);
 }
 
 const at = (["all", "follower", "leader"] as const).find((where) => where === values.at);

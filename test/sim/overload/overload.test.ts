@@ -1,11 +1,11 @@
 /** Overload in virtual time. If these fail, a flood takes a cluster down, or the rules against it harm clients that would do well without them. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { Verdict } from "../../support/admission/verdict.js";
 import { cases, isLongRun } from "../../support/vitest/runs.js";
 import { type Bundle, bundleWorker } from "../workers/bundle.js";
 import { JobWorker } from "../workers/job-worker.js";
 import { type OverloadOptions, slowCpu } from "./options.js";
 import type { OverloadBug } from "./planted.js";
-import type { Comparison } from "./simulate-case.js";
 import { missesOf, type OverloadResult } from "./targets.js";
 import type { OverloadJob } from "./worker.js";
 
@@ -121,52 +121,46 @@ describe("a flood", () => {
 
 describe("the rules against overload", () => {
   const seedCount = isLongRun ? 2_000 : 200;
-  /** Near a collapse, two runs without rules can differ by more than the margins. So a case is harmed if it is in each of so many timings. */
-  const timings = 5;
+  /** The limits that the manual names may excuse this part of the seeds. */
+  const limitPartMax = 0.01;
   /** A fault that strikes only in some timings shows in the number of cases that had to be repeated. */
   const repeatedPartMax = 0.05;
 
-  /** The comparisons up to the first one without harm. */
-  async function compare(seed: number, bug?: OverloadBug): Promise<readonly Comparison[]> {
-    const harmed: Comparison[] = [];
-    while (harmed.length < timings) {
-      const comparison = await run<Comparison>({ seed, timing: harmed.length, bug });
-      if (comparison.harms.length === 0) break;
-      harmed.push(comparison);
-    }
-    return harmed;
-  }
-
-  function reportOf(seed: number, { text, harms }: Comparison): string {
-    return [`npm run sim -- --overload --case ${seed}`, text, ...harms.map((harm) => harm.text)].join("\n");
-  }
+  const judge = (seed: number, bug?: OverloadBug): Promise<Verdict> => run({ seed, bug, isSuspect: true });
 
   test(`are no worse than none in ${seedCount} drawn cases`, { timeout: seedCount * 10_000 }, async () => {
-    const repeated: string[] = [];
-    const lasting: string[] = [];
+    const reports: Record<Verdict["kind"], string[]> = { harmless: [], chance: [], limit: [], harmed: [] };
     for (let seed = 1; seed <= seedCount; seed++) {
-      const harmed = await compare(seed);
-      if (harmed.length > 0) repeated.push(reportOf(seed, harmed[0]!));
-      if (harmed.length === timings) lasting.push(repeated.at(-1)!);
+      const { kind, text } = await run<Verdict>({ seed, isSuspect: false });
+      reports[kind].push(`npm run sim -- --overload --case ${seed}\n${text}`);
     }
-    expect(lasting).toEqual([]);
-    expect(repeated.length, repeated.join("\n\n")).toBeLessThanOrEqual(repeatedPartMax * seedCount);
+    const { harmless, chance, limit, harmed } = reports;
+    const counts = Object.entries(reports).map(([kind, { length }]) => `${kind}: ${length}`);
+    if (isLongRun) console.log(counts.join(", "));
+    expect(harmed).toEqual([]);
+    expect(harmless.length, chance.join("\n\n")).toBeGreaterThanOrEqual((1 - repeatedPartMax) * seedCount);
+    // A short run has too few seeds to measure so small a part.
+    if (isLongRun) expect(limit.length, limit.join("\n\n")).toBeLessThanOrEqual(limitPartMax * seedCount);
   });
 
   test.for([
     ["a timeout that cuts every deadline", "failures", 583],
-    ["a slow disk that is taken for a queue", "failures", 12],
+    ["a slow disk that is taken for a queue", "share", 12],
     ["handshakes that starve, and delay every expiry", "late expiry", 62],
   ] as const)("do harm with %s, and none without it", async ([bug, kind, seed]) => {
-    expect((await compare(seed)).length).toBeLessThan(timings);
-    const harmed = await compare(seed, bug);
-    expect(harmed).toHaveLength(timings);
-    expect(harmed.flatMap(({ harms }) => harms.map((harm) => harm.kind))).toContain(kind);
+    const usual = await judge(seed);
+    expect(["harmless", "chance"], usual.text).toContain(usual.kind);
+    const verdict = await judge(seed, bug);
+    expect(verdict.kind, verdict.text).toBe("harmed");
+    expect(verdict.harms.map((harm) => harm.kind)).toContain(kind);
   });
 
-  // These cases are close to those faults, so they have no tolerance.
-  test.for([503, 583, 47, 1_453, 62, 91])("do no harm in case %i", async (seed) => {
-    const { harms, text } = await run<Comparison>({ seed, timing: 0 });
-    expect(harms, text).toEqual([]);
-  });
+  // These cases are close to those faults, have calls without a deadline, or large values on slow disks. No limit may excuse them.
+  test.for(cases([503, 114, 1_875], [47, 1_453, 91, 1_151, 686, 814]))(
+    "do no harm in case %i",
+    async (seed) => {
+      const { kind, text } = await judge(seed);
+      expect(["harmless", "chance"], text).toContain(kind);
+    },
+  );
 });

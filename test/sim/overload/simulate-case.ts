@@ -5,13 +5,18 @@ import { encodeLeaseGrant } from "../../../src/core/apply/lease-requests.js";
 import {
   type ClientPlan,
   type Conditions,
-  describeCase,
   type LoadCase,
   loadCaseOf,
   stallEvery,
 } from "../../support/admission/load-case.js";
-import { describeSeen, type Harm, harmsOf, mayBeHarmed } from "../../support/admission/never-worse.js";
 import { type CaseCluster, leaseTtlMs, runCase, type Seen } from "../../support/admission/run-case.js";
+import {
+  type Comparison,
+  comparisonOf,
+  timedCaseOf,
+  type Verdict,
+  verdictOf,
+} from "../../support/admission/verdict.js";
 import { encodePut } from "../clients/requests.js";
 import type { CpuCosts } from "../machine/cpu.js";
 import type { MemberProcess } from "../machine/member-process.js";
@@ -33,26 +38,18 @@ const lookMs = 100;
 const getRequest = new ProtoWriter(16).bytesField(1, latin1ToBytes("read")).finish();
 const localRequest = new ProtoWriter(16).bytesField(1, latin1ToBytes("read")).boolField(7, true).finish();
 
-export interface Comparison {
-  readonly harms: readonly Harm[];
-  /** The case, and what its clients saw. */
-  readonly text: string;
-}
-
-/**
- * Only the run with rules has the `bug`. Each `timing` has the same clients and conditions, but other dice for arrivals, disks and network.
- * Rejects if a member fails. Only one simulation may run at a time.
- */
-export async function compareCase(seed: number, bug?: OverloadBug, timing = 0): Promise<Comparison> {
-  const loadCase = { ...loadCaseOf(seed), seed: seed + timing * 1e6 };
-  const withRules = await planted(bug, () => simulateCase(loadCase, true));
-  const text = `${describeCase(loadCase)}\nwith rules: ${describeSeen(withRules)}`;
-  if (!mayBeHarmed(withRules)) return { harms: [], text };
-  const without = await planted("no delay of expiry", () => simulateCase(loadCase, false));
-  return {
-    harms: harmsOf(loadCase, withRules, without),
-    text: `${text}\nwithout rules: ${describeSeen(without)}`,
+/** Only the run with rules has the `bug`. Rejects if a member fails. Only one simulation may run at a time. */
+export function judgeCase(
+  seed: number,
+  { bug, isSuspect }: { readonly bug?: OverloadBug | undefined; readonly isSuspect: boolean },
+): Promise<Verdict> {
+  const compare = async (timing: number): Promise<Comparison> => {
+    const loadCase = timedCaseOf(seed, timing);
+    const withRules = await planted(bug, () => simulateCase(loadCase, true));
+    const without = await planted("no delay of expiry", () => simulateCase(loadCase, false));
+    return comparisonOf(withRules, without);
   };
+  return verdictOf(loadCaseOf(seed), compare, { isSuspect });
 }
 
 export function simulateCase(loadCase: LoadCase, hasRules: boolean): Promise<Seen> {
@@ -60,7 +57,6 @@ export function simulateCase(loadCase: LoadCase, hasRules: boolean): Promise<See
 }
 
 class SimulatedCase implements CaseCluster {
-  readonly serverTimeoutMs = requestTimeoutMs;
   private readonly cpu = { ...usualCpu };
   private readonly cluster: Cluster;
   /** The leader is first. */

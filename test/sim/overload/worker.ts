@@ -3,17 +3,16 @@
 import { serveJobs } from "../workers/job-worker.js";
 import type { OverloadOptions } from "./options.js";
 import { type OverloadBug, planted } from "./planted.js";
-import { compareCase } from "./simulate-case.js";
+import { judgeCase } from "./simulate-case.js";
 import { simulateOverload } from "./simulate-overload.js";
 
 export type OverloadJob = { readonly bug?: OverloadBug | undefined } & (
-  | { readonly seed: number; readonly timing: number }
+  | { readonly seed: number; readonly isSuspect: boolean }
   | { readonly flood: Partial<OverloadOptions> }
 );
 
 serveJobs<OverloadJob, object>((job) =>
-  ("flood" in job
-    ? planted(job.bug, () => simulateOverload(job.flood))
-    : compareCase(job.seed, job.bug, job.timing)
-  ).catch((error: Error) => ({ error: error.stack })),
+  ("flood" in job ? planted(job.bug, () => simulateOverload(job.flood)) : judgeCase(job.seed, job)).catch(
+    (error: Error) => ({ error: error.stack }),
+  ),
 );

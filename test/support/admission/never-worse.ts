@@ -1,86 +1,140 @@
 /**
- * Compares what the clients of one case saw with and without the rules against overload.
+ * Compares what the clients of one case saw with and without the rules against overload. The rules must never be worse than none:
  *
- * Under a load that the cluster serves without the rules, no client fails more calls, waits clearly longer, or sees a dead lease end later.
- * Under any other load, that holds for each client that asks for no more than its equal share.
+ * 1. Under any load, a light client fails no more calls and waits not clearly longer. No lease is lost, and no dead lease ends later.
+ * 2. Under a load that the cluster serves without the rules, that also holds for a heavy client without a heavy rival.
+ * 3. Heavy rivals share, so one of them may wait longer. But under such a load no time is wasted. By each second, each has had 70 % of the
+ *    lesser of its work without the rules and its equal share of all work without them. The cluster has done 70 % of its total.
+ *
+ * A client is light if it asks for no more than its equal share. Work is counted in seconds of the cluster's capacity.
  */
-import type { LoadCase } from "./load-case.js";
-import { leaseTtlMs, renewalMs, type Seen, type SeenCall } from "./run-case.js";
+import { leaseTtlMs, type Seen, type SeenCall } from "./run-case.js";
 
+/** An ideal scheduler gives 1. This figure may only rise. */
+const workPartMin = 0.7;
+/** What "clearly longer" means for a mean wait, and for the time by which a dead lease outlasts its TTL. */
+const clearly = { factor: 1.5, waitMs: 250, expiryMs: 1_000 } as const;
 /**
- * Two runs of one case differ by chance too, so only a larger difference counts. A time is clearly longer if it exceeds `toleratedMs`. What
- * would fail without the rules if it took that long may fail with them.
+ * Two runs without rules differ by so much. Where calls fail in both, chance decides how many. And calls end in batches, so one batch can end
+ * just before a full second in one run, and just after it in the other.
  */
-const margins = { timeFactor: 1.5, timeMs: 250, failedPart: 0.02, failedCalls: 2, expiryMs: 1_000 } as const;
-
-function toleratedMs(controlMs: number): number {
-  return margins.timeFactor * controlMs + margins.timeMs;
-}
+const chance = { failedPart: 0.02, failedCalls: 2, workSeconds: 0.1 } as const;
 
 export interface Harm {
-  readonly kind: "failures" | "wait" | "lost lease" | "late expiry";
+  readonly kind: "failures" | "wait" | "lost lease" | "late expiry" | "share" | "total";
+  /** Undefined for a lease, and for the cluster's total. */
+  readonly client: number | undefined;
   readonly text: string;
 }
 
-export function harmsOf({ clients }: LoadCase, withRules: Seen, without: Seen): Harm[] {
-  const isServed = without.leasesLost === 0 && without.calls.every((calls) => failedOf(calls) === 0);
-  const harms: Harm[] = [];
-  const check = (kind: Harm["kind"], who: string, figure: number, bound: number): void => {
-    if (figure > bound)
-      harms.push({ kind, text: `${who}: ${kind} ${Math.round(figure)}, tolerated ${Math.floor(bound)}` });
-  };
-  for (const [client, calls] of withRules.calls.entries()) {
-    if (!isServed && !isModest(client, [withRules, without])) continue;
-    const control = without.calls[client]!;
-    const { deadlineMs = without.serverTimeoutMs } = clients[client]!;
-    const atRisk = control.filter((call) => !call.isConfirmed || toleratedMs(waitMs(call)) > deadlineMs);
-    const failedPart = atRisk.length / control.length + margins.failedPart;
-    check("failures", `client ${client}`, failedOf(calls), failedPart * calls.length + margins.failedCalls);
-    check("wait", `client ${client}`, meanWaitMs(calls), toleratedMs(meanWaitMs(control)));
+/** Throws unless each client has made a call in both runs. */
+export function harmsOf(withRules: Seen, without: Seen): Harm[] {
+  const runs = [withRules, without];
+  const clients = [...without.calls.keys()];
+  if (clients.length === 0 || runs.some(({ calls }) => clients.some((client) => !calls[client]?.length)))
+    throw new Error("nothing to judge: each client must have made a call in both runs");
+  const heavy = clients.filter((client) => !isLight(client, runs));
+  const isServed = without.leasesLost === 0 && failedOf(without.calls.flat()) === 0;
+  const harms = leaseHarms(withRules, without);
+  for (const client of clients) {
+    if (!heavy.includes(client)) harms.push(...callHarms(client, 0, withRules, without));
+    else if (isServed) {
+      // A rival whose last call has ended is none any more.
+      const rivalCalls = runs.flatMap(({ calls }) =>
+        heavy.flatMap((at) => (at === client ? [] : calls[at]!)),
+      );
+      harms.push(...callHarms(client, lastEndMs(rivalCalls), withRules, without));
+    }
   }
-  if (renewalMs + toleratedMs(without.keepAliveMs) < leaseTtlMs)
-    check("lost lease", "holders", withRules.leasesLost, without.leasesLost);
-  const lateMs = margins.timeFactor * Math.max(0, without.deadLeaseMs - leaseTtlMs) + margins.expiryMs;
-  check("late expiry", "dead holder", withRules.deadLeaseMs, leaseTtlMs + lateMs);
-  return harms;
+  return isServed && heavy.length > 1 ? [...harms, ...wastedTime(heavy, withRules, without)] : harms;
 }
 
-/** False if these figures are within the margins of the best possible run, so that no comparison is needed. */
-export function mayBeHarmed({ calls, leasesLost, deadLeaseMs }: Seen): boolean {
-  const isSlow = calls.some((own) => failedOf(own) > 0 || meanWaitMs(own) > margins.timeMs);
-  return isSlow || leasesLost > 0 || deadLeaseMs > leaseTtlMs + margins.expiryMs;
+/** Judges the calls that start from `fromMs` on. */
+function callHarms(client: number, fromMs: number, withRules: Seen, without: Seen): Harm[] {
+  const callsOf = ({ calls }: Seen) => calls[client]!.filter(({ startedMs }) => startedMs >= fromMs);
+  const [calls, control] = [callsOf(withRules), callsOf(without)];
+  if (calls.length === 0 || control.length === 0) return [];
+  // A closed loop makes more calls where they end sooner.
+  const asMany = Math.max(1, calls.length / control.length) * failedOf(control);
+  const failedMax = asMany === 0 ? 0 : asMany + chance.failedPart * calls.length + chance.failedCalls;
+  return [
+    ...above("failures", client, failedOf(calls), failedMax),
+    ...above("wait", client, meanWaitMs(calls), clearly.factor * meanWaitMs(control) + clearly.waitMs),
+  ];
+}
+
+function leaseHarms(withRules: Seen, without: Seen): Harm[] {
+  const lateMs = clearly.factor * Math.max(0, without.deadLeaseMs - leaseTtlMs) + clearly.expiryMs;
+  return [
+    ...above("lost lease", undefined, withRules.leasesLost, without.leasesLost),
+    ...above("late expiry", undefined, withRules.deadLeaseMs, leaseTtlMs + lateMs),
+  ];
+}
+
+function above(kind: Harm["kind"], client: number | undefined, figure: number, bound: number): Harm[] {
+  return figure > bound ? [harm(kind, client, `${Math.round(figure)}, tolerated ${Math.floor(bound)}`)] : [];
+}
+
+function harm(kind: Harm["kind"], client: number | undefined, figures: string): Harm {
+  return { kind, client, text: `${client === undefined ? "" : `client ${client}: `}${kind} ${figures}` };
+}
+
+/** Reports the first second by which a rival, or the cluster, has had too little work. */
+function wastedTime(rivals: readonly number[], withRules: Seen, without: Seen): Harm[] {
+  const endsMs = secondEndsMs([withRules, without]);
+  const dueBy = (endMs: number, client: number | undefined): number => {
+    if (client === undefined) return workBy(endMs, without);
+    // No scheduler can give a client a share of the work before its first call.
+    const allWork = workBy(endMs, without) - workBy(without.calls[client]![0]!.startedMs, without);
+    return Math.min(workBy(endMs, without, client), allWork / without.calls.length);
+  };
+  return [...rivals, undefined].flatMap((client) => {
+    const endMs = endsMs.find(
+      (ms) => workBy(ms, withRules, client) + chance.workSeconds < workPartMin * dueBy(ms, client),
+    );
+    if (endMs === undefined) return [];
+    const percent = Math.floor((100 * workBy(endMs, withRules, client)) / dueBy(endMs, client));
+    return [harm(client === undefined ? "total" : "share", client, `${percent} % by ${endMs} ms`)];
+  });
 }
 
 /** True if the client never asks for more in one second than an equal share of what the better run serves in it. */
-function isModest(client: number, runs: readonly Seen[]): boolean {
+function isLight(client: number, runs: readonly Seen[]): boolean {
   // The bystander asks for little, whatever is served.
   if (client === 0) return true;
-  const { capacities } = runs[0]!;
-  const costIn = (second: number, at: number, timesMs: readonly number[]): number =>
-    timesMs.filter((ms) => Math.floor(ms / 1_000) === second).length / capacities[at]!;
-  const servedIn = (second: number, { calls }: Seen): number =>
-    calls.reduce((sum, own, at) => {
-      const confirmedMs = own.filter(({ isConfirmed }) => isConfirmed).map(({ endedMs }) => endedMs);
-      return sum + costIn(second, at, confirmedMs);
-    }, 0);
-  return runs.every(({ calls }) => {
-    const startsMs = calls[client]!.map(({ startedMs }) => startedMs);
-    return [...new Set(startsMs.map((ms) => Math.floor(ms / 1_000)))].every((second) =>
-      runs.some((run) => calls.length * costIn(second, client, startsMs) <= servedIn(second, run)),
-    );
+  return secondEndsMs(runs).every((endMs) => {
+    const fromMs = endMs - 1_000;
+    const served = Math.max(...runs.map((run) => workBy(endMs, run) - workBy(fromMs, run)));
+    return runs.every(({ calls, capacities }) => {
+      const asked = calls[client]!.filter(({ startedMs }) => startedMs >= fromMs && startedMs < endMs);
+      return asked.length / capacities[client]! <= served / calls.length;
+    });
   });
+}
+
+/** The end of each second, until all calls have ended. */
+function secondEndsMs(runs: readonly Seen[]): number[] {
+  const lastMs = lastEndMs(runs.flatMap(({ calls }) => calls.flat()));
+  return Array.from({ length: Math.floor(lastMs / 1_000) + 1 }, (_, second) => 1_000 * (second + 1));
+}
+
+/** The confirmed work of one client, or of all. */
+function workBy(endMs: number, { calls, capacities }: Seen, client?: number): number {
+  const workOf = (at: number): number =>
+    calls[at]!.filter(({ isConfirmed, endedMs }) => isConfirmed && endedMs < endMs).length / capacities[at]!;
+  return client === undefined ? calls.reduce((sum, _, at) => sum + workOf(at), 0) : workOf(client);
+}
+
+function lastEndMs(calls: readonly SeenCall[]): number {
+  return calls.reduce((lastMs, { endedMs }) => Math.max(lastMs, endedMs), 0);
 }
 
 function failedOf(calls: readonly SeenCall[]): number {
   return calls.filter(({ isConfirmed }) => !isConfirmed).length;
 }
 
-function waitMs({ startedMs, endedMs }: SeenCall): number {
-  return endedMs - startedMs;
-}
-
 function meanWaitMs(calls: readonly SeenCall[]): number {
-  return calls.reduce((sum, call) => sum + waitMs(call), 0) / calls.length;
+  return calls.reduce((sum, { startedMs, endedMs }) => sum + endedMs - startedMs, 0) / calls.length;
 }
 
 export function describeSeen({ calls, leasesLost, deadLeaseMs }: Seen): string {

@@ -3,8 +3,6 @@ import { Dice } from "../dice.js";
 import { type ClientPlan, type Conditions, type LoadCase, loadMs } from "./load-case.js";
 
 export interface CaseCluster {
-  /** It stands in for a missing deadline. */
-  readonly serverTimeoutMs: number;
   /** The calls of this client that the cluster can serve in a second, under the usual conditions. */
   capacityOf(client: number): number;
   nowMs(): number;
@@ -21,7 +19,7 @@ export interface CaseCluster {
 /** Before a run, the cluster grants a lease with this TTL for each member. Keep-alives go to that member, on a connection of their own. */
 export const leaseTtlMs = 3_000;
 /** As in etcd's client for Go. */
-export const renewalMs = leaseTtlMs / 3;
+const renewalMs = leaseTtlMs / 3;
 /** The holder of this lease dies after the keep-alive at `deathMs`. The others live. */
 const deadLease = 0;
 const livingLeases = [1, 2];
@@ -39,17 +37,14 @@ export interface Seen {
   /** The calls of each client. */
   readonly calls: readonly (readonly SeenCall[])[];
   readonly capacities: readonly number[];
-  readonly serverTimeoutMs: number;
   readonly leasesLost: number;
-  /** The longest wait for the answer to a keep-alive. */
-  readonly keepAliveMs: number;
   /** The time from the dead holder's last keep-alive to the end of its lease. */
   readonly deadLeaseMs: number;
 }
 
 export async function runCase(loadCase: LoadCase, cluster: CaseCluster): Promise<Seen> {
   const beganMs = cluster.nowMs();
-  const run: Run = { cluster, elapsedMs: () => cluster.nowMs() - beganMs, keepAliveMs: 0 };
+  const run: Run = { cluster, elapsedMs: () => cluster.nowMs() - beganMs };
   cluster.impose(loadCase.before);
   const [calls, kept, deadLeaseMs] = await Promise.all([
     Promise.all(loadCase.clients.map((plan, at) => play(run, plan, at, Dice.of(loadCase.seed, `${at}`)))),
@@ -61,16 +56,13 @@ export async function runCase(loadCase: LoadCase, cluster: CaseCluster): Promise
   return {
     calls,
     capacities,
-    serverTimeoutMs: cluster.serverTimeoutMs,
     leasesLost: kept.filter((isKept) => !isKept).length,
-    keepAliveMs: run.keepAliveMs,
     deadLeaseMs,
   };
 }
 
 interface Run {
   readonly cluster: CaseCluster;
-  keepAliveMs: number;
   elapsedMs(): number;
 }
 
@@ -103,16 +95,10 @@ async function play(run: Run, plan: ClientPlan, client: number, dice: Dice): Pro
 /** Resolves to false if the lease has expired meanwhile. */
 async function hold(run: Run, lease: number, untilMs: number): Promise<boolean> {
   const { cluster, elapsedMs } = run;
-  const renew = async (): Promise<boolean | undefined> => {
-    const startedMs = elapsedMs();
-    const isKept = await cluster.renew(lease);
-    run.keepAliveMs = Math.max(run.keepAliveMs, elapsedMs() - startedMs);
-    return isKept;
-  };
-  const answers = [renew()];
+  const answers = [cluster.renew(lease)];
   while (elapsedMs() < untilMs) {
     await cluster.sleep(renewalMs);
-    answers.push(renew());
+    answers.push(cluster.renew(lease));
   }
   return !(await Promise.all(answers)).includes(false);
 }
