@@ -45,29 +45,31 @@ func driveGrpc(o options, p *plan) error {
 		defer connection.Close()
 		connections[at] = connection
 	}
-	var ended sync.WaitGroup
-	p.ready.Add(o.clients)
-	for client := range p.workers {
-		connection := connections[client%len(connections)]
-		ended.Go(func() { grpcClient(o, p, client, connection) })
-	}
-	p.release()
-	ended.Wait()
-	p.finish()
-	return nil
-}
-
-func grpcClient(o options, p *plan, client int, connection *grpc.ClientConn) {
-	w := p.workers[client]
 	ctx := context.Background()
 	if p.token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "token", p.token)
 	}
-	if _, err := grpcCall(ctx, p.job, client, connection, nil); err != nil {
-		w.fail(err)
+	eachClient := func(do func(client int, connection *grpc.ClientConn)) {
+		var ended sync.WaitGroup
+		for client := range p.workers {
+			ended.Go(func() { do(client, connections[client%len(connections)]) })
+		}
+		ended.Wait()
 	}
-	p.ready.Done()
-	<-p.start
+	eachClient(func(client int, connection *grpc.ClientConn) {
+		if _, err := grpcCall(ctx, p.job, client, connection, nil); err != nil {
+			p.workers[client].fail(err)
+		}
+	})
+	p.measure(func() error {
+		eachClient(func(client int, connection *grpc.ClientConn) { grpcClient(ctx, o, p, client, connection) })
+		return nil
+	})
+	return nil
+}
+
+func grpcClient(ctx context.Context, o options, p *plan, client int, connection *grpc.ClientConn) {
+	w := p.workers[client]
 	var buffer []byte
 	for now := time.Now(); p.more(now); {
 		before := p.turn(client, w.requests, now)

@@ -62,7 +62,7 @@ func parseOptions() (options, error) {
 	flag.StringVar(&endpoints, "endpoints", "127.0.0.1:2379", "comma separated host:port, the first takes the first connection")
 	flag.StringVar(&o.client, "client", "grpc-go", "grpc-go or lean")
 	flag.StringVar(&o.workload, "workload", "put", "what is asked, see workloads.go, steady_workloads.go, watch.go, lease.go; probe; or slow-disk BACKING MOUNT-POINT")
-	flag.IntVar(&o.clients, "clients", 1, "requests in flight at most; with -turn, only during the warm-up")
+	flag.IntVar(&o.clients, "clients", 1, "requests in flight at most; in an open loop, only during the warm-up")
 	flag.IntVar(&o.connections, "connections", 1, "TCP connections, shared by the clients")
 	flag.Int64Var(&o.requests, "requests", 0, "ends after this many, 0: not by count")
 	flag.DurationVar(&o.duration, "duration", 10*time.Second, "ends after this time at the latest")
@@ -75,7 +75,7 @@ func parseOptions() (options, error) {
 	flag.IntVar(&o.streams, "streams", 1, "streams of watches, shared by the connections")
 	flag.IntVar(&o.watches, "watches", 1, "watches of each stream")
 	flag.IntVar(&o.rate, "rate", 0, "requests of all clients a second, at equal distances; 0: as many as possible")
-	flag.DurationVar(&o.turn, "turn", 0, "an open loop in turns of this length, see steady.go")
+	flag.DurationVar(&o.turn, "turn", 0, "the load comes in turns of this length, see turns.go; with -rate it is an open loop, see steady.go")
 	flag.DurationVar(&o.warmUp, "warm-up", 0, "so much of the load is sent without pauses before the first turn")
 	flag.DurationVar(&o.syncTime, "sync-time", time.Millisecond, "time of each sync of slow-disk")
 	flag.StringVar(&o.run, "run", "r", "goes into the names of keys that must be new to each run")
@@ -117,19 +117,22 @@ func run(o options) error {
 	if o.workload == "slow-disk" {
 		return serveSlowDisk(flag.Arg(0), flag.Arg(1), o.syncTime)
 	}
-	if o.turn > 0 {
-		return runInTurns(o, newPlan(o))
+	if o.turn > 0 && o.client != "grpc-go" {
+		return errors.New("-turn needs grpc-go")
+	}
+	plan := newPlan(o)
+	if o.turn > 0 && o.rate > 0 {
+		return runOpenLoop(o, plan)
 	}
 	// Ends the run if a server stops answering: after twice the duration, plus time for the start.
-	watchdog := time.AfterFunc(2*o.duration+30*time.Second, func() {
+	plan.watchdog = time.AfterFunc(2*o.duration+30*time.Second, func() {
 		fmt.Fprintln(os.Stderr, "load: no end in sight, given up")
 		os.Exit(3)
 	})
-	defer watchdog.Stop()
-	plan := newPlan(o)
+	defer plan.watchdog.Stop()
 	if job := newStreamJob(o, plan); job != nil {
 		if strings.HasPrefix(o.workload, "hold-") {
-			watchdog.Stop()
+			plan.watchdog.Stop()
 		}
 		if err := driveStreams(o, plan, job); err != nil {
 			return err

@@ -60,6 +60,8 @@ type plan struct {
 	job      workload
 	token    string
 	deadline time.Duration
+	inTurns  bool
+	watchdog *time.Timer
 	// left is the number of requests that may still be sent. It is used only if counted is set.
 	left    atomic.Int64
 	counted bool
@@ -80,6 +82,9 @@ type plan struct {
 
 func newPlan(o options) *plan {
 	p := &plan{token: o.token, deadline: o.duration, counted: o.requests > 0, start: make(chan struct{})}
+	if o.turn > 0 {
+		p.inTurns, p.deadline = true, o.turn
+	}
 	if o.rate > 0 {
 		p.distance = time.Second / time.Duration(o.rate)
 	}
@@ -97,9 +102,36 @@ const startedLine = "started"
 func (p *plan) release() {
 	p.ready.Wait()
 	fmt.Println(startedLine)
+	p.begin()
+	close(p.start)
+}
+
+func (p *plan) begin() {
 	p.cpuBefore = cpuSeconds()
 	p.started = time.Now()
-	close(p.start)
+}
+
+// measure runs a closed loop once, or once in each turn. The result of a turn is its summary.
+func (p *plan) measure(loop func() error) {
+	timed := func() {
+		if err := loop(); err != nil {
+			p.fail(err)
+		}
+		p.finish()
+	}
+	if !p.inTurns {
+		p.release()
+		timed()
+		return
+	}
+	takeTurns(p.watchdog, func() any {
+		for _, w := range p.workers {
+			*w = worker{errors: w.errors, firstError: w.firstError}
+		}
+		p.begin()
+		timed()
+		return p.summary()
+	})
 }
 
 // fail ends the program after a broken stream, because the expected messages will not arrive.

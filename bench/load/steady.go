@@ -2,16 +2,13 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/signal"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -21,17 +18,12 @@ import (
 const (
 	// aftermath ends each turn. The members finish the work that follows their last answer, so that it counts for this turn.
 	aftermath = 20 * time.Millisecond
-	// turnTimeout bounds a turn with its answers, events and renewals.
-	turnTimeout = 30 * time.Second
 	// setUpTimeout bounds the setup and the warm-up.
 	setUpTimeout = 10 * time.Minute
 )
 
-// steadyJob is an open loop that runs in turns: each request is sent when it is due, however many are in flight. Between two turns
-// the connections and watches stay open, and the clock of the load stands still.
-//
-// The job prints "ready". Each SIGUSR1 then starts a turn, after which it prints the turn's number and its latencies in milliseconds,
-// as JSON. SIGTERM ends the job, and any failure ends the program.
+// steadyJob is an open loop that runs in turns (turns.go): each request is sent when it is due, however many are in flight. Between
+// two turns the clock of the load stands still. The result of a turn is its latencies in milliseconds. Any failure ends the program.
 type steadyJob struct {
 	o         options
 	plan      *plan
@@ -68,10 +60,7 @@ func (j *steadyJob) schedule(interval time.Duration, send func(number int)) {
 	j.schedules = append(j.schedules, s)
 }
 
-func runInTurns(o options, p *plan) error {
-	if o.client != "grpc-go" || o.rate == 0 {
-		return errors.New("-turn needs grpc-go and -rate")
-	}
+func runOpenLoop(o options, p *plan) error {
 	client, err := newGrpcStreams(o, p.fail)
 	if err != nil {
 		return err
@@ -91,20 +80,13 @@ func runInTurns(o options, p *plan) error {
 	}
 	begin(j)
 	j.play(o.warmUp, o.clients, func(time.Duration) {})
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGUSR1, syscall.SIGTERM)
-	watchdog.Stop()
-	fmt.Println("ready")
-	for number := 1; <-signals == syscall.SIGUSR1; number++ {
-		watchdog.Reset(turnTimeout)
+	takeTurns(watchdog, func() any {
 		j.latencies = []float64{}
 		began := time.Now()
 		j.play(o.turn, inFlightMax, func(due time.Duration) { j.check(timer.waitUntil(began.Add(due))) })
 		time.Sleep(aftermath)
-		watchdog.Stop()
-		latencies, _ := json.Marshal(j.latencies)
-		fmt.Printf("%d %s\n", number, latencies)
-	}
+		return j.latencies
+	})
 	j.cleanUp()
 	return nil
 }

@@ -63,11 +63,7 @@ func driveStreams(o options, p *plan, job streamJob) error {
 	if err := job.prepare(client); err != nil {
 		return err
 	}
-	p.release()
-	if err := job.measure(p); err != nil {
-		return err
-	}
-	p.finish()
+	p.measure(func() error { return job.measure(p) })
 	return nil
 }
 

@@ -40,6 +40,8 @@ type watchJob struct {
 	expected, received atomic.Int64
 	complete           chan struct{}
 	began              time.Time
+	// sent counts the puts of all turns.
+	sent atomic.Int64
 }
 
 type watchedStream struct {
@@ -227,12 +229,11 @@ func (j *watchJob) putFreely(p *plan) error {
 // putByAll runs all clients and waits for the events of their puts.
 func (j *watchJob) putByAll(run func(int, *grpc.ClientConn) (int64, error), eventsOfPut int64) error {
 	var ended sync.WaitGroup
-	var puts atomic.Int64
 	failures := make(chan error, j.o.clients)
 	for client := range j.o.clients {
 		ended.Go(func() {
 			done, err := run(client, j.puts[client%len(j.puts)])
-			puts.Add(done)
+			j.sent.Add(done)
 			if err != nil {
 				failures <- err
 			}
@@ -244,8 +245,8 @@ func (j *watchJob) putByAll(run func(int, *grpc.ClientConn) (int64, error), even
 		return err
 	default:
 	}
-	j.await(puts.Load() * eventsOfPut)
-	return j.checkAll(puts.Load())
+	j.await(j.sent.Load() * eventsOfPut)
+	return j.checkAll(j.sent.Load())
 }
 
 // await waits until all watches together have received this number of events. If that never happens, the watchdog ends
