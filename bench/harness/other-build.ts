@@ -19,7 +19,11 @@ export async function otherBuild(name: string): Promise<ServerBinary> {
 async function buildCommit(commit: string): Promise<string> {
   const found = findCommit(commit);
   if ("missing" in found) throw new Error(found.missing);
-  const directory = join(cacheDirectory, `bench-${found.hash.slice(0, 12)}-${process.arch}`);
+  // A build holds compiled code for the Node.js release that made it. Without that code, a new member is slower.
+  const directory = join(
+    cacheDirectory,
+    `bench-${found.hash.slice(0, 12)}-${process.version}-${process.arch}`,
+  );
   await makeOnce(`${directory}.ready`, async () => {
     await rm(directory, { recursive: true, force: true });
     await mkdir(directory);
