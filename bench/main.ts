@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { quorateVersion } from "../src/base/etcd/version.js";
 import { machineFacts } from "../test/support/processes/proc.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
-import { gateRows, isSlower, judgedMetrics, measureUntilSure, speedMin, speedOf } from "./gate.js";
+import { runGate } from "./gate/gate.js";
 import { buildGenerator } from "./harness/generator.js";
 import type { Bench } from "./harness/measure.js";
 import { runMicro } from "./harness/micro.js";
@@ -25,7 +25,7 @@ import {
 import { machineLine, missed, plainTable, plotTable, tables } from "./report/table.js";
 import { measureBackups } from "./suites/backups.js";
 import { measureGrowth } from "./suites/growth.js";
-import { type Row, rows } from "./suites/rows.js";
+import { rows } from "./suites/rows.js";
 import { measureRows } from "./suites/suites.js";
 
 function findServers(
@@ -95,29 +95,6 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
   console.log(`written to ${path}`);
 }
 
-async function runGate(bench: Bench, launches: Launches): Promise<void> {
-  const all = gateRows(bench.options.only).filter((row) => !bench.options.moderate || row.kind === "steady");
-  const speeds = (row: RowResult): string =>
-    row.leftOut ??
-    judgedMetrics(row)
-      .map((metric) => `${metric} ${speedOf(row, metric)?.toFixed(2) ?? "-"}`)
-      .join(", ");
-  const measure = async (chosen: readonly Row[]): Promise<readonly RowResult[]> => {
-    const results: RowResult[] = [];
-    await measureRows(bench, launches, chosen, (row) => {
-      results.push(row);
-      bench.say(`${row.id}: ${speeds(row)}`);
-    });
-    return results;
-  };
-  const results = await measureUntilSure(all, measure);
-  const verdict = (row: RowResult) =>
-    row.leftOut !== undefined ? "left out" : isSlower(row) ? "slower" : "ok";
-  const lines = results.map((row) => [row.title, speeds(row), verdict(row)]);
-  console.log(plainTable([["row", `speed of ${bench.options.against}`, `≥ ${speedMin}`], ...lines]));
-  if (results.some(isSlower)) process.exitCode = 1;
-}
-
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2), tmpdir());
   switch (options.mode) {
@@ -137,7 +114,7 @@ async function main(): Promise<void> {
   const old = options.against === undefined ? undefined : await otherBuild(options.against);
   const servers = findServers(options, old);
   if (options.mode === "table") await runTable(bench, servers);
-  if (options.mode === "gate") await runGate(bench, launchesOf(servers));
+  if (options.mode === "gate") process.exitCode = await runGate(bench, launchesOf(servers));
   if (options.mode === "growth") {
     const result = await measureGrowth(bench, launchesOf(servers), versionsOf(servers));
     await writeResult(resultPath(options, "growth"), result);

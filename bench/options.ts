@@ -57,8 +57,8 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --write-docs       put the figures of table.json, moderate.json and warm.json in bench/results into docs/reference/performance.md and
                      README.md; alone: measure nothing
 Instead of the table:
-  --gate             19 rows beside the last release or --against, in about 15 minutes; status 1 if one is slower than 0.95;
-                     --only selects among them
+  --gate             the rows that users feel most, beside the last release or --against, in at most 30 minutes; status 1 if one is
+                     slower, 3 if one is undecided; --only selects among them; --runs is the least number of pairs of clusters (3)
   --growth           how cost grows with clients, value size, keys and members
   --profile          where the CPU time of a put and of a get goes, by file
   --pauses           how late the event loop is while requests of all kinds arrive at once
@@ -125,7 +125,8 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     ["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
   ).filter((mode) => values[mode]);
   if (modes.length > 1) throw new Error(`choose one: ${modes.map((mode) => `--${mode}`).join(", ")}`);
-  if (values.warm && values.gate) throw new Error("choose one: --gate, --warm");
+  for (const name of ["warm", "quick"] as const)
+    if (values[name] && values.gate) throw new Error(`choose one: --gate, --${name}`);
   return {
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),
     runs,

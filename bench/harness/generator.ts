@@ -8,12 +8,14 @@ import { runToEnd, TestProcess } from "../../test/support/processes/child-proces
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
 import type { LatencyBucket } from "../../test/support/statistics.js";
 import type { LoadClient } from "../options.js";
+import type { Turn } from "./turns.js";
 
 const sourceDirectory = join(repositoryRoot, "bench/load");
 const cacheDirectory = join(repositoryRoot, "node_modules/.cache/quorate");
 const buildTimeoutMs = 280_000;
 /** The generator ends itself earlier; this is for one that hangs. */
 const graceMs = 60_000;
+const tenthsPerMs = 10_000;
 
 export async function buildGenerator(): Promise<string> {
   const hash = createHash("sha256").update(process.arch);
@@ -67,7 +69,7 @@ export interface LoadSummary {
   readonly seconds: number;
   readonly responseBytes: number;
   readonly cpuSeconds: number;
-  /** In tenths of a microsecond. */
+  /** In milliseconds. */
   readonly latencyBuckets: readonly LatencyBucket[];
 }
 
@@ -113,12 +115,18 @@ export async function runLoad(
   const { code } = await run.exited;
   clearTimeout(timer);
   if (code !== 0) throw new Error(`the load generator failed (${args.join(" ")}):\n${run.stderr.text}`);
-  const last = run.stdout.text.trimEnd().split("\n").at(-1)!;
-  const summary = JSON.parse(last) as LoadSummary & { errors: number; firstError: string };
+  return summaryOf(run.stdout.text.trimEnd().split("\n").at(-1)!, args);
+}
+
+function summaryOf(json: string, args: readonly string[]): LoadSummary {
+  const summary = JSON.parse(json) as LoadSummary & { errors: number; firstError: string };
   if (summary.errors > 0)
     throw new Error(`${summary.errors} of ${summary.requests} requests failed: ${summary.firstError}`);
   if (summary.requests === 0) throw new Error(`no request was answered in time (${args.join(" ")})`);
-  return summary;
+  return {
+    ...summary,
+    latencyBuckets: summary.latencyBuckets.map(([tenths, count]) => [tenths / tenthsPerMs, count]),
+  };
 }
 
 const holdTimeoutMs = 60_000;
@@ -159,16 +167,15 @@ export async function startHolding(
 }
 
 export interface LoadInTurns extends OpenLoad {
-  /** Sends the load for one turn, and returns its latencies in milliseconds. */
-  turn(): Promise<readonly number[]>;
+  turn(): Promise<Turn>;
 }
 
-/** Starts an open loop of load/steady.go. Resolves when it has sent `warmUpMs` of the load without pauses. */
+/** Starts a load in turns (load/turns.go). With a rate it is an open loop, which first sends `warmUpMs` of the load without pauses. */
 export async function startTurns(
   binary: string,
   endpoints: readonly string[],
   load: Load,
-  { turnMs, warmUpMs }: { readonly turnMs: number; readonly warmUpMs: number },
+  { turnMs, warmUpMs = 0 }: { readonly turnMs: number; readonly warmUpMs?: number },
 ): Promise<LoadInTurns> {
   const args = [...argsOf(endpoints, load), "-turn", `${turnMs}ms`, "-warm-up", `${warmUpMs}ms`];
   const { started, line, stop } = spawnGenerator(binary, args);
@@ -179,7 +186,11 @@ export async function startTurns(
     async turn() {
       const number = `${++turns} `;
       started.signal("SIGUSR1");
-      return JSON.parse((await line(number)).slice(number.length)) as number[];
+      const json = (await line(number)).slice(number.length);
+      if (load.rate > 0)
+        return { seconds: turnMs / 1_000, latencies: (JSON.parse(json) as number[]).map((ms) => [ms, 1]) };
+      const { seconds, latencyBuckets } = summaryOf(json, args);
+      return { seconds, latencies: latencyBuckets };
     },
   };
 }

@@ -19,7 +19,6 @@ import {
 
 /** Deferred work of a server (flushes, garbage collection) starts within this time. It counts for the requests before. */
 const settleMs = 400;
-const tenthsPerMs = 10_000;
 const fillClients = 300;
 /** Bytes of the puts that are under way. */
 const fillBytesMax = 32e6;
@@ -115,8 +114,8 @@ export interface LoadFigures {
 
 export function latenciesOf({ latencyBuckets }: LoadSummary): Pick<LoadFigures, "p50" | "p99"> {
   return {
-    p50: percentile(latencyBuckets, 0.5) / tenthsPerMs,
-    p99: percentile(latencyBuckets, 0.99) / tenthsPerMs,
+    p50: percentile(latencyBuckets, 0.5),
+    p99: percentile(latencyBuckets, 0.99),
   };
 }
 

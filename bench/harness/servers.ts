@@ -6,16 +6,21 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../../src/client/index.js";
 import { freePorts } from "../../test/support/network/ports.js";
 import { advertisedPeerUrl, clientEndpoint } from "../../test/support/processes/cluster.js";
+import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import { ProcessCluster } from "../../test/support/processes/process-cluster.js";
 import type { ServerBinary } from "../../test/support/processes/server-binary.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import type { Side } from "../report/results.js";
-import { startProbe } from "./generator.js";
+import { type OpenLoad, startProbe } from "./generator.js";
 import type { SlowDisk } from "./slow-disk.js";
+import type { Contender } from "./turns.js";
 
 const leaderTimeoutMs = 20_000;
 const leaderPollMs = 50;
 const restartTimeoutMs = 120_000;
+
+/** Nothing is compacted, and each run adds to the history. This is the most that etcd recommends: 50 runs of the row that writes most. */
+export const roomyQuota = ["--quota-backend-bytes", String(8 * 2 ** 30)] as const;
 
 /** How a server is started. For a profile, `firstArgs` has flags of Node.js. */
 export interface Launch {
@@ -115,6 +120,19 @@ async function floorEndpoints({ members, endpoints }: ProcessCluster): Promise<r
 /** The sum over all members of a figure of test/support/processes/proc.ts. */
 export function sumOf({ processes }: BenchCluster, figure: (pid: number) => number): number {
   return processes.members.reduce((sum, { process }) => sum + figure(process.pid), 0);
+}
+
+/** The loads end with the block that has it. */
+export function contenderOf(
+  cluster: BenchCluster,
+  turn: Contender["turn"],
+  loads: readonly OpenLoad[],
+): Contender & AsyncDisposable {
+  return {
+    turn,
+    cpuSeconds: () => sumOf(cluster, threadsCpuSeconds),
+    [Symbol.asyncDispose]: async () => void (await Promise.all(loads.map((load) => load.stop()))),
+  };
 }
 
 /** Stops the only member and starts it again. Returns the milliseconds from the start to its first linearizable answer. */

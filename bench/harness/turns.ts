@@ -3,16 +3,23 @@
  * rest. So a slow minute of the host changes no ratio.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { percentileOf } from "../../test/support/statistics.js";
+import { countOf, type LatencyBucket, percentile } from "../../test/support/statistics.js";
 
 export const turnMs = 500;
 /** Heartbeats take a cluster up to a tenth of a core. A compiler, a collection or a flush takes a whole one. */
 const restingCoresMax = 0.2;
 const settleTurnsMax = 20;
 
+export interface Turn {
+  /** In milliseconds, in any order. */
+  readonly latencies: readonly LatencyBucket[];
+  /** Of an open loop: the time in which its calls were due. So a server that needs longer to answer them does not look cheaper. */
+  readonly seconds: number;
+}
+
 export interface Contender {
-  /** Gives the cluster its load for `turnMs`, and returns the latencies in milliseconds. */
-  turn(): Promise<readonly number[]>;
+  /** Gives the cluster its load for one turn. */
+  turn(): Promise<Turn>;
   /** The CPU time of all members so far. */
   cpuSeconds(): number;
 }
@@ -22,6 +29,10 @@ export interface TurnFigures {
   readonly cpu: number;
   readonly p50: number;
   readonly p99: number;
+  readonly calls: number;
+  readonly throughput: number;
+  /** CPU time for one call, in microseconds. It includes the turns of the others, into which a timer can move work. */
+  readonly serverCpu: number;
 }
 
 export function inRandomOrder<Item>(items: readonly Item[]): readonly Item[] {
@@ -54,19 +65,40 @@ export async function takeTurns(
   contenders: readonly Contender[],
   rounds: number,
 ): Promise<readonly TurnFigures[]> {
-  const tallies = contenders.map((contender) => ({ contender, usedSeconds: 0, latencies: [] as number[] }));
+  const tallies = contenders.map((contender) => ({
+    contender,
+    beforeSeconds: contender.cpuSeconds(),
+    usedSeconds: 0,
+    turns: [] as Turn[],
+  }));
   for (let round = 0; round < rounds; round++) {
     for (const tally of inRandomOrder(tallies)) {
       const before = tally.contender.cpuSeconds();
-      const latencies = await tally.contender.turn();
+      tally.turns.push(await tally.contender.turn());
       tally.usedSeconds += tally.contender.cpuSeconds() - before;
-      tally.latencies.push(...latencies);
     }
   }
-  return tallies.map(({ usedSeconds, latencies }) => ({
-    // A server that needs longer to answer the same requests must not look cheaper, so the divisor is not the time that it took.
-    cpu: (100 * usedSeconds * 1_000) / (rounds * turnMs),
-    p50: percentileOf(latencies, 0.5),
-    p99: percentileOf(latencies, 0.99),
-  }));
+  return tallies.map(({ contender, beforeSeconds, usedSeconds, turns }) => {
+    const seconds = turns.reduce((sum, turn) => sum + turn.seconds, 0);
+    const latencies = turns.flatMap((turn) => turn.latencies).sort(([one], [other]) => one - other);
+    const calls = countOf(latencies);
+    return {
+      ...{
+        cpu: (100 * usedSeconds) / seconds,
+        serverCpu: (1e6 * (contender.cpuSeconds() - beforeSeconds)) / calls,
+      },
+      ...{ calls, throughput: calls / seconds },
+      ...{ p50: percentile(latencies, 0.5), p99: percentile(latencies, 0.99) },
+    };
+  });
+}
+
+/** Starts an item for each part at the same time. They end with the block that has them. A failure ends the benchmark, and with it all. */
+export async function startAll<Part, Item extends AsyncDisposable>(
+  parts: readonly Part[],
+  start: (part: Part) => Promise<Item>,
+): Promise<readonly Item[] & AsyncDisposable> {
+  const items = await Promise.all(parts.map(start));
+  const disposeAll = async () => void (await Promise.all(items.map((item) => item[Symbol.asyncDispose]())));
+  return Object.assign(items, { [Symbol.asyncDispose]: disposeAll });
 }

@@ -21,7 +21,6 @@ const durations = { full: 15_000, quick: 3_000 } as const;
 const warmMs = 2_000;
 const reportTimeoutMs = 5_000;
 const reportPollMs = 20;
-const tenthsPerMs = 10_000;
 
 /** Together they are more than a member can serve: small writes and reads, pages, counts, and reads of everything. */
 const crowds: readonly Pick<Load, "workload" | "clients" | "connections" | "limit">[] = [
@@ -55,8 +54,8 @@ export async function measurePauses(bench: Bench, binary: ServerBinary): Promise
     const loads = summaries.map((summary, at) => ({
       ...{ workload: crowds[at]!.workload, clients: crowds[at]!.clients },
       perSecond: summary.requests / summary.seconds,
-      p50: percentile(summary.latencyBuckets, 0.5) / tenthsPerMs,
-      p99: percentile(summary.latencyBuckets, 0.99) / tenthsPerMs,
+      p50: percentile(summary.latencyBuckets, 0.5),
+      p99: percentile(summary.latencyBuckets, 0.99),
     }));
     const lateMs = await readReport(report);
     machine.loadAfter = loadavg()[0]!;

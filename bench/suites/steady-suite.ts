@@ -1,17 +1,19 @@
 /** Measures the rows at a moderate load in turns (../harness/turns.ts), on new clusters or on clusters that have run for ten minutes. */
 import { setTimeout as delay } from "node:timers/promises";
+import { InOrder } from "../../src/base/async/in-order.js";
 import { TestProcess } from "../../test/support/processes/child-process.js";
 import { threadsCpuSeconds } from "../../test/support/processes/proc.js";
 import { makeTempDir } from "../../test/support/temp-dir.js";
 import { floorLaunch } from "../floor/launch.js";
 import { startHolding, startTurns } from "../harness/generator.js";
 import { addFigures, type Bench, type Clusters, fill, loadOf, startClusters } from "../harness/measure.js";
-import { type BenchCluster, type Launches, sumOf } from "../harness/servers.js";
+import { type BenchCluster, contenderOf, type Launches, sumOf } from "../harness/servers.js";
 import { mountSlowDisk } from "../harness/slow-disk.js";
 import {
   type Contender,
   inRandomOrder,
   settle,
+  startAll,
   type TurnFigures,
   takeTurns,
   turnMs,
@@ -28,7 +30,7 @@ const warmUp = { full: { requests: 6_000, msMin: 10_000 }, quick: { requests: 20
 /** Rounds that are not counted. A moderate load runs other code than a warm-up, and V8 compiles it first. */
 const leadInRounds = 2;
 /** Rows that count their first request wait this long for the work of the start. */
-const startMs = 2_000;
+export const startMs = 2_000;
 /** Background work after the puts has ended then. */
 const peaceMs = 12_000;
 /** Further runs get new clusters, so that `--runs` does not change what cold means, and one lucky process does not decide. */
@@ -142,17 +144,18 @@ async function measureRow(
   { samples }: RowResult,
 ): Promise<void> {
   const all = Object.values(clusters);
-  const figures = await (row.loads.length === 0
+  const figures: readonly Partial<TurnFigures>[] = await (row.loads.length === 0
     ? atRest(bench, all, runs)
     : underLoad(bench, all, row, runs));
   for (const [at, { side }] of all.entries()) {
     samples[side] ??= {};
-    addFigures(samples[side], figures[at]!);
+    const { cpu, p50, p99 } = figures[at]!;
+    addFigures(samples[side], { cpu, p50, p99 });
   }
 }
 
 /** Idle servers do not disturb each other, so they need no turns. */
-async function atRest(bench: Bench, clusters: readonly BenchCluster[], runs: number) {
+export async function atRest(bench: Bench, clusters: readonly BenchCluster[], runs: number) {
   await delay(peaceMs);
   const read = () => clusters.map((cluster) => sumOf(cluster, threadsCpuSeconds));
   const [before, startedMs] = [read(), performance.now()];
@@ -172,7 +175,11 @@ async function underLoad(
   const { requests, msMin } = warmUp[sizeOf(bench)];
   const warmUpMs =
     state === "warm" && !isAged ? Math.max(msMin, Math.round((1_000 * requests) / loads[0]!.rate)) : 0;
-  await using works = await startEach(clusters, (cluster) => startWork(bench, cluster, row, warmUpMs));
+  // Warm-ups beside each other would starve the members of CPU time, and different servers would react differently.
+  const oneAtATime = new InOrder();
+  await using works = await startAll(clusters, (cluster) =>
+    oneAtATime.run(() => startWork(bench, cluster, row, warmUpMs)),
+  );
   if (typeof state === "string" && !(await settle(works)))
     bench.say(`${row.id}: a cluster is still busy with its setup, which distorts the figures`);
   const loops = Array.from({ length: busyLoops }, () => new TestProcess(process.execPath, ["-e", busyLoop]));
@@ -185,7 +192,7 @@ async function underLoad(
   }
 }
 
-async function startWork(
+export async function startWork(
   bench: Bench,
   cluster: BenchCluster,
   { loads, watchers }: Work,
@@ -201,24 +208,6 @@ async function startWork(
       startTurns(generator, endpoints, loadOf(options, { ...load, ...common }), { turnMs, warmUpMs }),
     ),
   );
-  return {
-    turn: async () => (await Promise.all(started.map((load) => load.turn())))[0]!,
-    cpuSeconds: () => sumOf(cluster, threadsCpuSeconds),
-    [Symbol.asyncDispose]: async () =>
-      void (await Promise.all([holding, ...started].map((load) => load?.stop()))),
-  };
-}
-
-/**
- * One at a time: warm-ups beside each other would starve the members of CPU time, and they would react to that. A failure ends the
- * benchmark, and with it the generators that have started.
- */
-async function startEach<Item extends AsyncDisposable>(
-  clusters: readonly BenchCluster[],
-  start: (cluster: BenchCluster) => Promise<Item>,
-): Promise<readonly Item[] & AsyncDisposable> {
-  const items: Item[] = [];
-  for (const cluster of clusters) items.push(await start(cluster));
-  const disposeAll = async () => void (await Promise.all(items.map((item) => item[Symbol.asyncDispose]())));
-  return Object.assign(items, { [Symbol.asyncDispose]: disposeAll });
+  const turn = async () => (await Promise.all(started.map((load) => load.turn())))[0]!;
+  return contenderOf(cluster, turn, holding === undefined ? started : [holding, ...started]);
 }

@@ -16,7 +16,7 @@ import {
   warm,
 } from "../harness/measure.js";
 import type { Launches } from "../harness/servers.js";
-import { measureRestart, sumOf } from "../harness/servers.js";
+import { measureRestart, roomyQuota, sumOf } from "../harness/servers.js";
 import { newResult, type RowResult } from "../report/results.js";
 import { measureHeavyRow } from "./heavy-suites.js";
 import type { LargeRow } from "./large-rows.js";
@@ -47,10 +47,8 @@ const firstBytes = 500e6;
  * The puts before those. V8 optimises a function after some thousand calls, and much of a member's code runs once for each batch.
  * A flood has few batches, so that code would still be slow in the rows.
  */
-const smallBatches = { clients: 4, connections: 2, requests: 30_000, durationMs: 15_000 } as const;
+export const smallBatches = { clients: 4, connections: 2, requests: 30_000, durationMs: 15_000 } as const;
 const bytesPerMegabyte = 1e6;
-/** The most that etcd recommends: 50 runs of the row that writes most. */
-const quotaBytes = 8 * 2 ** 30;
 
 /** Calls `finished` after each row. */
 export async function measureRows(
@@ -119,9 +117,10 @@ async function measureLoads(
   finished: (row: RowResult) => void,
 ): Promise<void> {
   const { members, keys, valueBytes, linkDelayMs } = rows[0]!;
-  // Nothing is compacted, and each run adds to the history.
-  const extraArgs = ["--quota-backend-bytes", String(quotaBytes)];
-  await using clusters = await startClusters(bench, launches, members, { ...rows[0]!, extraArgs });
+  await using clusters = await startClusters(bench, launches, members, {
+    ...rows[0]!,
+    extraArgs: roomyQuota,
+  });
   if (!bench.options.quick) {
     await warm(bench, clusters, loadOf(bench.options, { ...smallBatches, keys }));
     const requests = Math.min(firstRequests, Math.ceil(firstBytes / valueBytes));

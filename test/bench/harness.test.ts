@@ -1,10 +1,8 @@
 /** Parts of the benchmark that can be wrong without anybody noticing. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { gateRows, isSlower, joined, measureUntilSure } from "../../bench/gate.js";
 import { parseOptions } from "../../bench/options.js";
 import { type CpuProfile, placeOf, roomOf, summariseProfile } from "../../bench/profile/profile-summary.js";
-import type { RowResult } from "../../bench/report/results.js";
 import { parseCpuTicks, parseResidentBytes, parseWrittenBytes } from "../support/processes/proc.js";
 
 describe("/proc", () => {
@@ -108,67 +106,5 @@ describe("profiles", () => {
       { place: "src/core/mvcc/store.ts", microsPerRequest: 3, share: 30 / 70 },
     ]);
     expect(summary.functions[1]!.place).toBe("put src/core/mvcc/store.ts");
-  });
-});
-
-describe("the gate", () => {
-  const rowOf = (
-    ours: readonly number[],
-    theirs: readonly number[],
-    metric: "throughput" | "p50",
-  ): RowResult => {
-    const samples = { ours: { [metric]: [...ours] }, etcd: { [metric]: [...theirs] } };
-    return { id: "put", title: "put", targets: [], samples };
-  };
-
-  test("compares with the last release, if no commit is named", () => {
-    const release = expect.stringMatching(/^[0-9a-f]{7,}$/);
-    expect(parseOptions(["--gate"], "/tmp")).toMatchObject({ mode: "gate", against: release, runs: 3 });
-    expect(parseOptions(["--against", "--quick"], "/tmp")).toMatchObject({ against: release, quick: true });
-    expect(parseOptions(["--gate", "--against", "HEAD~1"], "/tmp")).toMatchObject({ against: "HEAD~1" });
-  });
-
-  test("--only selects among its rows, and a typo does not open it", () => {
-    expect(gateRows(/(?:)/)).toHaveLength(19);
-    expect(gateRows(/^commit-tls-.m$/).map(({ id }) => id)).toEqual(["commit-tls-3m", "commit-tls-5m"]);
-    expect(() => gateRows(/comit/)).toThrow("no row of the gate");
-  });
-
-  test.each([
-    [{ cpu: [11], p50: [5], p99: [5] }, true],
-    [{ cpu: [5], p50: [11], p99: [5] }, true],
-    [{ cpu: [10], p50: [10], p99: [50] }, false],
-    [{ cpu: [10] }, false],
-    [{}, true],
-  ])("judges a fixed rate by CPU time and by p50: %j", (ours, slower) => {
-    const samples = { ours, etcd: { cpu: [10], p50: [10], p99: [10] } };
-    expect(isSlower({ id: "hosts", title: "hosts", targets: [], samples })).toBe(slower);
-  });
-
-  test.each([
-    [[1], false],
-    [[1.2, 1, 1], false],
-    [[1.2, 1, 1.1], true],
-  ])("one unlucky cluster does not close it: p50 of %j", async (ratios, slower) => {
-    const left = [...ratios];
-    const [result] = await measureUntilSure(gateRows(/^commit-tls-3m$/), async (chosen) =>
-      chosen.map(({ id }) => ({ ...rowOf([left.shift()!], [1], "p50"), id })),
-    );
-    expect([isSlower(result!), left]).toEqual([slower, []]);
-  });
-
-  test("stays open for a row that this host cannot measure", () => {
-    const row = { id: "commit-cloud", title: "cloud", targets: [], samples: {} };
-    expect([isSlower(row), isSlower({ ...row, leftOut: "no FUSE" })]).toEqual([true, false]);
-  });
-
-  test("is closed for a row that is slower, also after it was measured again", () => {
-    expect(isSlower(rowOf([94], [100], "throughput"))).toBe(true);
-    expect(isSlower(rowOf([96], [100], "throughput"))).toBe(false);
-    expect(isSlower(rowOf([1.1], [1], "p50"))).toBe(true);
-    // The machine was slow during the second run, and other work hit one server in the third.
-    expect(isSlower(rowOf([100, 50, 60], [101, 51, 100], "throughput"))).toBe(false);
-    const again = joined(rowOf([50], [100], "throughput"), rowOf([99, 99], [100, 100], "throughput"));
-    expect(isSlower(again)).toBe(false);
   });
 });

@@ -1,7 +1,13 @@
 /** If these failed, the figures that are published would be wrong, and nobody would see it. */
 import { describe, expect, test } from "vitest";
 import { ratio, reaches } from "../../bench/report/metrics.js";
-import { type LatencyBucket, median, percentile, percentileOf } from "../support/statistics.js";
+import {
+  type LatencyBucket,
+  median,
+  percentile,
+  percentileOf,
+  ratioInterval,
+} from "../support/statistics.js";
 
 describe("median", () => {
   test("is the middle of an odd number of runs, in whatever order they came", () => {
@@ -68,5 +74,24 @@ describe("ratios and targets", () => {
     expect(reaches({ metric: "serverCpu", bound: 0.2 }, 0.2)).toBe(true);
     expect(reaches({ metric: "resident", bound: 0.8 }, 0.81)).toBe(false);
     expect(reaches({ metric: "restart", bound: 0.5 }, 0.3)).toBe(true);
+  });
+});
+
+describe("the confidence interval of a ratio", () => {
+  // The logarithms are 1 and -1 in turn, so their standard error is 1 / √(count - 1).
+  test.for([
+    [2, 0.9, 6.314],
+    [4, 0.9, 2.353],
+    [16, 0.9, 1.753],
+    [6, 0.95, 2.571],
+  ] as const)("%i ratios at %f have Student's t of %f", ([count, confidence, t]) => {
+    const ratios = Array.from({ length: count }, (_, at) => Math.exp(at % 2 === 0 ? 1 : -1));
+    const { low, value, high } = ratioInterval(ratios, confidence);
+    expect(Math.log(high) * Math.sqrt(count - 1)).toBeCloseTo(t, 2);
+    expect([value, low * high]).toEqual([expect.closeTo(1), expect.closeTo(1)]);
+  });
+
+  test("one ratio rules nothing out", () => {
+    expect(ratioInterval([2], 0.9)).toEqual({ value: 2, low: 0, high: Infinity });
   });
 });

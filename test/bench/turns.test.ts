@@ -3,12 +3,14 @@ import { describe, expect, test } from "vitest";
 import { floorLaunch } from "../../bench/floor/launch.js";
 import { buildGenerator, startTurns } from "../../bench/harness/generator.js";
 import { loadOf } from "../../bench/harness/measure.js";
-import { startBenchCluster } from "../../bench/harness/servers.js";
+import { plainLaunch, startBenchCluster } from "../../bench/harness/servers.js";
 import { mountSlowDisk } from "../../bench/harness/slow-disk.js";
 import { type Contender, settle, takeTurns } from "../../bench/harness/turns.js";
 import { parseOptions } from "../../bench/options.js";
 import { rows } from "../../bench/suites/rows.js";
 import { hasFloor } from "../../bench/suites/steady-suite.js";
+import { requireOurBinary } from "../support/processes/server-binary.js";
+import { countOf } from "../support/statistics.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { longTest } from "../support/vitest/long-test.js";
 
@@ -27,7 +29,13 @@ function host(costs: readonly number[], slowness: (turn: number) => number = () 
         await Promise.resolve();
         for (const other of used.keys()) used[other]! += other === at ? took / 8 : 1;
         isBusy = false;
-        return [took, took, 3 * took];
+        return {
+          seconds: 0.5,
+          latencies: [
+            [3 * took, 1],
+            [took, 2],
+          ],
+        };
       },
     }),
   );
@@ -35,10 +43,10 @@ function host(costs: readonly number[], slowness: (turn: number) => number = () 
 }
 
 describe("turns", () => {
-  test("a server's figures are those of its own turns", async () => {
+  test("a server's figures are those of its own turns, but a call's CPU time includes the rests", async () => {
     expect(await takeTurns(host([1, 2]).contenders, 4)).toEqual([
-      { cpu: 25, p50: 1, p99: 3 },
-      { cpu: 50, p50: 2, p99: 6 },
+      { cpu: 25, p50: 1, p99: 3, calls: 12, throughput: 6, serverCpu: 4.5e6 / 12 },
+      { cpu: 50, p50: 2, p99: 6, calls: 12, throughput: 6, serverCpu: 5e6 / 12 },
     ]);
   });
 
@@ -116,7 +124,27 @@ longTest("the generator sends each turn's share of the rate, and counts none of 
     warmUpMs: 1_000,
   });
   await using _turns = { [Symbol.asyncDispose]: turns.stop };
-  for (let done = 0; done < 2; done++) expect(await turns.turn()).toHaveLength(10);
+  for (let done = 0; done < 2; done++) expect((await turns.turn()).latencies).toHaveLength(10);
   await cluster.processes.killAll();
   await expect(turns.turn()).rejects.toThrow("the load generator failed");
+});
+
+longTest("each turn of a flood counts only its own calls", async () => {
+  const directory = await makeTempDir("turns");
+  await using _ = { [Symbol.asyncDispose]: directory.remove };
+  const settings = { members: 1, under: directory.path };
+  await using cluster = await startBenchCluster("ours", plainLaunch(requireOurBinary()), settings);
+  await using client = cluster.processes.connect();
+  const revision = async () => Number((await client.kv.put("clock", "")).header!.revision);
+  for (const [workload, callsOfPut] of Object.entries({ put: 1, watch: 6 })) {
+    const load = loadOf(parseOptions([], directory.path), { workload, clients: 4, streams: 2, watches: 3 });
+    const flood = await startTurns(await buildGenerator(), cluster.endpoints, load, { turnMs: 200 });
+    await using _flood = { [Symbol.asyncDispose]: flood.stop };
+    for (let done = 0; done < 2; done++) {
+      const before = await revision();
+      const { latencies, seconds } = await flood.turn();
+      expect(countOf(latencies), workload).toBe(callsOfPut * ((await revision()) - before - 1));
+      expect(seconds).toBeGreaterThanOrEqual(0.2);
+    }
+  }
 });

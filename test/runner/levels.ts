@@ -10,6 +10,7 @@ import { dirname, join, resolve } from "node:path";
 
 /** These start processes, but only of Node.js and this repository, and are short. */
 const firstWithProcesses = [
+  "bench/gate.test.ts",
   "bench/harness.test.ts",
   "bench/table.test.ts",
   "bench/timing.test.ts",
