@@ -5,10 +5,13 @@
  * next bout begins. At most one fault of a bout stops a member. Other faults can hit it at the same time.
  *
  * Every fourth bout only degrades a minority of the members, for their whole length. In those, availability is checked too.
+ * The bout after it begins with the upgrade or the wipe that the run asks for, until each member has had one.
  */
 import { Dice } from "../../test/support/dice.js";
 import { kindNamed, otherKinds, standbyKinds, stoppingKinds } from "./kinds/all.js";
 import type { DrawingField, Fault, FaultKind, Setting } from "./kinds/kind.js";
+import { upgrade } from "./kinds/restarts.js";
+import { wipe } from "./kinds/wipe.js";
 
 export interface TimedFault {
   readonly fault: Fault;
@@ -89,8 +92,7 @@ export function drawPlan(options: PlanOptions): MixPlan {
     // Each bout has its own dice: it stays the same in a longer run.
     bouts: Array.from({ length: options.bouts }, (_, at) =>
       [
-        ...(drawDegradedBout(at, options, setting) ??
-          drawBout(Dice.of(options.seed, `bout ${at}`), options, setting)),
+        ...(drawDegradedBout(at, options, setting) ?? drawBout(at, options, setting)),
         ...(options.standby ? drawAtStandby(Dice.of(options.seed, `standby ${at}`), options, setting) : []),
       ].sort((one, other) => one.startMs - other.startMs),
     ),
@@ -152,8 +154,25 @@ function drawDegradedBout(
   });
 }
 
-function drawBout(dice: Dice, options: PlanOptions, setting: Setting): readonly TimedFault[] {
+/** Not left to chance, so that a short run finishes its upgrade, and rebuilds each member. Call it first in a bout. */
+function drawOwed(
+  bout: number,
+  dice: Dice,
+  field: DrawingField,
+  kinds: readonly FaultKind[],
+): Fault | undefined {
+  const [kind, member] = [kinds[0], Math.floor(bout / 4)];
+  if (kind === undefined || !isDegradedBout(bout - 1) || member >= field.members) return undefined;
+  const others = field.free.splice(0, field.members, member).filter((other) => other !== member);
+  const data = kind.draw(dice, field);
+  field.free.push(...others);
+  return data && { kind: kind.name, ...data };
+}
+
+function drawBout(bout: number, options: PlanOptions, setting: Setting): readonly TimedFault[] {
   const { members, boutMs } = options;
+  const dice = Dice.of(options.seed, `bout ${bout}`);
+  const owedKinds = [upgrade, wipe].filter((kind) => fits(kind, options, setting));
   const drawn = new Set<string>();
   const drawOne = (kinds: readonly FaultKind[]): Fault | undefined => {
     const fitting = kinds.filter(
@@ -173,7 +192,8 @@ function drawBout(dice: Dice, options: PlanOptions, setting: Setting): readonly 
   const count = faultsMin + dice.below(faultsMax - faultsMin + 1);
   const faults = Array.from({ length: count }, (_, at): readonly TimedFault[] => {
     const times = drawTimes(dice, boutMs);
-    const stops = at === 0 || dice.chance(0.25) ? drawOne(stoppingKinds) : undefined;
+    const owed = at === 0 ? drawOwed(bout, dice, field, owedKinds) : undefined;
+    const stops = owed ?? (at === 0 || dice.chance(0.25) ? drawOne(stoppingKinds) : undefined);
     const fault = stops ?? drawOne(otherKinds);
     return fault === undefined ? [] : [{ fault, ...times }];
   });

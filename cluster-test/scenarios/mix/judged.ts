@@ -13,8 +13,8 @@ export function judgedOf(
     judged,
     availability,
     upgrades,
-    lostDisks,
-  }: Pick<MixReport, "judged" | "availability" | "upgrades" | "lostDisks">,
+    wipes,
+  }: Pick<MixReport, "judged" | "availability" | "upgrades" | "wipes">,
   { plan, faults, etcd, from, selfManaged }: Choices,
 ): Judged {
   // A saved plan is often a part of a longer one.
@@ -24,6 +24,6 @@ export function judgedOf(
     ...judged,
     ...(etcd === undefined && kinds.some(({ degrades }) => degrades) && availability),
     ...(from !== undefined && kinds.some(({ needs }) => needs === "upgrades") && { upgrades }),
-    ...(selfManaged && kinds.some(({ needs }) => needs === "selfManaged") && { rebuilds: lostDisks }),
+    ...(selfManaged && kinds.some(({ needs }) => needs === "selfManaged") && { wipes }),
   };
 }

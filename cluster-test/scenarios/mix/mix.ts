@@ -56,6 +56,8 @@ export interface MixReport {
   readonly restores: number;
   /** Restarts with the release under test, in a cluster that began with an older one. */
   readonly upgrades: number;
+  /** Volumes that the cluster had to rebuild by itself. */
+  readonly wipes: number;
   /** Requests that the availability check has judged. On a starved machine there are none. */
   readonly judgedRequests: number;
   /** The same for each client, and its leases. */
@@ -242,6 +244,7 @@ class MixRun {
       revision,
       restores: this.field.restores.operations.length,
       upgrades: this.nemesis.begun.filter((kind) => kind === upgrade).length,
+      wipes: this.nemesis.begun.filter(({ needs }) => needs === "selfManaged").length,
       judgedRequests: availability.timeline.total,
       availability: availability.judged,
       judged: { ...this.workloads.judgedOf(checked), ...this.judgedBesideWorkloads() },

@@ -33,7 +33,7 @@ test("one run does not hide that another has judged nothing", () => {
 
 describe("mix", () => {
   const { judged: availability } = new Availability({ endpoints: [] }, undefined, () => {});
-  const report = { judged: { bank: 5 }, availability, upgrades: 0, lostDisks: 0 };
+  const report = { judged: { bank: 5 }, availability, upgrades: 0, wipes: 0 };
   const plain = { plan: undefined, faults: undefined, etcd: undefined, from: undefined, selfManaged: false };
   const unavailable = {
     "availability for quorate/client": 0,
@@ -43,7 +43,7 @@ describe("mix", () => {
   test.each([
     [{}, unavailable],
     [{ from: "a commit" }, { ...unavailable, upgrades: 0 }],
-    [{ selfManaged: true }, { ...unavailable, rebuilds: 0 }],
+    [{ selfManaged: true }, { ...unavailable, wipes: 0 }],
     [{ faults: ["kill", "starved"] }, unavailable],
     [{ faults: ["kill"], selfManaged: true }, {}],
     [{ etcd: 1 }, {}],

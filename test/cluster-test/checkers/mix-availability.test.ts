@@ -66,6 +66,17 @@ test.each([{}, { from: "an older commit" }, { selfManaged: true }, { standby: tr
   },
 );
 
+test.each([
+  ["upgrade", { from: "an older commit" }],
+  ["wipe", { selfManaged: true }],
+])("in each seed, each member gets its %s within eleven bouts", (kind, more) => {
+  for (let seed = 1; seed <= 50; seed++) {
+    const { bouts } = drawPlan({ seed, members: 3, bouts: 11, boutMs: 15_000, ...more });
+    const hit = bouts.flat().flatMap(({ fault }) => (fault.kind === kind ? [fault.member] : []));
+    expect(new Set(hit), `seed ${seed}`).toEqual(new Set([0, 1, 2]));
+  }
+});
+
 test("a row of the degraded scenario misses its target only by what the fault adds", () => {
   const seen = summarize([put(0, 5), put(100, 60), put(200, 5, true), put(900, 5)]);
   expect(seen).toEqual({ felt: 50, failed: 25, writeGapMs: 740 });
