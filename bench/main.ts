@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { quorateVersion } from "../src/base/etcd/version.js";
 import { machineFacts } from "../test/support/processes/proc.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
+import { exitWith } from "../test/support/verdict.js";
 import { runGate } from "./gate/gate.js";
 import { buildGenerator } from "./harness/generator.js";
 import type { Bench } from "./harness/measure.js";
@@ -114,7 +115,7 @@ async function main(): Promise<void> {
   const old = options.against === undefined ? undefined : await otherBuild(options.against);
   const servers = findServers(options, old);
   if (options.mode === "table") await runTable(bench, servers);
-  if (options.mode === "gate") process.exitCode = await runGate(bench, launchesOf(servers));
+  if (options.mode === "gate") await exitWith(runGate(bench, launchesOf(servers)));
   if (options.mode === "growth") {
     const result = await measureGrowth(bench, launchesOf(servers), versionsOf(servers));
     await writeResult(resultPath(options, "growth"), result);

@@ -27,6 +27,7 @@
 import { parseArgs } from "node:util";
 import { requireOurBinary, type ServerBinary } from "../test/support/processes/server-binary.js";
 import { printHelpIfAsked } from "../test/support/script-help.js";
+import { exitWith } from "../test/support/verdict.js";
 import { printHistory } from "./reports/print-history.js";
 import { plansOfMix, scenarios } from "./scenarios/all.js";
 import { overloadOptions } from "./scenarios/overload/options.js";
@@ -103,9 +104,7 @@ if (wanted === "list") {
     shrinkMinutes:
       values["shrink-minutes"] === "0" ? 0 : positive("--shrink-minutes", values["shrink-minutes"]),
   };
-  process.exitCode = await withServer(values.plant, (binary) =>
-    runAll(list, { binary, ...choices }, console.log),
-  );
+  await exitWith(withServer(values.plant, (binary) => runAll(list, { binary, ...choices }, console.log)));
 }
 
 async function withServer<Result>(

@@ -12,17 +12,24 @@ import { findNode } from "../../packaging/node.mjs";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { printHelpIfAsked } from "../support/script-help.js";
 import { Checklist, Refusal } from "./checklist.js";
+// @ts-expect-error: a program of the tests, without types.
+import { installPackages, missingPrograms } from "./programs.mjs";
 import { releasePlan } from "./release-plan.js";
 
 /** Installs and builds the commit for the Node.js of the packages, which the checks then find in PATH. */
 function prepare(): void {
+  // Debian installs nginx and runc there.
+  process.env.PATH = [process.env.PATH, "/usr/sbin"].join(delimiter);
+  // Without them, a check would fail and stay red.
+  installPackages();
+  const missing: string | undefined = missingPrograms();
+  if (missing !== undefined) throw new Refusal(`of ${missing}`);
   const npm = (...args: readonly string[]) =>
     execFileSync("npm", args, { cwd: repositoryRoot, stdio: "inherit" });
   // It removes a Node.js that was fetched before, so it comes first.
   npm("ci", "--no-audit", "--no-fund");
   const node: string = findNode(join(repositoryRoot, "node_modules/.cache"));
-  // Debian installs nginx and runc in /usr/sbin.
-  process.env.PATH = [dirname(node), process.env.PATH, "/usr/sbin"].join(delimiter);
+  process.env.PATH = [dirname(node), process.env.PATH].join(delimiter);
   // A test that lacks a program then fails, and is not skipped.
   process.env.CI = "true";
   npm("run", "--silent", "build");

@@ -3,7 +3,7 @@
  * next run in continuous integration find them.
  */
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { mkdir, rm, stat, utimes } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -46,14 +46,20 @@ export async function makeOnce(ready: string, make: () => Promise<void>): Promis
   await mkdir(cacheDirectory, { recursive: true });
   const lock = `${ready}.lock`;
   const isNew = !existsSync(ready);
-  if (isNew) await takeLock(lock);
+  const unlock = (): void => rmSync(lock, { recursive: true, force: true });
+  if (isNew) {
+    await takeLock(lock);
+    // An interrupted check exits at once. Its next run would wait for the lock until its time is up.
+    process.once("exit", unlock);
+  }
   try {
     if (!existsSync(ready)) await make();
     // Before anything is removed: what was unpacked has the old date of its archive.
     const now = new Date();
     await utimes(ready, now, now);
   } finally {
-    if (isNew) await rm(lock, { recursive: true, force: true });
+    process.off("exit", unlock);
+    if (isNew) unlock();
   }
   if (isNew) await removeUnused();
 }
