@@ -1,6 +1,6 @@
 /** Command line of the benchmark. */
 import { parseArgs } from "node:util";
-import { lastReleaseCommit } from "../test/support/processes/old-release.js";
+import { lastRelease } from "../test/support/releases.js";
 import { published } from "./report/published.js";
 
 export type LoadClient = "grpc-go" | "lean";
@@ -81,7 +81,7 @@ function publishedRows(only: RegExp): RegExp {
 function withRelease(args: readonly string[]): string[] {
   return args.flatMap((arg, at) => {
     const isAlone = arg === "--against" && (args[at + 1] ?? "--").startsWith("--");
-    return isAlone ? [arg, lastReleaseCommit] : [arg];
+    return isAlone ? [arg, lastRelease.commit] : [arg];
   });
 }
 
@@ -137,7 +137,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     client: values.client,
     directory: values.dir,
     server: values.server,
-    against: values.against ?? (values.gate ? lastReleaseCommit : undefined),
+    against: values.against ?? (values.gate ? lastRelease.commit : undefined),
     out: values.out,
     writeDocs: values["write-docs"],
   };

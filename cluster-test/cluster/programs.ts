@@ -1,7 +1,8 @@
 /** The servers that `--programs` can name. */
 import { resolve } from "node:path";
-import { buildRelease, findCommit, lastReleaseCommit } from "../../test/support/processes/old-release.js";
+import { buildRelease, findCommit } from "../../test/support/processes/old-release.js";
 import { type Missing, type ServerBinary, versionOf } from "../../test/support/processes/server-binary.js";
+import { lastRelease } from "../../test/support/releases.js";
 import { etcdOf } from "../../test/support/tools/go-tools.js";
 
 /** The server of this checkout. */
@@ -15,7 +16,7 @@ export async function serverOf(program: string, own: ServerBinary): Promise<Serv
 }
 
 function findBuild(program: string): ServerBinary | ReturnType<typeof findCommit> {
-  if (!program.endsWith("bin/etcd")) return findCommit(program === "release" ? lastReleaseCommit : program);
+  if (!program.endsWith("bin/etcd")) return findCommit(program === "release" ? lastRelease.commit : program);
   const path = resolve(program);
   const version = versionOf(path);
   if (version === undefined) throw new Error(`${path} does not start`);

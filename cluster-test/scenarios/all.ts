@@ -1,9 +1,10 @@
 /** All scenarios in their long form. Short forms of most run in `npm run test:all` (test/cluster-test). */
 
 import { failpointNames } from "../../src/base/etcd/failpoint.js";
-import { buildRelease, findCommit, lastReleaseCommit } from "../../test/support/processes/old-release.js";
+import { buildRelease, findCommit } from "../../test/support/processes/old-release.js";
 import { findProgram } from "../../test/support/processes/server-binary.js";
 import { mountRefusal } from "../../test/support/processes/small-disks.js";
+import { lastRelease } from "../../test/support/releases.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../../test/support/tools/go-tools.js";
 import { EtcdctlLoad, GoClientLoad, OwnClientLoad } from "../workloads/steady-load.js";
 import { admission } from "./admission/scenario.js";
@@ -215,7 +216,7 @@ const upgrade: Scenario<JudgedReport> = {
   name: "upgrade",
   about:
     "a cluster of an older commit (--from) is upgraded member by member under load: no data lost, no outage",
-  run: async ({ binary, rounds, from = lastReleaseCommit, log }) => {
+  run: async ({ binary, rounds, from = lastRelease.commit, log }) => {
     const commit = findCommit(from);
     if ("missing" in commit) return commit.missing;
     log(`building ${from}`);

@@ -1,7 +1,8 @@
 /** The scenarios with programs of Kubernetes. */
 
-import { buildRelease, findCommit, lastReleaseCommit } from "../../../test/support/processes/old-release.js";
+import { buildRelease, findCommit } from "../../../test/support/processes/old-release.js";
 import { findProgram, type ServerBinary } from "../../../test/support/processes/server-binary.js";
+import { lastRelease } from "../../../test/support/releases.js";
 import { etcdOf } from "../../../test/support/tools/go-tools.js";
 import { kubernetesPrograms } from "../../../test/support/tools/kubernetes.js";
 import type { Scenario } from "../scenario.js";
@@ -42,7 +43,7 @@ export const kubeDay: Scenario = {
   name: "kube-day",
   about:
     "deployments roll on so many nodes as rounds (default: 200) while members are restarted, killed and upgraded: nothing is lost, controllers keep their lead as with etcd, and also while the leader's disk stalls",
-  run: async ({ binary, rounds = 200, from = lastReleaseCommit, log }) => {
+  run: async ({ binary, rounds = 200, from = lastRelease.commit, log }) => {
     if (findProgram("go") === undefined) return "go is not in PATH";
     const commit = findCommit(from);
     if ("missing" in commit) return commit.missing;

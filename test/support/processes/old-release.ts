@@ -5,10 +5,7 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { cacheDirectory, fingerprint, makeOnce, run } from "../made-once.js";
-import { lastRelease } from "../releases.js";
 import { type Missing, repositoryRoot, type ServerBinary, versionOf } from "./server-binary.js";
-
-export const lastReleaseCommit = lastRelease.commit;
 
 /** The full hash of `commit`, or the reason why it cannot be built here. */
 export function findCommit(commit: string): { readonly hash: string } | Missing {
