@@ -20,7 +20,7 @@ export interface Judged {
   readonly pairs: readonly Pair[];
   readonly findings: readonly Finding[];
   readonly verdict: Verdict;
-  /** What the host lacks to measure it. */
+  /** Why it could not be measured. */
   readonly missing: string | undefined;
 }
 
@@ -60,10 +60,11 @@ export async function judge(
   return all.flatMap((series) => series.map((row) => judged(series, row)));
 }
 
-/** Prints the table, and returns the exit status. */
+/** Prints the table, and returns the exit status. A failed request or start ends only its series, but fails the run. */
 export async function runGate(bench: Bench, launches: Launches): Promise<number> {
   const { only, moderate, runs, against } = bench.options;
   const chosen = gateSeries(({ id, kind }) => only.test(id) && (!moderate || kind === "steady"));
+  let hasFailed = false;
   const results = await judge(chosen, runs, {
     nowMs: () => performance.now(),
     measure: (series, measured) =>
@@ -73,6 +74,10 @@ export async function runGate(bench: Bench, launches: Launches): Promise<number>
           ({ figure, speed }) => `${figure} ${speed.value.toFixed(2)}`,
         );
         bench.say(`${row.id}: ${speeds.join(", ")}`);
+      }).catch((error: Error) => {
+        console.error(error);
+        hasFailed = true;
+        return { missing: `failed: ${error.message.split("\n")[0]}` };
       }),
   });
   console.log(
@@ -81,7 +86,7 @@ export async function runGate(bench: Bench, launches: Launches): Promise<number>
   console.log(plainTable([["row", "pairs", "speed", "verdict"], ...results.map(cellsOf)]));
   const passed = results.filter(({ verdict }) => verdict === "passed").length;
   console.log(`\n${worstOf(results)}: ${passed} of ${results.length} rows have passed`);
-  return statuses[worstOf(results)];
+  return hasFailed ? 1 : statuses[worstOf(results)];
 }
 
 function cellsOf({ row, pairs, findings, verdict, missing }: Judged): readonly string[] {

@@ -19,6 +19,8 @@ export const lossesToFind = { throughput: 1.1, serverCpu: 1.1, cpu: 1.1, p50: 1.
 export type Figure = keyof typeof lossesToFind;
 
 export const confidence = 0.9;
+/** The gate judges some fifty figures, and one that is slower by chance would close it. */
+const slowerConfidence = 0.99;
 /** With fewer calls in a cluster, one pause decides its p99, which then differs threefold between equal builds. */
 const p99CallsMin = 300;
 
@@ -31,19 +33,23 @@ export interface Finding {
 
 /**
  * A row passes if its speed is nearer to 1 than to the loss, and the interval rules the loss out. It is slower if its speed is nearer
- * to the loss, and the interval rules 1 out. For a loss of a tenth, the border is 0.953.
+ * to the loss, and a wider interval rules 1 out. For a loss of a tenth, the border is 0.953.
  */
-export function verdictOf({ value, low, high }: Interval, loss: number): Verdict {
+export function verdictOf(speeds: readonly number[], loss: number): Verdict {
+  const { value, low } = ratioInterval(speeds, confidence);
   if (value >= 1 / Math.sqrt(loss)) return low > 1 / loss ? "passed" : "undecided";
-  return high < 1 ? "slower" : "undecided";
+  return ratioInterval(speeds, slowerConfidence).high < 1 ? "slower" : "undecided";
 }
 
 export function findingsOf(row: GateRow, pairs: readonly Pair[]): readonly Finding[] {
   return judgedFigures(row, pairs).map((figure) => {
     const ratios = pairs.map(({ ours, theirs }) => ours[figure]! / theirs[figure]!);
     const speeds = metrics[figure].better === "more" ? ratios : ratios.map((ratio) => 1 / ratio);
-    const speed = ratioInterval(speeds, confidence);
-    return { figure, speed, verdict: verdictOf(speed, lossesToFind[figure]) };
+    return {
+      figure,
+      speed: ratioInterval(speeds, confidence),
+      verdict: verdictOf(speeds, lossesToFind[figure]),
+    };
   });
 }
 

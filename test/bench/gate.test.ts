@@ -67,14 +67,14 @@ describe("its rows", () => {
 
 describe("a verdict", () => {
   test.for([
-    [0.92, 0.96, 1.0, "passed"],
-    [1.1, 1.3, 1.5, "passed"],
-    [0.9, 1.0, 1.1, "undecided"],
-    [0.88, 0.94, 1.01, "undecided"],
-    [0.93, 0.94, 0.95, "slower"],
-    [Number.NaN, Number.NaN, Number.NaN, "undecided"],
-  ] as const)("from %f over %f to %f, it is %s", ([low, value, high, verdict]) => {
-    expect(verdictOf({ low, value, high }, 1.1)).toBe(verdict);
+    [[0.95, 0.96, 0.97], "passed"],
+    [[1.2, 1.3, 1.4], "passed"],
+    [[0.9, 1.0, 1.1], "undecided"],
+    [[0.9, 0.92, 0.94], "undecided"],
+    [[0.935, 0.94, 0.945], "slower"],
+    [[1, 1, Number.NaN], "undecided"],
+  ] as const)("for the speeds %j is %s", ([speeds, verdict]) => {
+    expect(verdictOf(speeds, 1.1)).toBe(verdict);
   });
 
   test.for([
