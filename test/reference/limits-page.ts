@@ -73,7 +73,7 @@ const requests: readonly Row[] = [
     error("Compacted"),
   ],
   [
-    "wait without progress, or of a JSON call without a deadline (5 s plus two election timeouts)",
+    "wait without a deadline, or without progress (5 s plus two election timeouts)",
     seconds(requestTimeoutMs),
     error("Timeout"),
   ],

@@ -13,7 +13,7 @@ import { assert } from "../../base/assert.js";
 
 export interface Deadline {
   readonly startedMs: number;
-  /** Infinite for a call that waits as long as the cluster makes progress. */
+  /** The caller's deadline, or the member's own timeout if it has none. */
   readonly untilMs: number;
 }
 

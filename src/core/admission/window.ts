@@ -4,7 +4,6 @@
  *
  * - Two rounds in a row above the target halve the window. That empties the queue, and so shows the best delay again.
  * - Otherwise the window is what was in use, times target / delay, and at most twice that. Without use, it falls back to its first size.
- * - Distance and slow disks make rounds long, so they get the room that they need at once.
  *
  * Example: the best delay is 4 ms, so the target is 54 ms. A round of 100 writes at 36 ms gives a window of 150. Two at 81 ms give one of 50.
  */
@@ -36,8 +35,6 @@ export interface Round {
   readonly voterCount: number;
   /** The time that the disks of a quorum take for a sync. No queue adds to it. */
   readonly diskMs: number;
-  /** The cost of this member's writes that were applied for each ms in which it was not idle. */
-  readonly costPerBusyMs: number;
 }
 
 export function firstWindow(): Window {
@@ -59,8 +56,6 @@ export function nextWindow(window: Window, round: Round): Window {
   const readyCost = Math.max(
     Math.min(window.cost, firstWindow().cost),
     burstCostOf(Math.max(leastMs, syncsMs)),
-    // Where the disks cause most of the delay, there is room for what the CPU can handle during their syncs.
-    round.delayMs <= 2 * syncsMs ? round.costPerBusyMs * syncsMs : 0,
   );
 
   const cost =

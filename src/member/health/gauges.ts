@@ -53,9 +53,9 @@ export class DiskGauge {
 
   constructor(private readonly deps: PartContext<"loop">) {}
 
-  /** Of a typical recent write, or of the last one if that was slower. The median alone shows a slowdown only after three slow syncs. */
+  /** Of a typical recent write. */
   diskMs(nowMs: number): number {
-    return Math.max(this.samplesMs.median(nowMs) ?? 0, this.samplesMs.last);
+    return this.samplesMs.median(nowMs) ?? this.samplesMs.last;
   }
 
   begin(nowMs: number): void {

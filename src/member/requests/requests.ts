@@ -223,9 +223,9 @@ export class MemberRequests implements Requests {
     this.writes.table.rejectAll(storeError("Stopped"));
   }
 
-  /** Only a gRPC call without a deadline may wait for admission beyond the member's timeout. JSON clients expect etcd's timeout. */
-  private untilMs(nowMs: number, { untilMs, way }: Caller): number {
-    return Number.isFinite(untilMs) || way === "grpc" ? untilMs : nowMs + this.options.requestTimeoutMs;
+  /** The member's timeout stands in for a missing deadline. Otherwise it bounds only a wait without progress. */
+  private untilMs(nowMs: number, { untilMs }: Caller): number {
+    return Number.isFinite(untilMs) ? untilMs : nowMs + this.options.requestTimeoutMs;
   }
 
   private awaitProposal(

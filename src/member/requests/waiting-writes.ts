@@ -27,7 +27,7 @@ import { WritesInFlight } from "./writes-in-flight.js";
 const unknownTerm = Number.POSITIVE_INFINITY;
 
 export interface WaitingWritesDeps
-  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes" | "loop">,
+  extends PartContext<"core" | "driver" | "clock" | "random" | "memory" | "requestTimes">,
     Pick<SpaceHoldDeps, "space"> {
   readonly quorumDiskMs: (nowMs: number) => number;
   readonly leaders: LeaderWatch;
@@ -156,13 +156,10 @@ export class WaitingWrites {
 
   /** When a write last came closer to its outcome, because one ahead of it was applied. One that was overtaken in flight is lost. */
   private progressMs(proposal: Proposal): number {
-    const { startedMs, untilMs, admittedMs, data, link } = proposal;
+    const { startedMs, admittedMs, data } = proposal;
     // Raft can drop a change of the configuration without a word.
     if (data === undefined) return startedMs;
-    if (this.flight.isLost(proposal)) return admittedMs;
-    // The timeout stands in for a missing deadline, except in the admission queue. Without that queue, the write would wait in a socket.
-    const latestMs = Number.isFinite(untilMs) || link !== undefined ? Number.POSITIVE_INFINITY : admittedMs;
-    return Math.max(startedMs, Math.min(this.flight.applied.atMs, latestMs));
+    return this.flight.isLost(proposal) ? admittedMs : Math.max(startedMs, this.flight.applied.atMs);
   }
 
   private get isSweepDue(): boolean {

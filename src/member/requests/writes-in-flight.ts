@@ -16,7 +16,7 @@ export class WritesInFlight implements Capacity<Proposal> {
   private count = 0;
   private bytes = 0;
   private window = firstWindow();
-  private round = roundFrom(0, 0);
+  private round = roundFrom(0);
   private startedMs = 0;
   private needsProbe = false;
   /** When a write was last applied, and when that one was admitted. */
@@ -24,7 +24,7 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   constructor(
     private readonly options: Settings<"admissionControl">,
-    private readonly deps: PartContext<"core" | "driver" | "memory" | "loop"> & {
+    private readonly deps: PartContext<"core" | "driver" | "memory"> & {
       readonly quorumDiskMs: (nowMs: number) => number;
     },
   ) {}
@@ -82,7 +82,6 @@ export class WritesInFlight implements Capacity<Proposal> {
     const { round } = this;
     this.applied.atMs = nowMs;
     this.applied.admittedMs = admittedMs;
-    round.appliedCost += bytes + admissionFigures.writeCost;
     if (admittedMs < round.startedMs) return;
     round.count++;
     round.entries += this.deps.core.applied - admittedAt;
@@ -92,20 +91,18 @@ export class WritesInFlight implements Capacity<Proposal> {
 
   /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
   adjust(nowMs: number): void {
-    const { count, cost, totalMs, peakCost, entries, startedMs, idleMs, appliedCost } = this.round;
+    const { count, cost, totalMs, peakCost, entries, startedMs } = this.round;
     if (count === 0 || 2 * cost < peakCost) return;
     // A window that holds nobody up is in no hurry.
     if (peakCost < this.window.cost && nowMs - startedMs < admissionFigures.queueMs) return;
     const { core, quorumDiskMs } = this.deps;
-    this.restart(nowMs);
-    const busyMs = nowMs - startedMs - (this.round.idleMs - idleMs);
+    this.round = roundFrom(nowMs);
     this.window = nextWindow(this.window, {
       delayMs: totalMs / count,
       peakCost,
       meanCost: cost / count,
       clusterWrites: entries / count,
       diskMs: quorumDiskMs(nowMs),
-      costPerBusyMs: appliedCost / Math.max(1, busyMs),
       voterCount: Math.max(1, core.raft.state.tracker.config.voters.length),
     });
   }
@@ -115,7 +112,7 @@ export class WritesInFlight implements Capacity<Proposal> {
    * one would take the backlog for that distance.
    */
   restart(nowMs: number): void {
-    this.round = roundFrom(nowMs, this.deps.loop.readings.idleMs());
+    this.round = roundFrom(nowMs);
   }
 
   private get cost(): number {
@@ -123,7 +120,6 @@ export class WritesInFlight implements Capacity<Proposal> {
   }
 }
 
-/** `appliedCost` also counts the writes of earlier rounds. */
-function roundFrom(startedMs: number, idleMs: number) {
-  return { startedMs, idleMs, appliedCost: 0, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
+function roundFrom(startedMs: number) {
+  return { startedMs, entries: 0, peakCost: 0, count: 0, cost: 0, totalMs: 0 };
 }

@@ -8,7 +8,6 @@ test.for([
   // name, deadline, now, its client's backlog, since when that is refused, whether the call is
   ["just fits its deadline", 2_000, 1_899, 0, Infinity, false],
   ["would just miss it", 2_000, 1_900, 0, Infinity, true],
-  ["has no deadline", Infinity, 8_000, 90_000, -5_000, false],
   ["is part of a burst, whatever the forecast", 2_000, 500, 9_000, Infinity, false],
   ["fits, after others have missed in an election", 2_000, 1_899, 9_000, 1_700, false],
   ["is the oldest of more than can be served", 2_000, 950, 1_900, -5_000, true],
@@ -43,7 +42,6 @@ test.for([
     clusterWrites,
     voterCount: 3,
     diskMs: 1,
-    costPerBusyMs: 0,
   };
   expect(nextWindow(window, round)).toMatchObject({ cost: writes * meanCost, bestMs: newBestMs });
 });
@@ -56,15 +54,7 @@ test.for([
 ] as const)("when writes turn slow, the window %s", ([, diskMs, writes, newWrites]) => {
   const meanCost = 4_096;
   const cost = writes * meanCost;
-  const round = {
-    delayMs: 400,
-    peakCost: cost,
-    meanCost,
-    clusterWrites: writes,
-    voterCount: 1,
-    diskMs,
-    costPerBusyMs: 0,
-  };
+  const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
   const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
   expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });
@@ -72,28 +62,6 @@ test.for([
 test("a window that a thin link has shrunk stays small while it is hardly in use", () => {
   const meanCost = 4_096;
   const window = { cost: 20 * meanCost, bestMs: 100, leastMs: 1, lastMs: 100, delayMs: 100 };
-  const round = {
-    delayMs: 100,
-    peakCost: meanCost,
-    meanCost,
-    clusterWrites: 1,
-    voterCount: 3,
-    diskMs: 1,
-    costPerBusyMs: 0,
-  };
+  const round = { delayMs: 100, peakCost: meanCost, meanCost, clusterWrites: 1, voterCount: 3, diskMs: 1 };
   expect(nextWindow(window, round).cost).toBe(window.cost);
-});
-
-test.for([
-  // name, time of a sync, the writes that the CPU handles in 400 ms, new window
-  ["opens at once if the disks explain the delay, and the CPU has time", 200, 900, 900],
-  ["gets only a burst's room if the CPU has none", 200, 16, 500],
-  ["does not open if a thin link causes the delay", 20, 9_000, 50],
-] as const)("a small window %s", ([, diskMs, writes, newWrites]) => {
-  const meanCost = 4_096;
-  const cost = 16 * meanCost;
-  const window = { cost, bestMs: 400, leastMs: 1, lastMs: 400, delayMs: 400 };
-  const load = { peakCost: cost, meanCost, clusterWrites: 16, voterCount: 1 };
-  const round = { ...load, delayMs: 400, diskMs, costPerBusyMs: (writes * meanCost) / 400 };
-  expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });

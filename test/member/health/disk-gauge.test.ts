@@ -21,15 +21,3 @@ test.for([
   gauge.end(300, handovers);
   expect(gauge.diskMs(300)).toBe(diskMs);
 });
-
-test("a disk that turns slow shows at its first slow write, and one such write is forgotten at the next", () => {
-  let nowMs = 0;
-  const gauge = new DiskGauge({ loop: testLoop({ idleMs: () => nowMs }) });
-  const disksMs = [1, 1, 1, 1, 1, 300, 1].map((tookMs) => {
-    gauge.begin(nowMs);
-    nowMs += tookMs;
-    gauge.end(nowMs, 1);
-    return gauge.diskMs(nowMs);
-  });
-  expect(disksMs.slice(-3)).toEqual([1, 300, 1]);
-});

@@ -158,50 +158,6 @@ describe("writes with a long deadline", () => {
   });
 });
 
-describe("writes without a deadline", () => {
-  /** Only one of them fits into the log at a time. */
-  function waiting(way: "grpc" | "json") {
-    const cluster = elected();
-    const { requests, outcomes, driver, time } = writerAt(cluster.leader);
-    for (let at = 0; at < 3; at++)
-      requests
-        .propose(RequestField.Put, put(2_000), { ...patientClient, way })
-        .settle({ resolve: ({ kind }) => outcomes.push(kind), reject: (error) => outcomes.push(error) });
-    const passTo = (nowMs: number): void => {
-      time.nowMs = nowMs;
-      driver.passTick(nowMs);
-    };
-    const applyOneAt = (nowMs: number): void => {
-      const before = outcomes.length;
-      time.nowMs = nowMs;
-      cluster.leader.cutOff = false;
-      cluster.leader.observe = (effects) => {
-        driver.report(effects);
-        cluster.leader.cutOff ||= outcomes.length > before;
-      };
-      cluster.settle();
-    };
-    return { outcomes, passTo, applyOneAt };
-  }
-
-  test.for([
-    ["grpc", ["put"]],
-    ["json", ["put", storeError("Timeout"), storeError("Timeout")]],
-  ] as const)("of %s, after the member's timeout in a queue that moves", ([way, expected]) => {
-    const { outcomes, passTo, applyOneAt } = waiting(way);
-    applyOneAt(3_000);
-    passTo(5_000);
-    expect(outcomes).toEqual(expected);
-  });
-
-  test("time out together when nothing is applied, although one was admitted meanwhile", () => {
-    const { outcomes, passTo } = waiting("grpc");
-    passTo(4_000);
-    passTo(5_000);
-    expect(outcomes).toEqual(Array(3).fill(storeError("Timeout")));
-  });
-});
-
 test("a write whose caller has timed out holds its room until it is applied", () => {
   const cluster = elected();
   const { requests, write, driver, outcomes } = writerAt(cluster.leader);

@@ -3,13 +3,12 @@ import { expect, test } from "vitest";
 import type { Proposal } from "../../../src/member/requests/proposal.js";
 import { WritesInFlight } from "../../../src/member/requests/writes-in-flight.js";
 import { patientClient } from "../../support/fakes/callers.js";
-import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import { fakeDriver, type Parts } from "../fakes.js";
 
 function member() {
   const core = { applied: 0, raft: { state: { tracker: { config: { voters: [1n, 2n, 3n] } } } } };
-  const deps = { core, driver: fakeDriver(), memory: testMemory, quorumDiskMs: () => 0, loop: testLoop() };
+  const deps = { core, driver: fakeDriver(), memory: testMemory, quorumDiskMs: () => 0 };
   const flight = new WritesInFlight({ admissionControl: true }, deps as unknown as Parts);
   /** Fills the window at `nowMs`, and applies all after `delayMs`. Returns how many writes have started. */
   const round = (nowMs: number, delayMs = 1): number => {

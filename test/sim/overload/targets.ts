@@ -1,4 +1,6 @@
 /** What a flood measures, and its targets. */
+import { bystanderP99MsMax } from "../../support/admission/bystander.js";
+import { requestTimeoutMs } from "../machine/process.js";
 import { usualFlood } from "./options.js";
 
 export interface OverloadResult {
@@ -26,14 +28,12 @@ export interface OverloadResult {
 /** The figures that miss their targets, which are those of the real flood. */
 export function missesOf(
   result: OverloadResult,
-  { linkDelayMs, deadlineMs, times, floodSeconds } = usualFlood,
+  { linkDelayMs, deadlineMs = requestTimeoutMs } = usualFlood,
 ): readonly string[] {
-  // Calls without a deadline are all served, so their connections have a backlog.
-  const drainMs = deadlineMs ?? 1_000 * floodSeconds * Math.max(0, times - 1);
   const bounds = {
     ...{ patientFailed: 0, bystanderFailed: 0, leasesLost: 0, elections: 0, degraded: 0 },
-    bystanderP99Ms: 1_000 + 4 * linkDelayMs,
-    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : drainMs),
+    bystanderP99Ms: bystanderP99MsMax + 4 * linkDelayMs,
+    outageMs: 2_000 + (deadlineMs === usualFlood.deadlineMs ? 0 : deadlineMs),
   };
   const above = (Object.keys(bounds) as (keyof typeof bounds)[]).filter(
     (name) => result[name] > bounds[name],

@@ -16,9 +16,16 @@ const limits: Readonly<Record<string, Limit>> = {
         clients.some((each) => isWriter(each) && each.pace.kind === "burst"))) &&
     (kind === "total" || (isWriter(victim) && !(kind === "failures" && isPatient(victim)))),
 
+  "large values on a slow log": ({ clients, before, after }, kind, victim) =>
+    [before, after].some(isLogSlow) &&
+    (kind === "total" ? clients.some(hasLargeValues) : kind === "share" && hasLargeValues(victim)),
+
+  "a call without a deadline": (_, kind, victim) =>
+    kind === "failures" && victim !== undefined && victim.deadlineMs === undefined,
+
   "large values beside small ones": ({ clients }, kind, victim) =>
     kind === "share" &&
-    victim?.valueBytes === largeValueBytes &&
+    hasLargeValues(victim) &&
     rivalsOf(victim, clients).some((rival) => isWriter(rival) && rival.valueBytes < largeValueBytes),
 
   "a writer whose rival also uses other members": ({ clients }, kind, victim) =>
@@ -37,12 +44,18 @@ const limits: Readonly<Record<string, Limit>> = {
 };
 
 export function isLimit(loadCase: LoadCase, { kind, client }: Harm): boolean {
+  // Nothing excuses harm to the bystander.
+  if (client === 0) return false;
   const victim = client === undefined ? undefined : loadCase.clients[client];
   return Object.values(limits).some((limit) => limit(loadCase, kind, victim));
 }
 
 function isWriter(client: ClientPlan | undefined): client is ClientPlan {
   return client?.kind === "put";
+}
+
+function hasLargeValues(client: ClientPlan | undefined): client is ClientPlan {
+  return client?.valueBytes === largeValueBytes;
 }
 
 function isPatient({ deadlineMs = patientDeadlineMs }: ClientPlan): boolean {
