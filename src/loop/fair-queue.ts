@@ -29,6 +29,8 @@ export interface Flow<Item> {
   last: Link<Item> | undefined;
   count: number;
   starts: number;
+  /** The time between two starts, for an owner that predicts waits. */
+  paceMs: number;
 }
 
 export class FairQueue<Item> {
@@ -69,6 +71,7 @@ export class FairQueue<Item> {
       last: undefined,
       count: 0,
       starts: 0,
+      paceMs: 0,
     };
     this.flows.set(client, flow);
     this.order.add(flow);

@@ -8,7 +8,7 @@ import { clientOf, hostOf } from "../../loop/client.js";
 import { FairQueue, type Flow, type Link } from "../../loop/fair-queue.js";
 import type { Caller } from "../auth/caller.js";
 import { admissionFigures } from "./figures.js";
-import { type Deadline, isRefused } from "./verdict.js";
+import { type Deadline, type Misses, verdictOf } from "./verdict.js";
 
 export interface QueuedCall<Call> extends Deadline {
   readonly caller: Caller;
@@ -18,7 +18,7 @@ export interface QueuedCall<Call> extends Deadline {
 
 /** What the calls wait for. */
 export interface Capacity<Call> {
-  /** "light": only the call of a light client may still start. `isUrgent`: it has waited for long, and no call was refused meanwhile. */
+  /** "light": only the call of a light client may still start. `isUrgent`: it has waited for long, and no call is being refused. */
   room(call: Call, isUrgent: boolean): "any" | "light" | "none";
   /** How long a call takes once it has started. */
   readonly takesMs: number;
@@ -35,10 +35,7 @@ export interface QueueEvents<Call> {
 
 export class AdmissionQueue<Call extends QueuedCall<Call>> {
   private readonly queue = new FairQueue<Call>();
-  /** The clients that are being refused. That ends when a call is served during whose wait the client had no refusal. */
-  private readonly refusals = new WeakMap<Flow<Call>, { readonly firstMs: number; lastMs: number }>();
-  /** Of the last refusal of any client. */
-  private refusedMs = Number.NEGATIVE_INFINITY;
+  private readonly misses = new Map<unknown, Misses>();
   /** Of the last call that had to wait. */
   private lastCost = 0;
   private passes = 0;
@@ -69,6 +66,16 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     }
     const client = this.options.admissionControl ? clientOf(call.caller.call, call.caller.way) : undefined;
     const flow = this.queue.flows.get(client);
+    if (
+      flow !== undefined &&
+      // A JSON call learns of no refusal before its timeout, so it keeps its chance until it is first.
+      call.caller.way !== "json" &&
+      this.misses.has(client) &&
+      this.refuses(call, flow, nowMs, flow.count * flow.paceMs)
+    ) {
+      this.events.refused(call);
+      return;
+    }
     if (flow !== undefined || room === "none" || this.passes >= admissionFigures.passesMax) {
       call.link = this.queue.append(flow ?? this.open(client, call, this.lastCost), call);
       return;
@@ -90,14 +97,18 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     for (let link = queue.next(); link !== undefined; link = queue.next()) {
       const { item: call, flow } = link;
       if (capacity.room(call, this.isUrgent(call, nowMs)) !== "any") return;
-      const paceMs = (nowMs - call.startedMs) / (1 + flow.starts - link.starts);
+      flow.paceMs = (nowMs - call.startedMs) / (1 + flow.starts - link.starts);
       queue.take(link);
       call.link = undefined;
       this.passes = 0;
       events.waited(nowMs - call.startedMs);
-      if (this.refuses(call, flow, nowMs, flow.count * paceMs)) events.refused(call);
+      if (this.refuses(call, flow, nowMs, 0)) events.refused(call);
       else this.lastCost = this.run(call, flow, nowMs);
     }
+  }
+
+  tick(nowMs: number): void {
+    for (const [client, { untilMs }] of this.misses) if (untilMs <= nowMs) this.misses.delete(client);
   }
 
   /** The number of calls that the client of `caller` has waiting. */
@@ -113,29 +124,24 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
   }
 
   private isUrgent({ startedMs, untilMs }: Call, nowMs: number): boolean {
-    return (
-      this.refusedMs < startedMs && nowMs - startedMs > admissionFigures.urgentPart * (untilMs - startedMs)
-    );
+    return this.misses.size === 0 && nowMs - startedMs > admissionFigures.urgentPart * (untilMs - startedMs);
   }
 
-  private refuses(call: Call, flow: Flow<Call>, nowMs: number, backlogMs: number): boolean {
+  private refuses(call: Call, flow: Flow<Call>, nowMs: number, waitMs: number): boolean {
     // Another call may have had an effect in an earlier step.
     if (!this.options.admissionControl || call.caller.oneStepCall === undefined) return false;
-    const refusals = this.refusals.get(flow);
-    const refusedSinceMs = refusals?.firstMs ?? Number.POSITIVE_INFINITY;
-    if (!isRefused(call, { nowMs, takesMs: this.capacity.takesMs, backlogMs, refusedSinceMs })) {
-      if (refusals !== undefined && call.startedMs > refusals.lastMs) this.refusals.delete(flow);
-      return false;
-    }
-    this.refusedMs = nowMs;
-    if (refusals === undefined) this.refusals.set(flow, { firstMs: nowMs, lastMs: nowMs });
-    else refusals.lastMs = nowMs;
-    return true;
+    const verdict = verdictOf(call, this.misses.get(flow.client), {
+      nowMs,
+      waitMs,
+      takesMs: this.capacity.takesMs,
+    });
+    if (verdict.kind === "refuse") this.misses.set(flow.client, verdict.misses);
+    return verdict.kind === "refuse";
   }
 
   private run(call: Call, flow: Flow<Call>, nowMs: number): number {
     const cost = this.capacity.start(call, nowMs);
-    const factor = this.refusals.has(flow) ? admissionFigures.refusedCostFactor : 1;
+    const factor = this.misses.has(flow.client) ? admissionFigures.refusedCostFactor : 1;
     this.queue.charge(flow, factor * cost);
     return cost;
   }

@@ -1,13 +1,13 @@
 /**
- * Decides whether a call is refused when it is first in its client's queue. It is, if it would miss its deadline. So a burst that fits its
- * deadline is served, and so is the backlog after an election.
+ * Decides whether a call is refused: only if it would miss its deadline. At first that is judged when it is first, and not by a forecast.
+ * So a burst that fits its deadline is served, and so is the backlog after an election.
  *
- * A flood asks for more than can be served within its deadlines, so some of its calls fail in any case. If those were the newest, all others would start
- * at their last moment, and any delay on the way back would make them late too. So the oldest are refused, but only until the rest of the
- * queue fits. Refusals therefore cannot cause further ones: callers that all get their turns within their deadline never have such a queue.
+ * A queue that is always full would start each call at its last moment, and any delay on the way back would make all of them late. So a client
+ * that keeps missing deadlines gets a growing margin, and then its calls are judged on arrival too. As many of them are served as without
+ * that, but its queue is short.
  *
- * Example: deadlines are 2 s, a write takes 0.1 s, and a client gets 1,000 turns a second. The first refusal comes after a wait of 1.9 s. Its
- * queue then stays at 1,900 calls. If it offers 2,000 a second, those that are served have waited for 0.95 s.
+ * Example: deadlines are 2 s, and a write takes 0.1 s. The first refusal comes after a wait of 1.9 s. If they continue for 1.5 s, a call that
+ * would wait for more than 0.5 s is refused at once.
  */
 import { assert } from "../../base/assert.js";
 
@@ -17,20 +17,47 @@ export interface Deadline {
   readonly untilMs: number;
 }
 
-export interface Outlook {
-  readonly nowMs: number;
-  /** How long such a call takes once it has started. */
-  readonly takesMs: number;
-  /** The time that the client's other waiting calls need, at the pace at which this one has moved up. */
-  readonly backlogMs: number;
-  /** When the client's first call was refused. Infinite if it is not being refused. */
-  readonly refusedSinceMs: number;
+/** A series of refusals of one client. */
+export interface Misses {
+  readonly sinceMs: number;
+  readonly marginMs: number;
+  /** When it is forgotten, unless it continues. */
+  readonly untilMs: number;
 }
 
-export function isRefused({ startedMs, untilMs }: Deadline, outlook: Outlook): boolean {
-  const { nowMs, takesMs, backlogMs, refusedSinceMs } = outlook;
-  assert(backlogMs >= 0 && takesMs >= 0, "a call starts and ends in the future");
-  if (nowMs + takesMs >= untilMs) return true;
-  // The pace of an earlier call says nothing about the load: it may have waited for an election, or for the window to open.
-  return startedMs > refusedSinceMs && backlogMs + takesMs >= untilMs - startedMs;
+export interface Outlook {
+  readonly nowMs: number;
+  /** The forecast for a call that has just arrived; 0 when it is first. */
+  readonly waitMs: number;
+  /** How long such a call takes once it has started. */
+  readonly takesMs: number;
+}
+
+export type Verdict = { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: Misses };
+
+/** The largest margin, as a part of the time for which a call could wait. A forecast gets it twice. */
+const marginPartMax = 3 / 8;
+/** A series ends after so many deadlines in any case. Its client may be a patient one by now, which only the margin refuses. */
+const seriesDeadlinesMax = 16;
+const serve: Verdict = { kind: "serve" };
+
+export function verdictOf(
+  call: Deadline,
+  misses: Misses | undefined,
+  { nowMs, waitMs, takesMs }: Outlook,
+): Verdict {
+  assert(waitMs >= 0 && takesMs >= 0, "a call starts and ends in the future");
+  const { sinceMs, marginMs } =
+    misses !== undefined && nowMs < misses.untilMs ? misses : { sinceMs: nowMs, marginMs: 0 };
+  const patienceMs = call.untilMs - call.startedMs;
+  const marginMsMax = marginPartMax * Math.max(0, patienceMs - takesMs);
+  const isForecast = waitMs > 0;
+  // The misses were few, or those of calls with much shorter deadlines.
+  if (isForecast && 2 * marginMs <= marginMsMax) return serve;
+  const ownMarginMs = (isForecast ? 2 : 1) * Math.min(marginMs, marginMsMax);
+  if (nowMs + waitMs + takesMs + ownMarginMs < call.untilMs) return serve;
+  // Slower than the clock, so that a backlog which shrinks gets away from it.
+  const grownMs = Math.min((nowMs - sinceMs) / 2, marginMsMax);
+  const untilMs = Math.min(nowMs + patienceMs, sinceMs + seriesDeadlinesMax * patienceMs);
+  return { kind: "refuse", misses: { sinceMs, marginMs: Math.max(marginMs, grownMs), untilMs } };
 }

@@ -111,6 +111,7 @@ export class WaitingReads implements Capacity<Read> {
       return leaders.timeoutError(read.startedMs);
     });
     this.abandon(expired);
+    this.queue.tick(nowMs);
   }
 
   withdraw(select: (caller: Caller) => boolean, error: Error): void {

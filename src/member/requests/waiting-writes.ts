@@ -140,6 +140,7 @@ export class WaitingWrites {
     if (ids.length > 0) driver.push({ type: "abandon", ids, reads: [] });
     this.endLost();
     this.flight.tick(overdueMs);
+    this.queue.tick(nowMs);
     this.advance();
   }
 

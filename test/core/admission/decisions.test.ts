@@ -1,21 +1,40 @@
 /** If these fail, overload refuses calls that would have been served, or fills the log with calls that nobody waits for. */
 import { expect, test } from "vitest";
-import { isRefused } from "../../../src/core/admission/verdict.js";
+import { verdictOf } from "../../../src/core/admission/verdict.js";
 import { nextWindow } from "../../../src/core/admission/window.js";
+
+const first = { sinceMs: 1_700, marginMs: 0, untilMs: 3_700 };
+const lasting = { sinceMs: -5_000, marginMs: 712.5, untilMs: 9_000 };
 
 // Each call has arrived at 0, and takes 100 ms.
 test.for([
-  // name, deadline, now, its client's backlog, since when that is refused, whether the call is
-  ["just fits its deadline", 2_000, 1_899, 0, Infinity, false],
-  ["would just miss it", 2_000, 1_900, 0, Infinity, true],
-  ["is part of a burst, whatever the forecast", 2_000, 500, 9_000, Infinity, false],
-  ["fits, after others have missed in an election", 2_000, 1_899, 9_000, 1_700, false],
-  ["is the oldest of more than can be served", 2_000, 950, 1_900, -5_000, true],
-  ["is the oldest of as many as can be served", 2_000, 1_899, 1_899, -5_000, false],
-  ["is more patient than the flood on its connection", 7_000, 950, 1_900, -5_000, false],
-] as const)("a call that %s", ([, untilMs, nowMs, backlogMs, refusedSinceMs, expected]) => {
-  const outlook = { nowMs, takesMs: 100, backlogMs, refusedSinceMs };
-  expect(isRefused({ startedMs: 0, untilMs }, outlook)).toBe(expected);
+  // name, deadline, misses, now, forecast, the new margin if it is refused
+  ["just fits its deadline", 2_000, undefined, 1_899, 0, undefined],
+  ["would just miss it", 2_000, undefined, 1_900, 0, 0],
+  ["has no deadline", Infinity, lasting, 8_000, 0, undefined],
+  ["is part of a burst, whatever the forecast", 2_000, undefined, 0, 9_000, undefined],
+  ["fits, after others have missed in an election", 2_000, first, 1_899, 0, undefined],
+  ["arrives after those", 2_000, first, 0, 9_000, undefined],
+  ["misses 200 ms after the first one", 2_000, first, 1_900, 0, 100],
+  ["is within the margin of a flood", 2_000, lasting, 1_200, 0, 712.5],
+  ["arrives in a flood, behind a short queue", 2_000, lasting, 0, 400, undefined],
+  ["arrives in a flood, behind a long queue", 2_000, lasting, 0, 500, 712.5],
+  ["is more patient than the flood on its connection", 7_000, lasting, 0, 6_000, undefined],
+  ["comes after the flood", 2_000, { ...lasting, untilMs: 1_000 }, 1_200, 0, undefined],
+] as const)("a call that %s", ([, untilMs, misses, nowMs, waitMs, marginMs]) => {
+  expect(verdictOf({ startedMs: 0, untilMs }, misses, { nowMs, waitMs, takesMs: 100 })).toMatchObject(
+    marginMs === undefined ? { kind: "serve" } : { kind: "refuse", misses: { marginMs } },
+  );
+});
+
+test("refusals cannot keep their own margin for ever", () => {
+  const misses = { ...lasting, sinceMs: -31_500 };
+  const verdict = verdictOf({ startedMs: 0, untilMs: 2_000 }, misses, {
+    nowMs: 0,
+    waitMs: 600,
+    takesMs: 100,
+  });
+  expect(verdict).toMatchObject({ misses: { untilMs: 500 } });
 });
 
 // Costs are in small writes. The window is 300.

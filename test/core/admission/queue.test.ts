@@ -106,12 +106,28 @@ test("a late call is refused, unless an earlier step of it may have had an effec
 });
 
 test("a client that is being refused gets fewer turns", () => {
-  const { add, serve, queue } = fullQueue("none");
-  const [late] = add("a0");
-  for (const name of ["a1", "a2"]) queue.add({ ...late!, name, untilMs: 9_000, link: undefined }, 0);
-  expect(serve(1, 995)).toBe("a1");
+  const { add, serve } = fullQueue("none");
+  add("a0");
+  serve(1, 995);
+  serve(0);
+  add("a1 a2");
   add("b1 b2 b3");
-  expect(serve(4)).toBe("b1 b2 b3 a2");
+  expect(serve(5)).toBe("a1 b1 b2 b3 a2");
+});
+
+test.for([
+  ["grpc", true],
+  ["json", false],
+] as const)("a client of %s that keeps missing deadlines is refused on arrival: %s", ([way, isRefused]) => {
+  const { queue, add, serve, refused } = fullQueue("none");
+  for (const nowMs of [995, 1_500]) {
+    add("a", 1, { way });
+    serve(1, nowMs);
+    serve(0, nowMs);
+  }
+  const [late] = add("a1", 1, { way });
+  queue.add({ ...late!, name: "a2", link: undefined }, 1_500);
+  expect(refused.includes("a2")).toBe(isRefused);
 });
 
 test("with the feature off, all calls start in the order of their arrival", () => {

@@ -121,8 +121,8 @@ describe("a flood", () => {
 
 describe("the rules against overload", () => {
   const seedCount = isLongRun ? 2_000 : 200;
-  /** The limits that the manual names may excuse this part of the seeds. */
-  const limitPartMax = 0.01;
+  /** The manual's limits may excuse 1 % of the seeds. The short run only keeps the number that they excuse there from rising. */
+  const excusedMax = isLongRun ? 0.01 * seedCount : 6;
   /** A fault that strikes only in some timings shows in the number of cases that had to be repeated. */
   const repeatedPartMax = 0.05;
 
@@ -139,8 +139,7 @@ describe("the rules against overload", () => {
     if (isLongRun) console.log(counts.join(", "));
     expect(harmed).toEqual([]);
     expect(harmless.length, chance.join("\n\n")).toBeGreaterThanOrEqual((1 - repeatedPartMax) * seedCount);
-    // A short run has too few seeds to measure so small a part.
-    if (isLongRun) expect(limit.length, limit.join("\n\n")).toBeLessThanOrEqual(limitPartMax * seedCount);
+    expect(limit.length, limit.join("\n\n")).toBeLessThanOrEqual(excusedMax);
   });
 
   // Each planted fault strikes in one of these cases. No limit excuses a harm to a call or a lease here, in any timing.
@@ -160,6 +159,6 @@ describe("the rules against overload", () => {
   ] as const)("do harm in most timings with %s", async ([bug, kind, seed]) => {
     const verdict = await judge(seed, bug);
     expect(["harmed", "limit"], verdict.text).toContain(verdict.kind);
-    expect(verdict.harms.map((harm) => harm.kind)).toContain(kind);
+    expect(verdict.harms.filter((harm) => harm.kind === kind).length, verdict.text).toBeGreaterThanOrEqual(3);
   });
 });
