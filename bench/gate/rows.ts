@@ -10,7 +10,6 @@ import type { StreamRow } from "../suites/stream-rows.js";
 export interface FloodRow {
   readonly kind: "flood";
   readonly id: string;
-  readonly title: string;
   readonly setup: Setup;
   /** "new": the flood is the cluster's first load. */
   readonly state: "new" | "warm";
@@ -24,8 +23,8 @@ export type GateRow = SteadyRow | FloodRow;
 export type Series = readonly GateRow[];
 
 function floodOf(row: LoadRow | StreamRow): FloodRow {
-  const { id, title, workload, clients, connections } = row;
-  const common = { kind: "flood", id, title, state: "warm" } as const;
+  const { id, workload, clients, connections } = row;
+  const common = { kind: "flood", id, state: "warm" } as const;
   if (row.kind === "stream") {
     const load = { workload, clients, connections, streams: row.streams, watches: row.watches };
     return { ...common, setup: { members: 1 }, store: [], load };
@@ -42,10 +41,10 @@ function rowOf(id: string): GateRow {
   throw new Error(`the gate cannot measure the row ${id}`);
 }
 
+/** A member that is saturated from its start. */
 const firstFlood: FloodRow = {
   ...(rowOf("put-1m-100c") as FloodRow),
-  ...{ id: "put-1m-100c-first", title: "put 256 B, a member that 100 clients saturate from its start" },
-  ...{ state: "new", store: [] },
+  ...{ id: "put-1m-100c-first", state: "new", store: [] },
 };
 
 const allSeries: readonly Series[] = [
