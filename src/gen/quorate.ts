@@ -261,7 +261,25 @@ export interface CertificateReport {
   /** For each file that is missing in `own`, because the member has never been able to read it: its path and the reason. */
   unreadable: string[];
   /** Absent before release 0.6.1. */
-  faults?: CertificateFaults | undefined;
+  faults?:
+    | CertificateFaults
+    | undefined;
+  /** Only for the role root. Absent up to release 0.6.1. */
+  issuers?: ClientIssuers | undefined;
+}
+
+/** Which CAs the connected clients still need. */
+export interface ClientIssuers {
+  issuers: IssuerClients[];
+}
+
+export interface IssuerClients {
+  /** The subject of the CA. */
+  issuer: string;
+  /** One for each user at each address. */
+  clients: ClientCertificate[];
+  /** How many of them the list leaves out. */
+  moreClients: number;
 }
 
 /** What would fail at the member's next start or connection. */
@@ -2616,7 +2634,7 @@ export const JoiningMember: MessageFns<JoiningMember> = {
 };
 
 function createBaseCertificateReport(): CertificateReport {
-  return { nowMs: 0, own: [], clients: [], moreClients: 0, unreadable: [], faults: undefined };
+  return { nowMs: 0, own: [], clients: [], moreClients: 0, unreadable: [], faults: undefined, issuers: undefined };
 }
 
 export const CertificateReport: MessageFns<CertificateReport> = {
@@ -2638,6 +2656,9 @@ export const CertificateReport: MessageFns<CertificateReport> = {
     }
     if (message.faults !== undefined) {
       CertificateFaults.encode(message.faults, writer.uint32(50).fork()).join();
+    }
+    if (message.issuers !== undefined) {
+      ClientIssuers.encode(message.issuers, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -2701,6 +2722,128 @@ export const CertificateReport: MessageFns<CertificateReport> = {
             }
 
             message.faults = CertificateFaults.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.issuers = ClientIssuers.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClientIssuers(): ClientIssuers {
+  return { issuers: [] };
+}
+
+export const ClientIssuers: MessageFns<ClientIssuers> = {
+  encode(message: ClientIssuers, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.issuers) {
+      IssuerClients.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClientIssuers {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClientIssuers();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.issuers.push(IssuerClients.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseIssuerClients(): IssuerClients {
+  return { issuer: "", clients: [], moreClients: 0 };
+}
+
+export const IssuerClients: MessageFns<IssuerClients> = {
+  encode(message: IssuerClients, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.issuer !== "") {
+      writer.uint32(10).string(message.issuer);
+    }
+    for (const v of message.clients) {
+      ClientCertificate.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.moreClients !== 0) {
+      writer.uint32(24).uint32(message.moreClients);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): IssuerClients {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseIssuerClients();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.issuer = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clients.push(ClientCertificate.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.moreClients = reader.uint32();
             continue;
           }
         }

@@ -9,7 +9,7 @@ import { oneAtATime } from "../../base/async/one-at-a-time.js";
 import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
-import type { CertificateReport, ClientCertificate } from "../../gen/quorate.js";
+import type { CertificateReport, ClientCertificate, IssuerClients } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hostOf } from "../../loop/client.js";
@@ -22,7 +22,7 @@ import {
 import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
 import type { FailedTrial, PeerTrials } from "./peer-trials.js";
 
-/** A report counts the other clients that are due. */
+/** A report counts the other clients of a list. */
 const listedClients = 20;
 
 interface Client {
@@ -115,7 +115,22 @@ export class CertificateInventory {
         failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
         isChanging,
       },
+      issuers: withClients ? { issuers: this.clientsByIssuer() } : undefined,
     };
+  }
+
+  private clientsByIssuer(): IssuerClients[] {
+    const byIssuer = new Map<string, Map<string, ClientCertificate>>();
+    for (const { chain, user, address } of this.clients) {
+      const { issuer, endMs } = chain[0]!;
+      const clients = byIssuer.get(issuer) ?? new Map();
+      byIssuer.set(issuer, clients.set(`${address} ${user}`, { user, address, endMs }));
+    }
+    return [...byIssuer].map(([issuer, clients]) => ({
+      issuer,
+      clients: [...clients.values()].slice(0, listedClients),
+      moreClients: Math.max(0, clients.size - listedClients),
+    }));
   }
 
   private async showMetrics(): Promise<void> {
