@@ -1,4 +1,4 @@
-/** Writes X.509 certificates (RFC 5280) with ECDSA keys. This file encodes the DER structures, and Node.js makes the signatures. */
+/** Writes X.509 certificates and revocation lists (RFC 5280) with ECDSA keys. This file encodes the DER structures, and Node.js makes the signatures. */
 import { createHash, createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { isIP, isIPv4 } from "node:net";
 import { DerReader, encodeDer as element, objectId, sequence, DerTag as Tag } from "./der.js";
@@ -59,21 +59,54 @@ export function writeCertificate(content: CertificateContent, signer: Signer): X
   const serial = randomBytes(16);
   // DER integers are signed and have no leading zero byte. This makes the number positive and its first byte non-zero.
   serial[0] = (serial[0]! & 0x3f) | 0x40;
-  const algorithm = sequence(objectId(Id[signer.hash]));
   // The signed part: TBSCertificate (section 4.1).
   const body = sequence(
     element(0xa0, element(Tag.Integer, Buffer.of(2))),
     element(Tag.Integer, serial),
-    algorithm,
+    algorithmOf(signer),
     distinguishedName(signer.name),
     sequence(time(content.notBefore), time(content.notAfter)),
     distinguishedName(content.subject),
     content.publicKey.export({ type: "spki", format: "der" }),
     element(0xa3, sequence(...extensions(content, createPublicKey(signer.privateKey)))),
   );
+  return new X509Certificate(signed(body, signer));
+}
+
+export interface RevocationContent extends Pick<CertificateContent, "notBefore" | "notAfter"> {
+  /** Hexadecimal, as `X509Certificate` shows those that `writeCertificate` draws. At least one. */
+  readonly serials: readonly string[];
+}
+
+/** Returns a list of version 1 (section 5.1), in PEM. */
+export function writeRevocationList(
+  { serials, notBefore, notAfter }: RevocationContent,
+  signer: Signer,
+): string {
+  const entries = serials.map((serial) =>
+    sequence(element(Tag.Integer, Buffer.from(serial, "hex")), time(notBefore)),
+  );
+  const body = sequence(
+    algorithmOf(signer),
+    distinguishedName(signer.name),
+    time(notBefore),
+    time(notAfter),
+    sequence(...entries),
+  );
+  const lines = signed(body, signer)
+    .toString("base64")
+    .replace(/.{1,64}/g, "$&\n");
+  return `-----BEGIN X509 CRL-----\n${lines}-----END X509 CRL-----\n`;
+}
+
+function algorithmOf({ hash }: Signer): Buffer {
+  return sequence(objectId(Id[hash]));
+}
+
+function signed(body: Buffer, signer: Signer): Buffer {
   // The first byte of a bit string is the number of its unused bits.
   const signature = element(Tag.BitString, Buffer.of(0), sign(signer.hash, body, signer.privateKey));
-  return new X509Certificate(sequence(body, algorithm, signature));
+  return sequence(body, algorithmOf(signer), signature);
 }
 
 /** Section 4.1.2.4. Like Go, this prefers PrintableString. */

@@ -1,4 +1,4 @@
-/** The role and the user of an application. Both have its name. */
+/** The role and the user of an application. Both have its name, until a revocation replaces the user. */
 import { bytesAsText } from "../../base/text/printed-text.js";
 import { type KeyRange, toKeyRange } from "../../client/bytes.js";
 import { AuthError, type AuthProblem } from "../../client/errors.js";
@@ -30,6 +30,7 @@ export function keysOf(prefixes: readonly string[]): readonly KeySelector[] {
 
 export interface App {
   readonly name: string;
+  readonly user: string;
   readonly keys: readonly KeySelector[];
   /** False if its certificate is about to be issued. */
   readonly isKnown: boolean;
@@ -39,9 +40,12 @@ export interface App {
  * Adds what is missing. It refuses a name that seems to be another application's, whose keys the two would then share. Returns true if it
  * has changed something. Errors: CliFailure, QuorateClientError.
  */
-export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Promise<boolean> {
+export async function grantRights(
+  auth: Auth,
+  { name, user: userName, keys, isKnown }: App,
+): Promise<boolean> {
   const role = await unless("role-not-found", auth.roleGet(name));
-  const user = await unless("user-not-found", auth.userGet(name));
+  const user = await unless("user-not-found", auth.userGet(userName));
   const granted = role?.perm ?? [];
   const wanted = keys.map((selector) => toKeyRange(selector.key, selector));
   const missing = wanted.filter((range) => !granted.some((one) => permits(one, range)));
@@ -59,7 +63,7 @@ export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Pro
     throw refusal(
       `the user ${name} has other roles: ${otherRoles.join(", ")}. Choose another name, or revoke them`,
     );
-  const holders = role !== undefined && missing.length > 0 ? await otherHolders(auth, name) : [];
+  const holders = role !== undefined && missing.length > 0 ? await otherHolders(auth, name, userName) : [];
   if (holders.length > 0)
     throw refusal(
       `the role ${name} would give its new rights to ${holders.join(", ")} too. Choose another name`,
@@ -67,15 +71,15 @@ export async function grantRights(auth: Auth, { name, keys, isKnown }: App): Pro
   const hasRole = user?.roles.includes(name) === true;
   if (role === undefined) await unless("role-exists", auth.roleAdd(name));
   for (const range of missing) await auth.roleGrantPermission(name, "readwrite", range.key, range);
-  if (user === undefined) await unless("user-exists", auth.userAdd(name, { noPassword: true }));
-  if (!hasRole) await auth.userGrantRole(name, name);
+  if (user === undefined) await unless("user-exists", auth.userAdd(userName, { noPassword: true }));
+  if (!hasRole) await auth.userGrantRole(userName, name);
   return missing.length > 0 || !hasRole;
 }
 
-async function otherHolders(auth: Auth, role: string): Promise<readonly string[]> {
+async function otherHolders(auth: Auth, role: string, own: string): Promise<readonly string[]> {
   const holders: string[] = [];
   for (const user of (await auth.userList()).users)
-    if (user !== role && (await auth.userGet(user)).roles.includes(role)) holders.push(user);
+    if (user !== own && (await auth.userGet(user)).roles.includes(role)) holders.push(user);
   return holders;
 }
 
@@ -85,7 +89,7 @@ function permits({ permType, key, rangeEnd }: Permission, range: KeyRange): bool
   return isSame && permType === Permission_Type.READWRITE;
 }
 
-function unless<Answer>(problem: AuthProblem, call: Promise<Answer>): Promise<Answer | undefined> {
+export function unless<Answer>(problem: AuthProblem, call: Promise<Answer>): Promise<Answer | undefined> {
   return call.catch((error: unknown) => {
     if (error instanceof AuthError && error.problem === problem) return undefined;
     throw error;

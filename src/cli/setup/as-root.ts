@@ -7,10 +7,24 @@ import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
 import { endpointsOf, type Plan } from "./plan.js";
+import { bundleOf } from "./rotation.js";
 
 /** The command before may just have started the members. */
 const patienceMs = 60_000;
 const askAgainMs = 500;
+
+export function connectAsRoot(
+  draft: Draft,
+  plan: Plan,
+  { endpoints, callMs }: { readonly endpoints: readonly string[]; readonly callMs: number },
+): QuorateClient {
+  const [certPem, keyPem] = [`${rootPair}.crt`, `${rootPair}.key`].map((path) => draft.read(path).bytes);
+  return connect({
+    endpoints,
+    tls: { caPem: bundleOf(draft, plan, "ca"), certPem, keyPem },
+    timeouts: { callMs },
+  });
+}
 
 /** Repeats `work` while the cluster does not answer, so that must check what is done already. Errors: CliFailure, and those of `work`. */
 export async function asRoot<Result>(
@@ -24,16 +38,10 @@ export async function asRoot<Result>(
         ExitCode.Error,
         `${draft.pathOf(path)}.crt has expired; run "quorate setup renew"`,
       );
-  const [caPem, certPem, keyPem] = ["ca.crt", `${rootPair}.crt`, `${rootPair}.key`].map(
-    (path) => draft.read(path).bytes,
-  );
   const callMs = flags.durationMs("command-timeout");
   const endMs = performance.now() + (flags.changed("command-timeout") ? callMs : patienceMs);
-  const client = connect({
-    endpoints: flags.changed("endpoints") ? flags.strings("endpoints") : endpointsOf(plan),
-    tls: { caPem, certPem, keyPem },
-    timeouts: { callMs },
-  });
+  const endpoints = flags.changed("endpoints") ? flags.strings("endpoints") : endpointsOf(plan);
+  const client = connectAsRoot(draft, plan, { endpoints, callMs });
   const where = plan.isCompose ? ', which only "docker compose run --rm setup" reaches' : "";
   try {
     for (let isFirst = true; ; isFirst = false) {

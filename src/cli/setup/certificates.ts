@@ -1,4 +1,4 @@
-/** The two CAs of a cluster and the certificates that they issue. A key is made once, and each renewal keeps it. */
+/** The two CAs of a cluster and the certificates that they issue. A renewal keeps the keys; a rotation and a revocation replace them. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
 import { hasIssued } from "../../base/certificates/certificate-chain.js";
 import { readCertificates, readKeyPair, readPrivateKey } from "../../base/certificates/pem.js";
@@ -7,6 +7,7 @@ import {
   type Purpose,
   type Signer,
   writeCertificate,
+  writeRevocationList,
 } from "../../base/certificates/write-certificate.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { CliFailure, ExitCode } from "../failure.js";
@@ -22,7 +23,7 @@ const backdatedMs = 3_600_000;
 
 /** The names of their files. Whoever has a certificate of the second counts as a member. */
 export const cas = ["ca", "peer-ca"] as const;
-type Ca = (typeof cas)[number];
+export type Ca = (typeof cas)[number];
 
 export interface Leaf {
   /** Without ".crt" or ".key". */
@@ -34,11 +35,12 @@ export interface Leaf {
 }
 
 /** Which existing certificates are issued again. "old" leaves those of the last day, so that a second run changes nothing. */
-export type Renewal = "none" | "old" | "all";
+export type Renewal = "none" | "old" | "all" | "with a new key";
 
-/** `clusterTag` makes the name unique: a browser that knows two clusters tells their CAs apart by it. */
+/** Replaces any key. `clusterTag` makes the name unique: a browser that knows two clusters tells their CAs apart by it. */
 export function addCa(draft: Draft, ca: Ca, clusterTag: string): void {
-  const privateKey = keyAt(draft, ca);
+  draft.set(`${ca}.key`, newKey());
+  const privateKey = privateKeyOf(draft, ca);
   signCa(draft, ca, { name: named(`quorate ${ca} ${clusterTag}`), privateKey, hash: "sha256" });
 }
 
@@ -68,7 +70,8 @@ function signCa(draft: Draft, ca: Ca, signer: Signer): void {
 /** Issues the certificate if it is missing, or if `renewal` says so. */
 export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
   const { path, ca, commonName, purposes, hosts } = leaf;
-  const old = draft.has(`${path}.crt`) ? certificateOf(draft, path) : undefined;
+  const isReplaced = renewal === "with a new key";
+  const old = draft.has(`${path}.crt`) && !isReplaced ? certificateOf(draft, path) : undefined;
   if (old !== undefined && !isDue(old, renewal)) return;
   const signer = signerOf(draft, ca);
   // The folder may belong to an application, which could otherwise choose its user.
@@ -77,12 +80,13 @@ export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
       ExitCode.Error,
       `${draft.pathOf(path)}.crt is not from ${draft.pathOf(ca)}.crt, so it is not renewed; delete it to get a new one`,
     );
+  if (isReplaced || (old === undefined && !draft.has(`${path}.key`))) draft.set(`${path}.key`, newKey());
   const certificate = writeCertificate(
     {
       // A folder that was copied or renamed must not make its key that of another user.
       subject: named((old && commonNameOf(old)) ?? commonName),
       // The operator may have moved the private key to its user.
-      publicKey: old?.publicKey ?? createPublicKey(keyAt(draft, path)),
+      publicKey: old?.publicKey ?? createPublicKey(privateKeyOf(draft, path)),
       ...validity(leafMs),
       isCa: false,
       usages: ["digitalSignature"],
@@ -104,15 +108,17 @@ function isEarly({ validFrom }: X509Certificate): boolean {
   return Date.parse(validFrom) > Date.now();
 }
 
-/** Generates the key if there is none. */
-function keyAt(draft: Draft, path: string): KeyObject {
-  const { privateKey } = generateKeyPairSync("ec", {
+function newKey(): string {
+  return generateKeyPairSync("ec", {
     namedCurve: "P-256",
     publicKeyEncoding: { type: "spki", format: "pem" },
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
-  });
-  draft.add(`${path}.key`, privateKey);
-  return privateKeyOf(draft, path);
+  }).privateKey;
+}
+
+/** Returns a list in PEM, by which the clients' CA revokes the certificates with these hexadecimal serial numbers. */
+export function revocationOf(draft: Draft, serials: readonly string[]): string {
+  return writeRevocationList({ serials, ...validity(caMs) }, signerOf(draft, "ca"));
 }
 
 function signerOf(draft: Draft, ca: Ca): Signer {

@@ -1,7 +1,9 @@
 /**
- * Adds and replaces hosts. The cluster is asked first, and files are written only if it agrees: it refuses a change that could cost the
- * quorum, or after which the new members could bootstrap a second cluster.
+ * Adds, replaces, moves and removes hosts. For the first three, the cluster is asked first, and files are written only if it agrees: it
+ * refuses a change that could cost the quorum, or after which the new members could bootstrap a second cluster.
  */
+import { quorumOf } from "../../base/quorum.js";
+import { escapeControls } from "../../base/text/printed-text.js";
 import type { Member, QuorateClient } from "../../client/index.js";
 import { patiently } from "../../client/services/member-steps.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
@@ -10,25 +12,41 @@ import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { asRoot } from "./as-root.js";
 import { readPlan, save } from "./directory.js";
 import type { Draft } from "./draft.js";
+import { unknownMemberText } from "./history.js";
+import { applySteps, removalSteps } from "./later-steps.js";
 import { addFolders } from "./layout.js";
 import { newHostSteps, sizeSteps } from "./next-steps.js";
 import { checkPlan, folderOf, type Host, hostText, type Plan, parseHost, urlOf } from "./plan.js";
 
-export async function addHost(context: CommandContext, draft: Draft, text: string): Promise<void> {
+/** A cluster takes one learner at a time. `apply` adds the others, and so does this command when it is repeated. */
+export async function addHosts(
+  context: CommandContext,
+  draft: Draft,
+  texts: readonly string[],
+): Promise<void> {
   const plan = readHosts(draft);
-  const known = findHost(plan, text);
-  const added = known ?? newHost(plan, text);
-  const next = known === undefined ? { ...plan, hosts: [...plan.hosts, added] } : plan;
+  let next = plan;
+  const added = texts.map((text) => {
+    const host = findHost(next.hosts, text) ?? findHost(next.leaving, text) ?? newHost(next, text);
+    if (!next.hosts.includes(host)) next = withHosts(next, [...next.hosts, host]);
+    return host;
+  });
   checkPlan(next);
   addFolders(draft, next, "none");
-  await asRoot(context, { draft, plan }, async (client) => {
-    if (memberAt(await membersOf(client), added) !== undefined) return;
+  const isExpected = await asRoot(context, { draft, plan }, async (client) => {
+    const members = await membersOf(client, next);
+    const missing = added.find((host) => memberAt(members, host) === undefined);
+    if (missing === undefined) return true;
+    if (next.hosts.some((host) => memberAt(members, host)?.isLearner)) return false;
     await patiently(() =>
-      client.cluster.memberAdd([urlOf(added, "peer")], { learner: true, autoPromote: true }),
+      client.cluster.memberAdd([urlOf(missing, "peer")], { learner: true, autoPromote: true }),
     );
+    return added.length === 1;
   });
   await save(draft, context);
-  context.host.out(newHostSteps(draft, next, added) + sizeSteps(next));
+  context.host.out(
+    isExpected ? newHostSteps(draft, next, added.at(-1)!) + sizeSteps(next) : applySteps(draft, next, added),
+  );
 }
 
 export async function replaceHost(
@@ -38,19 +56,14 @@ export async function replaceHost(
   newText: string,
 ): Promise<void> {
   const plan = readHosts(draft);
-  const [old, known] = [findHost(plan, oldText), findHost(plan, newText)];
+  const [old, known] = [findHost(plan.hosts, oldText), findHost(plan.hosts, newText)];
   if (old === undefined && known !== undefined) {
-    addFolders(draft, plan, "none");
-    await save(draft, context);
-    await setAside(draft, plan);
+    await saveHosts(context, draft, plan);
     return context.host.out(
       `${oldText} is no host of the cluster any more.\n${newHostSteps(draft, plan, known)}`,
     );
   }
-  if (old === undefined)
-    throw badArguments(
-      `${oldText} is no host of the cluster, which has ${plan.hosts.map(hostText).join(" ")}`,
-    );
+  if (old === undefined) throw noHost(plan, oldText);
   if (known !== undefined) {
     throw badArguments(
       `${newText} is a host of the cluster already. A new machine at that address only needs the folder ${draft.pathOf(folderOf(known))}`,
@@ -60,10 +73,13 @@ export async function replaceHost(
   if (plan.hosts.length === 1) throw badArguments("the only host cannot be replaced; add two hosts first");
   const added = newHost(plan, newText);
   checkPlan({ ...plan, hosts: [...plan.hosts, added] });
-  const next = { ...plan, hosts: plan.hosts.map((host) => (host === old ? added : host)) };
+  const next = withHosts(
+    plan,
+    plan.hosts.map((host) => (host === old ? added : host)),
+  );
   addFolders(draft, next, "none");
   await asRoot(context, { draft, plan }, async (client) => {
-    const members = await membersOf(client);
+    const members = await membersOf(client, { ...plan, hosts: [...plan.hosts, added] });
     if (memberAt(members, added) !== undefined) return;
     const [id, urls] = [memberAt(members, old)?.ID, [urlOf(added, "peer")]];
     // The operator may have removed a lost member already.
@@ -73,44 +89,146 @@ export async function replaceHost(
         : client.cluster.memberReplace(id, urls),
     );
   });
-  await save(draft, context);
-  await setAside(draft, next);
+  await saveHosts(context, draft, next);
   context.host.out(
-    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then stop its service, and erase ` +
-      `/etc/quorate, /var/lib/quorate and the copied folder on ${old.address}, because its keys stay valid.\n`,
+    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then erase ${old.address}, ` +
+      'because its keys stay valid until "quorate setup rotate".\n',
   );
 }
 
-function readHosts(draft: Draft): Plan {
+/** The member keeps its name, its ID and its data. */
+export async function moveHost(
+  context: CommandContext,
+  draft: Draft,
+  oldText: string,
+  newText: string,
+): Promise<void> {
+  const plan = readHosts(draft);
+  const [old, known] = [findHost(plan.hosts, oldText), findHost(plan.hosts, newText)];
+  if (known !== undefined && (old ?? known) === known) {
+    await saveHosts(context, draft, plan);
+    return context.host.out(`${known.name} has that address already.\n${applySteps(draft, plan, [])}`);
+  }
+  if (old === undefined) throw noHost(plan, oldText);
+  const moved = parseHost(newText, old.name);
+  if (moved.name !== old.name) throw badArguments("a member keeps its name when it moves");
+  const others = plan.hosts.filter((host) => host !== old);
+  const leaving = plan.leaving.filter(({ address }) => address !== moved.address);
+  const next = { ...plan, hosts: plan.hosts.map((host) => (host === old ? moved : host)), leaving };
+  checkPlan(next);
+  if (others.length < quorumOf(plan.hosts.length))
+    throw badArguments(
+      'the others would have no quorum while it moves; add hosts first, or use "quorate setup restore"',
+    );
+  const settings = `${folderOf(old)}/settings.env`;
+  addFolders(draft, next, "none");
+  if (draft.has(settings)) keepOwnSettings(draft, settings, `${folderOf(moved)}/settings.env`);
+  await asRoot(context, { draft, plan }, async (client) => {
+    const members = await membersOf(client, { ...plan, hosts: [...plan.hosts, moved] });
+    const member = memberAt(members, old);
+    if (member === undefined) return;
+    const asked = others.map((host) => client.maintenance.status({ endpoint: urlOf(host, "client") }));
+    const answering = (await Promise.allSettled(asked)).filter(
+      (one) => one.status === "fulfilled" && one.value.leader !== 0n,
+    );
+    if (answering.length < quorumOf(members.filter(({ isLearner }) => !isLearner).length))
+      throw new CliFailure(
+        ExitCode.Error,
+        `without ${old.name}, the members that answer have no quorum; see "quorate why"`,
+      );
+    await client.cluster.memberUpdate(member.ID, [urlOf(moved, "peer")]);
+  });
+  await saveHosts(context, draft, next);
+  context.host.out(
+    `The cluster expects ${moved.name} at ${urlOf(moved, "peer")}.\n${applySteps(draft, next, [])}`,
+  );
+}
+
+/** Appends the variables that the operator has added to the old file. */
+function keepOwnSettings(draft: Draft, oldPath: string, newPath: string): void {
+  const text = draft.read(newPath).bytes.toString();
+  const isOwn = (line: string): boolean =>
+    /^\w+=/.test(line) && !text.includes(`\n${line.slice(0, line.indexOf("=") + 1)}`);
+  const own = draft.read(oldPath).bytes.toString().split("\n").filter(isOwn);
+  draft.set(newPath, text + own.map((line) => `${line}\n`).join(""));
+}
+
+/** It calls no cluster: a member that is removed while it runs would join again. */
+export async function removeHosts(
+  context: CommandContext,
+  draft: Draft,
+  texts: readonly string[],
+): Promise<void> {
+  const plan = readHosts(draft);
+  const removed = texts.map((text) => {
+    const host = findHost([...plan.hosts, ...plan.leaving], text);
+    if (host === undefined) throw noHost(plan, text);
+    return host;
+  });
+  const next = withHosts(
+    plan,
+    plan.hosts.filter((host) => !removed.includes(host)),
+  );
+  if (next.hosts.length === 0) throw badArguments("a cluster needs a host");
+  await saveHosts(context, draft, next);
+  context.host.out(removalSteps(draft, next));
+}
+
+/** The hosts that are none any more are leaving, unless a host has their address. */
+export function withHosts(plan: Plan, hosts: readonly Host[]): Plan {
+  const isGone = (old: Host): boolean =>
+    !hosts.some((host) => host.address === old.address && host.port === old.port);
+  return { ...plan, hosts, leaving: [...plan.leaving, ...plan.hosts].filter(isGone) };
+}
+
+/** Errors: CliFailure. */
+export function readHosts(draft: Draft): Plan {
   const plan = readPlan(draft);
   if (plan.isCompose) throw new CliFailure(ExitCode.Error, "a Compose project has only one host");
   return plan;
 }
 
+function noHost({ hosts }: Plan, text: string): CliFailure {
+  return badArguments(`${text} is no host of the cluster, which has ${hosts.map(hostText).join(" ")}`);
+}
+
 /** By the name of its member, or by its address. */
-function findHost({ hosts }: Plan, text: string): Host | undefined {
+export function findHost(hosts: readonly Host[], text: string): Host | undefined {
   const isAt = (host: Host): boolean => hostText(parseHost(text, host.name)) === hostText(host);
   return hosts.find(({ name }) => name === text) ?? hosts.find(isAt);
 }
 
 /** A name of its own, because the member that it replaces is still there when it joins. */
-function newHost({ hosts }: Plan, text: string): Host {
-  const numbers = hosts.map(({ name }) => Number(/^m(\d{1,9})$/.exec(name)?.[1] ?? 0));
-  return parseHost(text, `m${Math.max(hosts.length, ...numbers) + 1}`);
+function newHost({ hosts, leaving }: Plan, text: string): Host {
+  return parseHost(text, nextName([...hosts, ...leaving]));
 }
 
-async function membersOf(client: QuorateClient): Promise<readonly Member[]> {
-  return (await client.cluster.memberList()).members;
+export function nextName(hosts: readonly Host[]): string {
+  const numbers = hosts.map(({ name }) => Number(/^m(\d{1,9})$/.exec(name)?.[1] ?? 0));
+  return `m${Math.max(hosts.length, ...numbers) + 1}`;
+}
+
+/** Errors: CliFailure if the cluster has a voter that `plan` lacks. */
+async function membersOf(client: QuorateClient, { hosts, leaving }: Plan): Promise<readonly Member[]> {
+  const { members } = await client.cluster.memberList();
+  const voters = members
+    .filter(({ isLearner }) => !isLearner)
+    .map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs }));
+  const unknown = unknownMemberText(voters, [...hosts, ...leaving]);
+  if (unknown !== undefined) throw new CliFailure(ExitCode.Error, escapeControls(unknown));
+  return members;
 }
 
 function memberAt(members: readonly Member[], host: Host): Member | undefined {
   return members.find(({ peerURLs }) => peerURLs.includes(urlOf(host, "peer")));
 }
 
-/** Moves the folders of former hosts to replaced/, so that nobody installs them, and a later host at that address gets new keys. */
-async function setAside(draft: Draft, { hosts }: Plan): Promise<void> {
+/** Also moves the folders of former hosts to replaced/, so that nobody installs them, and a later host at that address gets new keys. */
+export async function saveHosts(context: CommandContext, draft: Draft, plan: Plan): Promise<void> {
+  addFolders(draft, plan, "none");
+  await save(draft, context);
   for (const name of draft.list("hosts")) {
-    if (hosts.some((host) => folderOf(host) === `hosts/${name}`)) continue;
+    if (plan.hosts.some((host) => folderOf(host) === `hosts/${name}`)) continue;
     makeDirectory(draft.pathOf("replaced"));
     await renameDurably(draft.pathOf(`hosts/${name}`), draft.pathOf(`replaced/${name}-${Date.now()}`));
   }

@@ -2,7 +2,7 @@
 import { basename, resolve } from "node:path";
 import { quorateVersion } from "../../base/etcd/version.js";
 import type { Draft, Owner } from "./draft.js";
-import { endpointsOf, folderOf, type Host, type Plan } from "./plan.js";
+import { bucketOf, endpointsOf, folderOf, type Host, type Plan } from "./plan.js";
 import { installedFolder } from "./settings.js";
 
 function currentUser(): Owner {
@@ -16,17 +16,18 @@ export function memberUser(): Owner {
 
 export function addComposeProject(draft: Draft, plan: Plan): void {
   draft.add(".env", `IMAGE=quorate/etcd:${quorateVersion}\n`);
-  draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
   draft.add("bucket.env", '# Repeat "quorate setup cluster" with --bucket to fill this file.\n');
   const project = basename(resolve(draft.directory))
     .toLowerCase()
     .replace(/[^\w-]/g, "-");
   const user = ({ uid, gid }: Owner): string => `"${uid}:${gid}"`;
+  const isMounted = plan.backups !== undefined && bucketOf(plan) === undefined;
+  const backups = isMounted ? `, "${plan.backups}:${plan.backups}"` : "";
   // Names are quoted, because YAML reads some, such as "no", as other values.
   const member = (host: Host): string => `  "${host.name}":
     <<: *member
     env_file: [${folderOf(host)}/settings.env, bucket.env, members.env]
-    volumes: ["${host.name}:/var/lib/etcd", "./${folderOf(host)}:${installedFolder}:ro"]
+    volumes: ["${host.name}:/var/lib/etcd", "./${folderOf(host)}:${installedFolder}:ro"${backups}]
 `;
   draft.add(
     "compose.yaml",
@@ -56,7 +57,7 @@ ${plan.hosts.map(member).join("")}  # Runs one command as the cluster's user roo
     profiles: [admin]
     entrypoint: [quorate]
     working_dir: /admin
-    volumes: ["./admin:/admin"]
+    volumes: ["./admin:/admin"${backups}]
     env_file: [bucket.env]
     environment:
       ETCDCTL_ENDPOINTS: ${endpointsOf(plan).join()}

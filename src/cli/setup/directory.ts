@@ -4,7 +4,9 @@ import { fileErrorText } from "../../base/file-error.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { Draft } from "./draft.js";
-import { type Plan, parsePlan, planFile } from "./plan.js";
+import { recordVersion } from "./history.js";
+import type { Plan } from "./plan.js";
+import { parsePlan, planFile } from "./plan-file.js";
 
 /** Turns errors of the file system into CliFailure. */
 export async function inDirectory(
@@ -40,6 +42,7 @@ export function readPlan(draft: Draft): Plan {
 
 /** Writes the changes, and returns their paths. Ctrl-C does not interrupt that. */
 export async function save(draft: Draft, { host }: CommandContext): Promise<readonly string[]> {
+  recordVersion(draft, readPlan(draft));
   const { changed } = draft;
   host.untilInterrupted();
   await draft.commit();

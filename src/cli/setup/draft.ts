@@ -76,6 +76,13 @@ export class Draft {
     return names.filter((name) => !name.startsWith(unfinishedPrefix)).sort();
   }
 
+  /** The files that a folder will have after `commit`, as a shell's `*` finds them. */
+  filesIn(folder: string): readonly string[] {
+    const written = this.changed.filter((path) => dirname(path) === folder).map((path) => basename(path));
+    const names = [...new Set([...this.list(folder), ...written])];
+    return names.filter((name) => !name.startsWith(".") && !this.isFolder(`${folder}/${name}`)).sort();
+  }
+
   set(path: string, content: string | Buffer): void {
     const bytes = Buffer.from(content);
     if (!this.has(path) || !this.read(path).bytes.equals(bytes)) this.changes.set(path, bytes);
@@ -100,6 +107,7 @@ export class Draft {
       if (!this.has(folder)) await this.writeFolder(folder, join(root, folder));
       else if (this.changes.has(path)) writeFile(join(root, path), bytes);
     }
+    this.changes.clear();
   }
 
   private async writeFolder(folder: string, target: string): Promise<void> {

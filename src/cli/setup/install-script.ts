@@ -1,45 +1,90 @@
-/** The script in the folder of each host. A drop-in loads the settings, so /etc/default/quorate stays the operator's and dpkg's. */
+/**
+ * The script in the folder of each host, which admins, Ansible and `setup apply` all run. A drop-in loads the settings, so
+ * /etc/default/quorate stays the operator's and dpkg's.
+ */
+import { generationFile, historyFile } from "./history.js";
 import { installedFolder } from "./settings.js";
 
+/**
+ * The files that take effect by a restart. A member reloads keys and CAs too, but only a restart ends the connections that the old ones
+ * have admitted, and shows that the new ones pass the handshakes with all other members.
+ */
+const restartPatterns = ["*.env", "*.txt", "*.key", "*ca.crt", generationFile];
+
+export function needsRestart(name: string): boolean {
+  return restartPatterns.some((pattern) =>
+    pattern.startsWith("*") ? name.endsWith(pattern.slice(1)) : name === pattern,
+  );
+}
+
+/** Prints what tells one installation of the package from the next. */
+export const programCommand = "stat -c %i-%Y /usr/lib/quorate/bin/etcd";
+const restartPaths = restartPatterns.map((pattern) => `${installedFolder}/${pattern}`).join(" ");
+/** Prints a digest of all that a member reads only at its start. Each start records it, so a restart that is due is never forgotten. */
+export const fingerprintCommand = `{ ${programCommand}; LC_ALL=C sha256sum ${restartPaths} /etc/default/quorate; } 2>/dev/null | LC_ALL=C sort | sha256sum`;
+export const startedFile = "/run/quorate-started";
+
 export const installScript = `#!/bin/sh
-# Installs this folder as ${installedFolder}, and starts the member the first time. Run it as root on its host, also after a renewal.
+# Installs this folder as ${installedFolder}, and starts the member the first time. Run it as root on its host, after each change.
+# With --only-files, it checks and starts nothing: "quorate setup apply" does that itself.
 set -eu
 cd -- "$(dirname -- "$0")"
 target=${installedFolder}
 dropin=/etc/systemd/system/quorate.service.d/setup.conf
 fail() { echo "Error: $*" >&2; exit 1; }
+name_in() { grep -s ^ETCD_NAME= "$1/settings.env" || true; }
 
 [ "$(id -u)" = 0 ] || fail "run this as root"
 getent passwd quorate >/dev/null || fail "install the package quorate first"
-for key in server.key peer.key; do
-  [ -e $key ] || [ -e $target/$key ] || fail "$key is missing"
-  [ ! -e $key ] || [ ! -e $target/$key ] || cmp -s $key $target/$key ||
-    fail "$target/$key is another key, so this folder may be for another host or cluster. If it is the right one, move $target away"
-done
+if [ "\${1-}" != --only-files ]; then
+  same=
+  if [ -e $target/${historyFile} ] && [ "$(head -n 1 $target/${historyFile})" = "$(head -n 1 ${historyFile})" ]; then
+    grep -qxF -e "$(tail -n 1 $target/${historyFile})" ${historyFile} ||
+      fail "this host has changes that this folder lacks, so it is from an old copy of the directory"
+    [ "$(name_in .)" != "$(name_in $target)" ] || same=yes
+  fi
+  for key in server.key peer.key; do
+    [ -e $key ] || [ -e $target/$key ] || fail "$key is missing"
+    [ -n "$same" ] || [ ! -e $key ] || [ ! -e $target/$key ] || cmp -s $key $target/$key ||
+      fail "$target/$key is another key, so this folder may be for another host or cluster." \\
+        "If it is the right one, stop the member, and move $target and its data in /var/lib/quorate away"
+  done
+fi
 
-mkdir -p -m 755 $target
-changed=
-for file in *; do
-  cmp -s "$file" "$target/$file" || case $file in *.env | *.txt) changed=yes ;; esac
-  install -m 600 -o quorate -g quorate "$file" "$target/$file.part"
-  mv -f "$target/$file.part" "$target/$file"
-done
-
-mkdir -p -m 755 "\${dropin%/*}"
-cat >$dropin <<END
+mkdir -p -m 755 $target "\${dropin%/*}"
+cat >$dropin.part <<'END'
 [Service]
 EnvironmentFile=
-EnvironmentFile=$target/settings.env
-EnvironmentFile=-$target/bucket.env
+EnvironmentFile=${installedFolder}/settings.env
+EnvironmentFile=-${installedFolder}/bucket.env
+EnvironmentFile=-${installedFolder}/members.env
 EnvironmentFile=-/etc/default/quorate
+ExecStartPre=+/bin/sh -c '${fingerprintCommand.replaceAll("%", "%%")} >${startedFile}'
 END
+chmod 644 $dropin.part
+mv -f $dropin.part $dropin
 systemctl daemon-reload
+
+# All files are on the disk before the first takes effect, so that a key and its certificate change together.
+changed=
+rm -rf $target/.new
+mkdir -m 700 $target/.new
+for file in *; do
+  cmp -s "./$file" "$target/$file" || case $file in ${restartPatterns.join(" | ")}) changed=yes ;; esac
+  install -m 600 -o quorate -g quorate "./$file" $target/.new/
+done
+sync $target/.new/*
+mv -f $target/.new/* $target/
+rmdir $target/.new
+sync $target
+
+[ "\${1-}" != --only-files ] || exit 0
 if ! systemctl is-enabled --quiet quorate; then
   systemctl enable --quiet quorate
   systemctl restart --no-block quorate
   echo "The member starts."
 elif [ -n "$changed" ]; then
-  echo "The settings have changed. When the other members are healthy, run: systemctl restart quorate"
+  echo "The settings or keys have changed. When the other members are healthy, run: systemctl restart quorate"
 else
   echo "The files are installed. A running member reloads its certificates."
 fi

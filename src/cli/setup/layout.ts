@@ -5,47 +5,75 @@
  *     hosts/ADDRESS/                       all that one member needs
  *     admin/                               the certificate of root, which admin.env names
  *     apps/NAME/                           all that one application needs
+ *     serials/USER                         the serial numbers of all its certificates, for a revocation
+ *     rotations/NUMBER/, replaced/         earlier secrets, and the folders of former hosts
  */
-import { randomBytes } from "node:crypto";
+
+import { hasIssued } from "../../base/certificates/certificate-chain.js";
 import { writePkcs12 } from "../../base/certificates/pkcs12.js";
-import { newBackupKey } from "../../storage/backups/encryption/new-key.js";
-import { addCa, cas, certificateOf, issue, privateKeyOf, type Renewal } from "./certificates.js";
+import { commonNameOf } from "../../http2/tls/certificate-name.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import {
+  addCa,
+  type Ca,
+  cas,
+  certificateOf,
+  issue,
+  type Leaf,
+  privateKeyOf,
+  type Renewal,
+} from "./certificates.js";
 import { addComposeProject, memberUser } from "./compose-project.js";
 import type { Draft } from "./draft.js";
+import { generationFile } from "./history.js";
 import { installScript } from "./install-script.js";
-import { folderOf, type Host, type Plan, planFile, planText } from "./plan.js";
-import { addClientSettings, addMemberSettings } from "./settings.js";
+import { appOf, bucketOf, folderOf, type Host, type Plan, revokedUsersOf, userOf } from "./plan.js";
+import { planFile, planText } from "./plan-file.js";
+import { bundleOf, renewalOf, replaceSecrets } from "./rotation.js";
+import {
+  addBackupKey,
+  backupKeyFile,
+  newPassword,
+  newTag,
+  passwordFile,
+  passwordHashOf,
+  recipientsFile,
+} from "./secrets.js";
+import { addClientSettings, addMemberSettings, revocationFile } from "./settings.js";
 
 export const rootPair = "admin/root";
-
-const newPassword = (): string => `${randomBytes(16).toString("hex")}\n`;
+/** With its spaces, a member's name is that of no application, so its certificate has the rights of none. */
+export const memberPrefix = "quorate member ";
 
 /** Only for a new cluster. If one of these is lost later, a new one would not replace it. */
 export function addSecrets(draft: Draft): void {
-  const clusterTag = randomBytes(4).toString("hex");
+  const clusterTag = newTag();
   for (const ca of cas) addCa(draft, ca, clusterTag);
-  draft.add("root-password", newPassword());
+  draft.add(passwordFile, newPassword());
 }
 
-/** For a cluster that has had no bucket. */
-export function addBucket(draft: Draft, bucketSettings: string): void {
-  draft.set("bucket.env", bucketSettings);
+/** For a cluster that has had no backups. */
+export function addBackups(draft: Draft, bucketSettings: string | undefined): void {
+  if (bucketSettings !== undefined) draft.set("bucket.env", bucketSettings);
   // An interrupted run may have left one half of a pair.
-  if (draft.has("backup-key.txt") || draft.has("backup-recipients.txt")) return;
-  const { identity, recipients } = newBackupKey();
-  draft.set("backup-key.txt", identity);
-  draft.set("backup-recipients.txt", recipients);
+  if (!draft.has(backupKeyFile) && !draft.has(recipientsFile)) addBackupKey(draft, "");
 }
 
 export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {
-  for (const host of plan.hosts) addHost(draft, plan, host, renewal);
+  replaceSecrets(draft, plan);
+  draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
+  const passwordHash = passwordHashOf(draft, `${folderOf(plan.hosts[0]!)}/${passwordFile}`);
+  for (const host of plan.hosts) {
+    addHost(draft, plan, host, renewal);
+    draft.set(`${folderOf(host)}/${passwordFile}`, passwordHash);
+  }
   addAdmin(draft, plan, renewal);
   for (const name of appsIn(draft)) addApp(draft, plan, name, renewal);
   if (plan.isCompose) addComposeProject(draft, plan);
   draft.set(planFile, planText(plan));
 }
 
-function appsIn(draft: Draft): readonly string[] {
+export function appsIn(draft: Draft): readonly string[] {
   return draft
     .list("apps")
     .filter(
@@ -57,39 +85,53 @@ function appsIn(draft: Draft): readonly string[] {
 
 function addHost(draft: Draft, plan: Plan, host: Host, renewal: Renewal): void {
   const folder = folderOf(host);
-  // With its spaces, this is the name of no application, so a member's certificate has the rights of none.
   const member = {
-    commonName: `quorate member ${host.name}`,
+    commonName: `${memberPrefix}${host.name}`,
     purposes: ["serverAuth", "clientAuth"],
   } as const;
   // In a container, the health check and a published port use these.
   const local = plan.isCompose ? ["localhost", "127.0.0.1"] : [];
-  issue(draft, { ...member, path: `${folder}/server`, ca: "ca", hosts: [host.address, ...local] }, renewal);
+  addPair(
+    draft,
+    plan,
+    { ...member, path: `${folder}/server`, ca: "ca", hosts: [host.address, ...local] },
+    renewal,
+  );
   // Peers check the address that a connection comes from. Linux connects to all of 127.0.0.0/8 from 127.0.0.1.
   const sources = new Set([host.address, host.address.replace(/^127\.[\d.]+$/, "127.0.0.1")]);
-  issue(draft, { ...member, path: `${folder}/peer`, ca: "peer-ca", hosts: [...sources] }, renewal);
-  copyTo(draft, folder, "ca.crt", "peer-ca.crt", "root-password");
-  if (plan.bucket !== undefined)
-    copyTo(draft, folder, "backup-recipients.txt", ...(plan.isCompose ? [] : ["bucket.env"]));
+  addPair(draft, plan, { ...member, path: `${folder}/peer`, ca: "peer-ca", hosts: [...sources] }, renewal);
+  for (const ca of cas) addBundle(draft, plan, folder, ca);
+  if (draft.has(revocationFile)) copyTo(draft, folder, revocationFile);
+  if (plan.backups !== undefined) copyTo(draft, folder, recipientsFile);
   addMemberSettings(draft, `${folder}/settings.env`, host, plan);
   if (plan.isCompose) draft.setOwner(folder, memberUser());
-  else draft.add(`${folder}/install`, installScript);
+  else addServiceFiles(draft, plan, folder);
+}
+
+function addServiceFiles(draft: Draft, plan: Plan, folder: string): void {
+  copyTo(draft, folder, "members.env", ...(bucketOf(plan) === undefined ? [] : ["bucket.env"]));
+  if (plan.generations.length > 0 || draft.has(`${folder}/${generationFile}`))
+    draft.set(`${folder}/${generationFile}`, plan.generations.at(-1) ?? "");
+  draft.set(`${folder}/install`, installScript);
 }
 
 function addAdmin(draft: Draft, plan: Plan, renewal: Renewal): void {
-  issue(
-    draft,
-    { path: rootPair, ca: "ca", commonName: "root", purposes: ["clientAuth"], hosts: [] },
-    renewal,
-  );
-  copyTo(draft, "admin", "ca.crt");
+  addPair(draft, plan, clientLeaf(rootPair, "root"), renewal);
+  addBundle(draft, plan, "admin", "ca");
   addBrowserFile(draft);
-  const hasBucket = plan.bucket !== undefined;
-  if (!plan.isCompose) addClientSettings(draft, "admin.env", plan, { pair: rootPair, hasBucket });
-  else {
-    draft.setOwner("admin", memberUser());
-    if (hasBucket && draft.has("backup-key.txt")) copyTo(draft, "admin", "backup-key.txt");
-  }
+  const hasBucket = bucketOf(plan) !== undefined;
+  if (plan.isCompose) addAdminVolume(draft, plan);
+  else addClientSettings(draft, "admin.env", plan, { pair: rootPair, hasBucket });
+}
+
+function addAdminVolume(draft: Draft, plan: Plan): void {
+  draft.setOwner("admin", memberUser());
+  if (plan.backups === undefined || !draft.has(backupKeyFile)) return;
+  // The copy of a private key only grows.
+  const [key, copy] = [draft.read(backupKeyFile).bytes, `admin/${backupKeyFile}`];
+  if (!draft.has(copy) || key.includes(draft.read(copy).bytes)) draft.set(copy, key);
+  else if (plan.rotation !== undefined && !draft.read(copy).bytes.includes(key))
+    draft.set(copy, Buffer.concat([key, draft.read(copy).bytes]));
 }
 
 function addBrowserFile(draft: Draft): void {
@@ -106,20 +148,59 @@ function addBrowserFile(draft: Draft): void {
 
 export function addApp(draft: Draft, plan: Plan, name: string, renewal: Renewal): void {
   const folder = `apps/${name}`;
-  issue(
-    draft,
-    { path: `${folder}/client`, ca: "ca", commonName: name, purposes: ["clientAuth"], hosts: [] },
-    renewal,
-  );
-  copyTo(draft, folder, "ca.crt");
+  const leaf = clientLeaf(`${folder}/client`, userOf(plan, name));
+  const holder = draft.has(`${leaf.path}.crt`) ? commonNameOf(certificateOf(draft, leaf.path)) : undefined;
+  const isRevoked = holder !== undefined && appOf(holder) === name && revokedUsersOf(plan).includes(holder);
+  const chosen = isRevoked ? "with a new key" : renewalOf(draft, plan, leaf, renewal);
+  // The folder may belong to an application, or be a copy, so only its name says which user gets a new key.
+  if (chosen === "with a new key" && !isRevoked && holder !== undefined && holder !== leaf.commonName)
+    throw new CliFailure(
+      ExitCode.Error,
+      `${draft.pathOf(leaf.path)}.crt is not that of ${leaf.commonName}, so it gets no new key; move that folder away`,
+    );
+  noteSerial(draft, leaf);
+  issue(draft, leaf, chosen);
+  noteSerial(draft, leaf);
+  addBundle(draft, plan, folder, "ca");
   addClientSettings(draft, `${folder}/client.env`, plan, { pair: "client", hasBucket: false });
 }
 
-/** A copy follows its original, and stays while the operator keeps the original elsewhere. A copy of a private key never changes. */
+/** A renewal replaces a certificate that stays valid. */
+function noteSerial(draft: Draft, { path, commonName }: Leaf): void {
+  if (!draft.has(`${path}.crt`) || !draft.has("ca.crt")) return;
+  const certificate = certificateOf(draft, path);
+  if (commonNameOf(certificate) !== commonName || !hasIssued(certificateOf(draft, "ca"), certificate)) return;
+  const serials = new Set([...serialsOf(draft, commonName), certificate.serialNumber]);
+  draft.set(`serials/${commonName}`, `${[...serials].join("\n")}\n`);
+}
+
+export function serialsOf(draft: Draft, user: string): readonly string[] {
+  const path = `serials/${user}`;
+  return draft.has(path)
+    ? (draft
+        .read(path)
+        .bytes.toString()
+        .match(/^[\dA-F]+$/gm) ?? [])
+    : [];
+}
+
+function clientLeaf(path: string, commonName: string): Leaf {
+  return { path, ca: "ca", commonName, purposes: ["clientAuth"], hosts: [] };
+}
+
+function addPair(draft: Draft, plan: Plan, leaf: Leaf, renewal: Renewal): void {
+  issue(draft, leaf, renewalOf(draft, plan, leaf, renewal));
+}
+
+function addBundle(draft: Draft, plan: Plan, folder: string, ca: Ca): void {
+  if (plan.rotation === undefined) copyTo(draft, folder, `${ca}.crt`);
+  else draft.set(`${folder}/${ca}.crt`, bundleOf(draft, plan, ca));
+}
+
+/** A copy follows its original, and stays while the operator keeps the original elsewhere. */
 function copyTo(draft: Draft, folder: string, ...originals: readonly string[]): void {
   for (const original of originals) {
     const copy = `${folder}/${original}`;
-    const stays = draft.has(copy) && (!draft.has(original) || original === "backup-key.txt");
-    if (!stays) draft.set(copy, draft.read(original).bytes);
+    if (draft.has(original) || !draft.has(copy)) draft.set(copy, draft.read(original).bytes);
   }
 }

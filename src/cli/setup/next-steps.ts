@@ -1,27 +1,29 @@
 /** What the commands of `quorate setup` print: what to copy where, what to keep safe, and how to connect. */
 
-import { basename } from "node:path";
 import { shell } from "../../base/text/printed-text.js";
 import { dayOf } from "../../diagnosis/certificate-problems.js";
 import { serviceOf } from "./app-rights.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
-import { bracketed, endpointsOf, folderOf, type Host, type Plan, urlOf } from "./plan.js";
+import { endpointsOf, folderOf, type Host, type Plan, urlOf, userOf } from "./plan.js";
 
 /** A heading and its indented lines; nothing without lines. */
-function section(heading: string, lines: readonly string[]): string {
+export function section(heading: string, lines: readonly string[]): string {
   return lines.length === 0 ? "" : `\n${heading}\n${lines.map((line) => `  ${line}\n`).join("")}`;
 }
 
-function installCommand(draft: Draft, host: Host): string {
-  const folder = folderOf(host);
-  // scp would take a path with an early colon for that of another host.
-  const from = draft.pathOf(folder).replace(/^(?=-|[^/]*:)/, "./");
-  return shell`scp -r ${from} ${`root@${bracketed(host.address)}:`} && ssh root@${host.address} sh ${basename(folder)}/install`;
+/** Unpacks a folder from standard input where no copy of its keys stays, and installs it. */
+const installFromInput = 'cd "$(mktemp -dp /run)" && trap "rm -rf $PWD" EXIT && tar x && sh install';
+
+export function installSteps(draft: Draft, hosts: readonly Host[], after = ""): readonly string[] {
+  return hosts.map((host) => {
+    const from = draft.pathOf(folderOf(host)).replace(/^-/, "./-");
+    return shell`tar -cC ${from} . | ssh root@${host.address} ${installFromInput + after}`;
+  });
 }
 
-function setupCommand(draft: Draft, plan: Plan, words: string): string {
+export function setupCommand(draft: Draft, plan: Plan, words: string): string {
   if (plan.isCompose) return `docker compose run --rm setup ${words}`;
   return `quorate setup ${words}${draft.directory === "cluster" ? "" : shell` --dir=${draft.directory}`}`;
 }
@@ -32,10 +34,14 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
         shell`cd ${draft.directory} && docker compose up -d --wait`,
         "docker compose run --rm quorate why",
       ])
-    : section(
-        "Install the package on each host. Then copy its folder there, and start its member:",
-        plan.hosts.map((host) => installCommand(draft, host)),
-      ) + section("Check the cluster:", [shell`source ${draft.pathOf("admin.env")} && quorate why`]);
+    : section("Install the package and the folders on the hosts, and start the members:", [
+        setupCommand(draft, plan, "apply --package quorate_*.deb"),
+      ]) +
+      section(
+        "Or do that yourself. Install the package on each host, and then its folder:",
+        installSteps(draft, plan.hosts),
+      ) +
+      section("Check the cluster:", [shell`source ${draft.pathOf("admin.env")} && quorate why`]);
   const dashboard = plan.isCompose ? "on a port that you publish" : `at ${endpointsOf(plan)[0]}/dashboard/`;
   return (
     start +
@@ -49,7 +55,7 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
     ]) +
     section("Keep a copy of the directory in a safe place, and give nobody else these files:", [
       "ca.key, peer-ca.key, root-password, admin/, hosts/: each gives access to all data",
-      ...(plan.bucket === undefined ? [] : ["backup-key.txt: without it, nobody can read the backups"]),
+      ...(plan.backups === undefined ? [] : ["backup-key.txt: without it, nobody can read the backups"]),
     ])
   );
 }
@@ -69,7 +75,10 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     " ",
   );
   return (
-    section(`The user ${name} may read and write the keys, locks and elections that begin with:`, rights) +
+    section(
+      `The user ${userOf(plan, name)} may read and write the keys, locks and elections that begin with:`,
+      rights,
+    ) +
     (prefixes.some(serviceOf)
       ? ""
       : "To let it register a service, repeat the command with --prefix=SERVICE/ added, in lower case and without dots.\n") +
@@ -99,10 +108,9 @@ export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[
       "The certificates are less than a day old, so they stay. --force renews them anyway.\n") +
     (plan.isCompose
       ? "\nThe members reload their certificates without a restart.\n"
-      : section(
-          "Copy the folders to their hosts. The members reload their certificates without a restart:",
-          plan.hosts.map((host) => installCommand(draft, host)),
-        )) +
+      : section("Install them on the hosts. The members reload their certificates without a restart:", [
+          setupCommand(draft, plan, "apply"),
+        ]) + section("Or do that yourself:", installSteps(draft, plan.hosts))) +
     section("Give each application client.crt and ca.crt from its folder, and let it reload them:", apps) +
     section("For the dashboard, import into your browser again:", [
       ...(issued.includes("ca.crt") ? [draft.pathOf("ca.crt")] : []),
@@ -114,18 +122,19 @@ export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[
 /** For a host that the cluster now expects. */
 export function newHostSteps(draft: Draft, plan: Plan, added: Host): string {
   const others = plan.hosts.filter(({ name }) => name !== added.name);
-  const restart = (host: Host): string => shell` && ssh root@${host.address} systemctl restart quorate`;
   return (
     `The cluster expects ${added.name} at ${urlOf(added, "peer")}.\n` +
-    section("Install the package on that host. Then copy its folder there, and start its member:", [
-      installCommand(draft, added),
-    ]) +
+    section("This command takes all further steps:", [setupCommand(draft, plan, "apply")]) +
+    section(
+      "Or take them yourself. Install the package on that host, and then its folder:",
+      installSteps(draft, [added]),
+    ) +
     section(`Repeat this until the last column of ${added.name} is "false", so that it votes:`, [
       shell`source ${draft.pathOf("admin.env")} && quorate member list`,
     ]) +
     section(
       "Then give the other members the new list of members, one at a time:",
-      others.map((host) => installCommand(draft, host) + restart(host)),
+      installSteps(draft, others, " && systemctl restart quorate"),
     ) +
     section("Give applications the new endpoints:", [endpointsOf(plan).join()])
   );
@@ -133,6 +142,6 @@ export function newHostSteps(draft: Draft, plan: Plan, added: Host): string {
 
 export function sizeSteps({ hosts }: Plan): string {
   if (hosts.length % 2 === 1)
-    return section("Finally, record the new size:", [`quorate member scale ${hosts.length}`]);
+    return section("Finally, without apply, record the new size:", [`quorate member scale ${hosts.length}`]);
   return `\n${hosts.length} members tolerate no more failures than ${hosts.length - 1}, so add another host.\n`;
 }

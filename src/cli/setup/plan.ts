@@ -19,13 +19,64 @@ export interface Host {
 
 export interface Plan {
   readonly hosts: readonly Host[];
-  /** The URL of the backups. */
-  readonly bucket: string | undefined;
+  /** The URL of a bucket, or a directory that all members mount. */
+  readonly backups: string | undefined;
   /** True if the members are services of a Compose project. */
   readonly isCompose: boolean;
+  /** True until a command has seen the cluster. Only then may `apply` bootstrap it. */
+  readonly isNew: boolean;
+  /** Former hosts, until `apply` has removed their members and stopped them. */
+  readonly leaving: readonly Host[];
+  /** The users of each application that was revoked. The last is the present one. */
+  readonly users: ReadonlyMap<string, readonly string[]>;
+  /** An ID for each restore, the oldest first. */
+  readonly generations: readonly string[];
+  /** The last of them, until `apply` has finished it. */
+  readonly restore: Restore | undefined;
+  readonly rotation: Rotation | undefined;
 }
 
-export const planFile = "setup.json";
+export interface Restore {
+  /** The arguments of `snapshot restore` that choose the state. */
+  readonly source: readonly string[];
+  /** The hosts before it. */
+  readonly before: readonly Host[];
+}
+
+/** Members trust both CAs and present their old certificates; then they present new ones; then they trust only the new CAs. */
+export const rotationPhases = ["trust", "present", "only new"] as const;
+export type RotationPhase = (typeof rotationPhases)[number];
+
+export interface Rotation {
+  /** `rotations/NUMBER` has what it replaces. */
+  readonly number: number;
+  readonly phase: RotationPhase;
+  /** The directory was lost, and only the cluster knows the applications. */
+  readonly lacksApps: boolean;
+}
+
+export function newPlan(cluster: Pick<Plan, "hosts" | "backups" | "isCompose">): Plan {
+  const later = { leaving: [], users: new Map(), generations: [], restore: undefined, rotation: undefined };
+  return { ...cluster, isNew: true, ...later };
+}
+
+export function bucketOf({ backups }: Plan): string | undefined {
+  return backups?.startsWith("/") ? undefined : backups;
+}
+
+export function userOf({ users }: Plan, app: string): string {
+  return users.get(app)?.at(-1) ?? app;
+}
+
+export function revokedUsersOf({ users }: Plan): readonly string[] {
+  return [...users.values()].flatMap((names) => names.slice(0, -1));
+}
+
+/** The application of a user. No application's name has an "@". */
+export function appOf(user: string): string {
+  return user.replace(/@[\da-f]{8}$/, "");
+}
+
 export const usualPort = 2379;
 export const portOffsets = { client: 0, peer: 1, metrics: 2 } as const;
 const portCount = Object.keys(portOffsets).length;
@@ -34,7 +85,7 @@ export function urlOf({ address, port }: Host, kind: keyof typeof portOffsets): 
   return `${kind === "metrics" ? "http" : "https"}://${bracketed(address)}:${port + portOffsets[kind]}`;
 }
 
-export function bracketed(address: string): string {
+function bracketed(address: string): string {
   return isIPv6(address) ? `[${address}]` : address;
 }
 
@@ -96,7 +147,8 @@ export function collide(one: Host, other: Host): boolean {
 }
 
 /** Errors: CliFailure. */
-export function checkPlan({ hosts, bucket }: Plan): void {
+export function checkPlan(plan: Plan): void {
+  const { hosts, backups } = plan;
   if (hosts.length === 0)
     throw badArguments("name the hosts, such as 10.0.0.1 10.0.0.2 10.0.0.3, or use --compose");
   for (const [at, host] of hosts.entries()) {
@@ -108,28 +160,20 @@ export function checkPlan({ hosts, bucket }: Plan): void {
         `two members have the address ${host.address}; each needs ${portCount} ports of its own`,
       );
   }
-  if (bucket === undefined) return;
+  if (backups === undefined) return;
+  const isBucket = bucketOf(plan) !== undefined;
+  if (isBucket) checkBucket(backups);
+  if (!(isBucket ? /^[\w:/.=+-]*$/ : /^[\w/.=+-]*$/).test(backups))
+    throw badArguments(
+      `invalid ${isBucket ? "bucket URL" : "directory for backups"}: use only letters, digits and ".", "_", "-", "+", "=" and "/"`,
+    );
+}
+
+/** Errors: CliFailure. */
+export function checkBucket(url: string): void {
   try {
-    parseS3Url(bucket);
+    parseS3Url(url);
   } catch (error) {
     throw badArguments((error as Error).message);
   }
-  if (!/^[\w:/.=+-]*$/.test(bucket))
-    throw badArguments('invalid bucket URL: use only letters, digits and ".", "_", "-", "+", "=" and "/"');
-}
-
-export function planText({ hosts, bucket, isCompose }: Plan): string {
-  return `${JSON.stringify({ hosts: hosts.map(hostText), bucket, compose: isCompose }, undefined, 2)}\n`;
-}
-
-/** Throws for anything that `planText` does not write. */
-export function parsePlan(text: string): Plan {
-  const { hosts, bucket, compose } = JSON.parse(text) as {
-    hosts: string[];
-    bucket?: string;
-    compose: boolean;
-  };
-  const plan = { hosts: hosts.map((host) => parseHost(host, "")), bucket, isCompose: compose };
-  checkPlan(plan);
-  return plan;
 }

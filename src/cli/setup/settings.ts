@@ -9,18 +9,26 @@ import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 
 /** Where a member finds the files of its folder. */
 export const installedFolder = "/etc/quorate";
+/** One list for each revocation. */
+export const revocationFile = "revoked.crl";
+
+/** The value that the last line for `variable` gives it, in a file that `setup` has written. */
+export function settingIn(text: string, variable: string): string | undefined {
+  const line = text.split("\n").findLast((each) => each.startsWith(`${variable}=`));
+  return line?.slice(variable.length + 1).replace(/^(["'])(.*)\1$/, "$2");
+}
 
 export function addMemberSettings(draft: Draft, path: string, host: Host, plan: Plan): void {
   // A member can listen only on an address.
   const isName = isIP(host.address) === 0 && host.address !== "localhost";
   const listening = isName ? { ...host, address: "0.0.0.0" } : host;
   const members = `ETCD_INITIAL_CLUSTER=${plan.hosts.map((one) => `${one.name}=${urlOf(one, "peer")}`).join()}`;
-  const backups = `ETCD_BACKUP_DIR=${plan.bucket}
+  const backups = `ETCD_BACKUP_DIR=${plan.backups}
 ETCD_BACKUP_RECIPIENTS_FILE=${installedFolder}/backup-recipients.txt
 `;
   draft.add(
     path,
-    `# Each variable stands for a flag of "quorate server". ${plan.isCompose ? "members.env" : "/etc/default/quorate"} overrides them.
+    `# Each variable stands for a flag of "quorate server". members.env ${plan.isCompose ? "overrides" : "and /etc/default/quorate override"} them.
 ETCD_NAME=${host.name}
 ${members}
 ETCD_INITIAL_CLUSTER_STATE=auto
@@ -43,7 +51,14 @@ ETCD_AUTO_COMPACTION_RETENTION=1h
 ETCD_ENABLE_DASHBOARD=true
 `,
   );
-  if (plan.bucket !== undefined) appendUnless(draft, path, "ETCD_BACKUP_DIR", backups);
+  if (plan.backups !== undefined) appendUnless(draft, path, "ETCD_BACKUP_DIR", backups);
+  if (draft.has(revocationFile))
+    appendUnless(
+      draft,
+      path,
+      "ETCD_CLIENT_CRL_FILE",
+      `ETCD_CLIENT_CRL_FILE=${installedFolder}/${revocationFile}\n`,
+    );
   keepCurrent(draft, path, members);
 }
 

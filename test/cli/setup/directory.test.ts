@@ -73,9 +73,7 @@ function changedSince(before: Readonly<Record<string, string>>): readonly string
 
 test("a host gets its own keys and no other, only certificates are public, and a second run changes nothing", async () => {
   const text = await succeeds("cluster", ...hosts, bucket);
-  expect(text).toContain(
-    `scp -r ${at("hosts/fd00::2")} 'root@[fd00::2]:' && ssh root@fd00::2 sh fd00::2/install`,
-  );
+  expect(text).toContain(`tar -cC ${at("hosts/fd00::2")} . | ssh root@fd00::2 'cd `);
   expect(text).toMatch(/safe place[\s\S]*backup-key\.txt/);
   const files = contentsOf(directory);
   const withKeys = Object.keys(files).filter((path) => /PRIVATE KEY|AGE-SECRET/.test(files[path]!));
@@ -217,7 +215,10 @@ test("a renewal replaces only certificates, keeps names, keys and edits, and a s
   const before = contentsOf(directory);
   await succeeds("renew");
   const leaves = Object.keys(before).filter((path) => /(?:server|peer|root|client)\.crt$/.test(path));
-  expect(changedSince(before).filter((path) => path in before)).toEqual([...leaves, "admin/root.p12"].sort());
+  const histories = Object.keys(before).filter((path) => path.endsWith("history"));
+  expect(changedSince(before).filter((path) => path in before)).toEqual(
+    [...leaves, ...histories, "admin/root.p12"].sort(),
+  );
   for (const path of leaves) {
     const [old, renewed] = [new X509Certificate(before[path]!), certificate(path)];
     expect([renewed.subject, renewed.publicKey.equals(old.publicKey)]).toEqual([old.subject, true]);

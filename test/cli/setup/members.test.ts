@@ -91,7 +91,7 @@ test("a host that is down is replaced, a second run changes nothing, and a chang
   await cluster.members.get(old)!.kill();
   const replace = () => cluster.setup("replace-host", old, added);
   // On a slow host, the leader may call the cluster unhealthy for longer than the command waits.
-  await expect.poll(replace).toContain(`hosts/${added.replace(":", "_")} root@127.0.0.1:`);
+  await expect.poll(replace).toContain(`hosts/${added.replace(":", "_")} . | ssh root@127.0.0.1 `);
   const before = contentsOf(cluster.directory);
   expect(await replace()).toContain("The cluster expects m4");
   await expect(cluster.setup("replace-host", "m3", await newHost())).rejects.toThrow(

@@ -3,10 +3,14 @@ import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go
 import type { RestoreTarget } from "../../../replication/backups/find-state.js";
 import { badArguments } from "../../failure.js";
 
-export const restoreFlags = [
-  switchFlag("skip-hash-check", "accept a file without its SHA-256, such as the copy of a database"),
+export const targetFlags = [
   intFlag("to-revision", "restore the state before the next revision"),
   textFlag("to-time", "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z"),
+];
+
+export const restoreFlags = [
+  switchFlag("skip-hash-check", "accept a file without its SHA-256, such as the copy of a database"),
+  ...targetFlags,
   textFlag("backup-identity-file", "file with the age private keys for encrypted backups"),
 ];
 
@@ -26,7 +30,8 @@ export function restoreChoicesOf(flags: FlagValues): RestoreChoices {
   };
 }
 
-function targetOf(flags: FlagValues): RestoreTarget {
+/** Errors: CliFailure. */
+export function targetOf(flags: FlagValues): RestoreTarget {
   const revision = Number(flags.int("to-revision"));
   const time = flags.string("to-time");
   if (time !== "" && flags.changed("to-revision"))

@@ -4,30 +4,34 @@ import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import { grantRights, keysOf } from "../../setup/app-rights.js";
+import { checkAppName, isWithdrawn, replaceUsers, revoke } from "../../setup/app-users.js";
 import { asRoot } from "../../setup/as-root.js";
 import { cas, renewCa } from "../../setup/certificates.js";
-import { addHost, replaceHost } from "../../setup/change-hosts.js";
+import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addBucket, addFolders, addSecrets } from "../../setup/layout.js";
+import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
 import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
-  checkName,
+  bucketOf,
+  checkBucket,
   checkPlan,
   hostText,
+  newPlan,
   type Plan,
   parseHost,
   parseService,
-  planFile,
-  planText,
+  userOf,
 } from "../../setup/plan.js";
+import { planFile, planText } from "../../setup/plan-file.js";
 import { bucketSettings, omittedVariables } from "../../setup/settings.js";
+import { laterCommands, noArguments } from "./setup-later.js";
 
 const clusterCommand: Subcommand = {
   use: "cluster [options] <[name=]address[:port]>...",
   summary: "Writes the CAs, the secrets, a folder for each host, and the admin's environment",
-  description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction and the dashboard, and prints
-what to copy where. It contacts no host. A second run adds only what is missing, such as a bucket.
+  description: `Writes the files of a self-managed cluster with mutual TLS, authentication, auto-compaction and the dashboard, for
+"setup apply" to install. It contacts no host. A second run adds only what is missing, such as a bucket.
 
 An address is an IP address or a DNS name. The members are called m1, m2 and so on, unless you name them. Clients use the port,
 by default 2379. The next two ports are for peers and for metrics.`,
@@ -39,6 +43,10 @@ by default 2379. The next two ports are for peers and for metrics.`,
       "bucket",
       "s3://bucket/prefix for encrypted backups; the members get the AWS_* variables of this command",
     ),
+    textFlag(
+      "backup-dir",
+      "for encrypted backups without a bucket: a directory that all hosts mount at this path",
+    ),
     switchFlag(
       "compose",
       "write a Compose project; the arguments are then the names of the members (default: m1 m2 m3)",
@@ -47,11 +55,13 @@ by default 2379. The next two ports are for peers and for metrics.`,
   run: (context) =>
     inDirectory(context, async (draft) => {
       const { host } = context;
-      const plan = wantedPlan(context);
+      const wanted = wantedPlan(context);
       const isNew = draft.list(".").length === 0;
       if (isNew) addSecrets(draft);
-      const hadBucket = !isNew && samePlan(draft, plan).bucket !== undefined;
-      if (plan.bucket !== undefined && !hadBucket) addBucket(draft, bucketSettings(host.environment));
+      const before = isNew ? undefined : samePlan(draft, wanted);
+      const plan = { ...(before ?? wanted), backups: wanted.backups };
+      if (plan.backups !== undefined && before?.backups === undefined)
+        addBackups(draft, bucketOf(plan) && bucketSettings(host.environment));
       addFolders(draft, plan, "none");
       const changed = await save(draft, context);
       const written = isNew ? draft.directory : changed.map((path) => draft.pathOf(path)).join(", ");
@@ -67,12 +77,19 @@ function wantedPlan({ flags, positional }: CommandContext): Plan {
   const hosts = isCompose
     ? (positional.length === 0 ? ["m1", "m2", "m3"] : positional).map(parseService)
     : positional.map((text, at) => parseHost(text, `m${at + 1}`));
-  const plan = { hosts, bucket: flags.changed("bucket") ? flags.string("bucket") : undefined, isCompose };
+  const [bucket, directory] = ["bucket", "backup-dir"].map((name) =>
+    flags.changed(name) ? flags.string(name) : undefined,
+  );
+  if (bucket !== undefined && directory !== undefined)
+    throw badArguments("--bucket and --backup-dir exclude each other");
+  if (bucket !== undefined) checkBucket(bucket);
+  if (directory?.startsWith("/") === false) throw badArguments("--backup-dir takes an absolute path");
+  const plan = newPlan({ hosts, backups: bucket ?? directory, isCompose });
   checkPlan(plan);
   return plan;
 }
 
-/** The plan of the directory, if it is the wanted one or only lacks its bucket. */
+/** The plan of the directory, if it is the wanted one or only lacks its backups. */
 function samePlan(draft: Draft, wanted: Plan): Plan {
   if (!draft.has(planFile))
     throw new CliFailure(
@@ -80,22 +97,34 @@ function samePlan(draft: Draft, wanted: Plan): Plan {
       `${draft.directory} is not empty, and has no ${planFile}; choose another --dir`,
     );
   const plan = readPlan(draft);
-  if (planText({ ...plan, bucket: plan.bucket ?? wanted.bucket }) === planText(wanted)) return plan;
-  const hosts = plan.isCompose
-    ? ["--compose", ...plan.hosts.map(({ name }) => name)]
-    : plan.hosts.map(hostText);
+  if (argumentsOf({ ...plan, backups: plan.backups ?? wanted.backups }) === argumentsOf(wanted)) return plan;
   throw new CliFailure(
     ExitCode.Error,
-    `${draft.directory} has a cluster with other arguments: ${hosts.join(" ")}${plan.bucket ? ` --bucket ${plan.bucket}` : ""}. ` +
-      'Change its hosts with "quorate setup add-host" or "replace-host", or choose another --dir for a new cluster',
+    `${draft.directory} has a cluster with other arguments: ${argumentsOf(plan)}. ` +
+      'Change its hosts with "quorate setup add-host", "replace-host", "move-host" or "remove-host". If all are lost, use ' +
+      '"quorate setup restore". For a new cluster, choose another --dir',
   );
 }
 
-function* warningsOf({ host }: CommandContext, draft: Draft, { hosts, bucket }: Plan): Iterable<string> {
+function argumentsOf(plan: Plan): string {
+  const { hosts, backups, isCompose } = plan;
+  const names = isCompose ? ["--compose", ...hosts.map(({ name }) => name)] : hosts.map(hostText);
+  const flag = bucketOf(plan) === undefined ? "--backup-dir" : "--bucket";
+  return [...names, ...(backups === undefined ? [] : [flag, backups])].join(" ");
+}
+
+function* warningsOf({ host }: CommandContext, draft: Draft, plan: Plan): Iterable<string> {
+  const { hosts, backups } = plan;
   if (hosts.length < 3) yield "with fewer than three members, the cluster stops when one fails";
-  if (bucket === undefined)
-    yield "without --bucket, the cluster saves no backups; to add one, repeat this command with it";
-  if (bucket === undefined || !draft.has("bucket.env")) return;
+  if (backups === undefined)
+    yield "without --bucket or --backup-dir, the cluster saves no backups; to add them, repeat this command with one";
+  else if (
+    plan.isCompose &&
+    backups.startsWith("/") &&
+    !draft.read("compose.yaml").bytes.includes(`${backups}:`)
+  )
+    yield `add "${backups}:${backups}" to the volumes of the members and of quorate in compose.yaml`;
+  if (bucketOf(plan) === undefined || !draft.has("bucket.env")) return;
   const { name, bytes } = draft.read("bucket.env");
   const { AWS_SECRET_ACCESS_KEY = "" } = host.environment;
   if (!bytes.includes(AWS_SECRET_ACCESS_KEY))
@@ -119,16 +148,20 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
     inDirectory(context, async (draft) => {
       const { flags, host, positional } = context;
       const name = onlyArgument(positional, "setup app needs the name of one application");
-      checkName("application", name);
-      if (name === "root") throw badArguments("an application cannot be called root, who may do everything");
+      checkAppName(name);
       const prefixes = flags.changed("prefix") ? flags.strings("prefix") : [`${name}/`];
       if (prefixes.length === 0 || prefixes.includes(""))
         throw badArguments("an empty --prefix would permit all keys");
       if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
-      const plan = readPlan(draft);
+      let plan = readPlan(draft);
       const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
       addApp(draft, plan, name, "none");
-      const isGranted = await asRoot(context, { draft, plan }, (client) => grantRights(client.auth, app));
+      const isGranted = await asRoot(context, { draft, plan }, async (client) => {
+        if (await isWithdrawn(client, plan, name)) plan = revoke(draft, plan, name);
+        await replaceUsers(client, plan);
+        return grantRights(client.auth, { ...app, user: userOf(plan, name) });
+      });
+      draft.set(planFile, planText({ ...plan, isNew: false }));
       const isWritten = (await save(draft, context)).length > 0;
       host.out(
         `${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${appSteps(draft, plan, name, prefixes)}`,
@@ -139,15 +172,14 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
 const renewCommand: Subcommand = {
   use: "renew [options]",
   summary: "Renews the certificates of members, root and applications",
-  description: `Issues the certificates of the members, of root and of all applications for another year, and prints what to copy where.
+  description: `Issues the certificates of the members, of root and of all applications for another year.
 A CA with less than two years left gets another ten. All keys stay, so old and new certificates work together.
 
 It needs no cluster, so it also works after the certificates have expired.`,
   flags: [switchFlag("force", "also renew certificates that are less than a day old")],
   run: (context) =>
     inDirectory(context, async (draft) => {
-      if (context.positional.length > 0)
-        throw badArguments("setup renew takes no arguments; name the directory with --dir");
+      noArguments(context, "renew");
       const plan = readPlan(draft);
       for (const ca of cas) renewCa(draft, ca);
       addFolders(draft, plan, context.flags.bool("force") ? "all" : "old");
@@ -156,14 +188,15 @@ It needs no cluster, so it also works after the certificates have expired.`,
 };
 
 const addHostCommand: Subcommand = {
-  use: "add-host <[name=]address[:port]>",
-  summary: "Adds a host to the cluster, and writes its folder",
+  use: "add-host <[name=]address[:port]>...",
+  summary: "Adds hosts to the cluster, and writes their folders",
   description: `Adds a learner to the running cluster, writes the folder of its host, and prints the next steps. The learner gets its vote
-when it has caught up. Add one host at a time.`,
+when it has caught up. The cluster takes one learner at a time, so "setup apply" adds any further hosts.`,
   run: (context) =>
-    inDirectory(context, (draft) =>
-      addHost(context, draft, onlyArgument(context.positional, "setup add-host needs one address")),
-    ),
+    inDirectory(context, (draft) => {
+      if (context.positional.length === 0) throw badArguments("setup add-host needs an address");
+      return addHosts(context, draft, context.positional);
+    }),
 };
 
 const replaceHostCommand: Subcommand = {
@@ -188,5 +221,12 @@ export const setupCommand: CommandSpec = {
       "directory with the cluster's files (default: ./cluster, or the current one if it is such a directory)",
     ),
   ],
-  children: subcommands(clusterCommand, appCommand, renewCommand, addHostCommand, replaceHostCommand),
+  children: subcommands(
+    clusterCommand,
+    appCommand,
+    renewCommand,
+    addHostCommand,
+    replaceHostCommand,
+    ...laterCommands,
+  ),
 };

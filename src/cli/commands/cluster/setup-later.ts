@@ -1,0 +1,200 @@
+/** The commands of `setup` for the days after the first: they change the directory, and `apply` takes that to the hosts. */
+import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import type { CommandContext, Subcommand } from "../../command.js";
+import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
+import { checkAppName, replaceUsers, revoke } from "../../setup/app-users.js";
+import { apply } from "../../setup/apply/apply.js";
+import { sshFlags } from "../../setup/apply/sessions.js";
+import { asRoot } from "../../setup/as-root.js";
+import { moveHost, readHosts, removeHosts, saveHosts } from "../../setup/change-hosts.js";
+import { continueRotation } from "../../setup/continue-rotation.js";
+import { inDirectory, readPlan, save } from "../../setup/directory.js";
+import { applySteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
+import { addFolders } from "../../setup/layout.js";
+import { hostText } from "../../setup/plan.js";
+import { recover } from "../../setup/recover.js";
+import { cancelRestore, planRestore } from "../../setup/restore.js";
+import { beginRotation } from "../../setup/rotation.js";
+import { targetFlags } from "../backups/restore-flags.js";
+
+export function noArguments({ positional }: CommandContext, command: string): void {
+  if (positional.length > 0)
+    throw badArguments(`setup ${command} takes no arguments; name the directory with --dir`);
+}
+
+const nowFlag = switchFlag("now", "after a leak: drop the old CAs, although clients still connect with them");
+
+const applyCommand: Subcommand = {
+  use: "apply [options]",
+  summary: "Makes the hosts agree with the directory, over SSH",
+  description: `Looks at every host, prints the plan, and carries it out: it installs the package and the folders, starts members, restarts
+them one at a time with the leader last, and adds or removes members. After a failure or an interruption, run it again.
+
+It runs the system's ssh, and logs in as root or as a user who may run sudo without a password. It also calls the members' client port.`,
+  examples: `  quorate setup apply --package quorate_*.deb
+  quorate setup apply --dry-run --ssh-user admin`,
+  flags: [
+    textFlag("package", "Debian package for all hosts; the directory keeps it for later ones"),
+    switchFlag("dry-run", "print the plan, and change nothing"),
+    listFlag("set-aside", "addresses of hosts whose other data may be moved aside"),
+    switchFlag(
+      "bootstrap",
+      "create an empty cluster if no host has data, although the directory has had one",
+    ),
+    switchFlag("drop-old-ca", "finish a rotation, unless clients still connect with the old CA"),
+    nowFlag,
+    ...sshFlags,
+  ],
+  run: (context) =>
+    inDirectory(context, (draft) => {
+      noArguments(context, "apply");
+      return apply(context, draft);
+    }),
+};
+
+const moveHostCommand: Subcommand = {
+  use: "move-host <old name or address> <address[:port]>",
+  summary: "Gives a host another address, and keeps its member and data",
+  description: `Run it when the host has its new address. The other members must have a quorum. For another machine, use replace-host.`,
+  run: (context) =>
+    inDirectory(context, (draft) => {
+      const [old, moved, ...rest] = context.positional;
+      if (old === undefined || moved === undefined || rest.length > 0)
+        throw badArguments("setup move-host needs the host and its new address");
+      return moveHost(context, draft, old, moved);
+    }),
+};
+
+const removeHostCommand: Subcommand = {
+  use: "remove-host <name or address>...",
+  summary: "Removes hosts from the directory",
+  description: `The next apply stops their members, removes them from the cluster, and sets its size. Their data stay.`,
+  run: (context) =>
+    inDirectory(context, (draft) => {
+      if (context.positional.length === 0) throw badArguments("setup remove-host needs a host");
+      return removeHosts(context, draft, context.positional);
+    }),
+};
+
+const revokeCommand: Subcommand = {
+  use: "revoke <application>",
+  summary: "Takes all rights from an application's key, and writes a new one",
+  description: `Replaces the application's user by one with the same roles and limit, called NAME@ and some digits. That ends the rights and the
+watches of the old key at once. Its certificates go into a revocation list, which ends its connections after the next apply.
+
+The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const name = onlyArgument(context.positional, "setup revoke needs the name of one application");
+      checkAppName(name);
+      const before = readPlan(draft);
+      if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
+        throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
+      const plan = revoke(draft, before, name);
+      await save(draft, context);
+      await asRoot(context, { draft, plan }, (client) => replaceUsers(client, plan)).catch(
+        (error: unknown) => {
+          throw new CliFailure(
+            ExitCode.Error,
+            `the old key still has its rights: ${failureText(error)}. Repeat this command, or run apply`,
+          );
+        },
+      );
+      context.host.out(revocationSteps(draft, plan, name));
+    }),
+};
+
+const rotateCommand: Subcommand = {
+  use: "rotate [options]",
+  summary: "Replaces both CAs, the root password and the backup key",
+  description: `Writes new CAs and secrets, and new files for root and all applications. It needs no old key, and keeps the old backup keys.
+
+A rotation has three phases: members trust both CAs, present new certificates, and trust only the new CAs. apply takes the first, and lists
+who still connects with the old CA. "apply --drop-old-ca" takes the other two, and sets the password.`,
+  flags: [
+    switchFlag("continue", "without apply: go to the next phase, if all members are in the present one"),
+    nowFlag,
+  ],
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const { flags, host } = context;
+      noArguments(context, "rotate");
+      let plan = readPlan(draft);
+      const isForced = flags.bool("now");
+      if (!flags.bool("continue")) {
+        if (isForced)
+          throw badArguments(
+            '--now belongs to the next command: "apply --now", or "rotate --continue --now"',
+          );
+        if (plan.rotation === undefined) plan = beginRotation(draft, plan, { lacksApps: false });
+        else
+          host.error(
+            "Warning: a rotation is under way, so the keys stay. If its new keys have leaked, finish it, and rotate again\n",
+          );
+      } else if (plan.rotation === undefined) throw badArguments("no rotation is under way");
+      addFolders(draft, plan, "none");
+      const begun = { draft, plan };
+      if (flags.bool("continue"))
+        plan = await asRoot(context, begun, (client) => continueRotation(client, begun, { isForced }));
+      await save(draft, context);
+      host.out(rotationSteps(draft, plan));
+    }),
+};
+
+const recoverCommand: Subcommand = {
+  use: "recover [options] <address>...",
+  summary: "Makes a new directory for a running cluster whose directory is lost",
+  description: `Reads the settings and certificates of the hosts over SSH, and begins a rotation, because the keys of the CAs are lost. apply then
+writes the folders of the applications. Without the old backup key, only the backups from now on can be read.`,
+  flags: sshFlags,
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const plan = await recover(context, draft);
+      await save(draft, context);
+      context.host.out(
+        `Wrote ${draft.directory} for ${plan.hosts.map(hostText).join(" ")}, with new CAs. Keep a copy of it in a safe place.\n${applySteps(draft, plan, [])}`,
+      );
+    }),
+};
+
+const restoreCommand: Subcommand = {
+  use: "restore [options] [[name=]address[:port]]...",
+  summary: "Plans to restore the backups onto these hosts, or onto the present ones",
+  description: `The next apply restores the backups on the first host, and lets the others join it. The CAs stay, so applications only need the new
+endpoints. Writes after the restored state are lost. Hosts that still have data keep them: apply asks for --set-aside.`,
+  examples: `  quorate setup restore 10.0.1.1 10.0.1.2 10.0.1.3
+  quorate setup restore --to-time 2026-12-19T18:04:05Z`,
+  flags: [
+    ...targetFlags,
+    textFlag(
+      "from",
+      "other backups than the cluster's: a URL, or a directory or snapshot file on the first host",
+    ),
+    intFlag(
+      "bump-revision",
+      "add this to the revision (default: a billion, and twice as much for each earlier restore)",
+    ),
+    switchFlag("cancel", "take back a restore that apply has not carried out"),
+  ],
+  run: (context) =>
+    inDirectory(context, async (draft) => {
+      const before = readHosts(draft);
+      const isCancelled = context.flags.bool("cancel");
+      const plan = isCancelled ? cancelRestore(before) : planRestore(context, draft, before);
+      await saveHosts(context, draft, plan);
+      const hosts = plan.hosts.map(hostText).join(" ");
+      context.host.out(
+        `${isCancelled ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,
+      );
+    }),
+};
+
+export const laterCommands: readonly Subcommand[] = [
+  applyCommand,
+  moveHostCommand,
+  removeHostCommand,
+  revokeCommand,
+  rotateCommand,
+  recoverCommand,
+  restoreCommand,
+].map((command) => ({ ...command, isLater: true }));

@@ -1,0 +1,87 @@
+/** The reasons for which `setup apply` changes nothing at all. */
+import { quorumOf } from "../../../base/quorum.js";
+import { staleAdvice, unknownMemberText } from "../history.js";
+import type { Host } from "../plan.js";
+import type { Seen, SeenHost, Wanted } from "./state.js";
+
+export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
+  for (const host of [...wanted.hosts, ...wanted.leaving]) {
+    const state = seen.hosts.get(host.address);
+    if (state?.kind === "refused") return `${host.address}: ${state.reason}`;
+    if (state?.kind === "seen" && isAhead(wanted, state)) {
+      const by = state.appliedBy && `, applied by ${state.appliedBy}`;
+      return `${host.address} has changes that this copy of the directory lacks${by}. ${staleAdvice}`;
+    }
+  }
+  return otherData(wanted, seen) ?? tooFewHosts(wanted, seen) ?? unknownMember(wanted, seen);
+}
+
+function isAhead({ history }: Wanted, state: SeenHost): boolean {
+  return (
+    state.history !== undefined &&
+    state.history.cluster === history[0] &&
+    !history.includes(state.history.version)
+  );
+}
+
+/** True if it has the files of another cluster, or data that are not those of this member since the last restore. */
+export function isForeign(wanted: Wanted, host: Host, state: SeenHost): boolean {
+  if (state.history === undefined) return state.files.size > 0 || state.hasData || state.isRunning;
+  if (state.history.cluster !== wanted.history[0]) return true;
+  return state.hasData && (state.name !== host.name || state.generation !== wanted.generation);
+}
+
+/** The address of a leaving host may belong to another machine by now. */
+export function isFormerMember({ history }: Wanted, host: Host, state: SeenHost): boolean {
+  return state.history?.cluster === history[0] && state.name === host.name;
+}
+
+function otherData(wanted: Wanted, seen: Seen): string | undefined {
+  const addressesOf = (hosts: readonly Host[], test: (host: Host, state: SeenHost) => boolean) =>
+    hosts.flatMap((host) => {
+      const state = seen.hosts.get(host.address);
+      return state?.kind === "seen" && test(host, state) ? host.address : [];
+    });
+  const addresses = [
+    ...addressesOf(wanted.hosts, (host, state) => isForeign(wanted, host, state)),
+    // Somebody may restore a copy for staging, and must not stop the original by that.
+    ...addressesOf(
+      wanted.leaving,
+      (host, state) =>
+        isFormerMember(wanted, host, state) && state.isRunning && state.generation !== wanted.generation,
+    ),
+  ];
+  if (addresses.every((address) => wanted.setAside.includes(address))) return undefined;
+  const what =
+    wanted.origin === "restore" ? "a cluster from before the restore" : "another cluster or member";
+  return (
+    `${addresses.join(", ")} ${addresses.length === 1 ? "has" : "have"} the data or files of ${what}. ` +
+    `To stop it and move them aside, without deleting anything: quorate setup apply --set-aside ${addresses.join()}`
+  );
+}
+
+function tooFewHosts(wanted: Wanted, seen: Seen): string | undefined {
+  const reached = wanted.hosts.flatMap((host) => {
+    const state = seen.hosts.get(host.address);
+    return state?.kind === "seen" ? [{ host, state }] : [];
+  });
+  const hasData = reached.some(({ host, state }) => state.hasData && !isForeign(wanted, host, state));
+  // Two majorities share a host, and so its lock and its history.
+  if (reached.length < quorumOf(wanted.hosts.length))
+    return `only ${reached.length} of ${wanted.hosts.length} hosts answer. If the others are lost for good, use "quorate setup restore" or "remove-host"`;
+  if (!hasData && reached.length < wanted.hosts.length)
+    return "no host that answers has data, so all hosts must answer";
+  if (!hasData && wanted.origin === "none")
+    return 'no host has data, but this directory has had a cluster. Run "quorate setup restore", or add --bootstrap for an empty cluster';
+  const bare = reached.find(({ state }) => state.package === "none");
+  if (bare !== undefined && wanted.package === undefined)
+    return `${bare.host.address} lacks the package quorate; name its file with --package`;
+  return undefined;
+}
+
+/** Somebody has changed the members without `apply`. Only a rotation would harm a learner that the directory does not know. */
+function unknownMember({ hosts, leaving, rotation }: Wanted, { cluster }: Seen): string | undefined {
+  if (cluster.kind !== "seen") return undefined;
+  const counted = cluster.members.filter(({ isLearner }) => !isLearner || rotation !== undefined);
+  return unknownMemberText(counted, [...hosts, ...leaving]);
+}

@@ -1,0 +1,92 @@
+/** Takes a rotation to its next phase, once the members confirm the present one over new connections. */
+import { readCertificates } from "../../base/certificates/pem.js";
+import { escapeControls } from "../../base/text/printed-text.js";
+import type { QuorateClient } from "../../client/index.js";
+import type { CertificateReport } from "../../gen/quorate.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import { certificateOf } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { unknownMemberText } from "./history.js";
+import { addFolders, memberPrefix } from "./layout.js";
+import { folderOf, type Host, type Plan, rotationPhases, urlOf } from "./plan.js";
+import { planFile, planText } from "./plan-file.js";
+import { passwordFile, passwordIn } from "./secrets.js";
+
+const refusal = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
+
+/** Returns the plan of the next phase, or without a rotation. `isForced`: also while clients use the old CA. Errors: CliFailure, QuorateClientError. */
+export async function continueRotation(
+  client: QuorateClient,
+  { draft, plan }: { readonly draft: Draft; readonly plan: Plan },
+  { isForced }: { readonly isForced: boolean },
+): Promise<Plan> {
+  const rotation = plan.rotation!;
+  const { members } = await client.cluster.memberList();
+  const unknown = unknownMemberText(
+    members.map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs })),
+    plan.hosts,
+  );
+  if (unknown !== undefined) throw refusal(unknown);
+  for (const host of plan.hosts) {
+    const problem = problemOf(draft, host, await reportOf(client, host));
+    if (problem !== undefined)
+      throw refusal(`the rotation does not continue, because ${host.name} ${problem}`);
+  }
+  const old = rotation.phase === "trust" && !isForced ? await oldClients(client, draft, plan) : [];
+  if (old.length > 0)
+    throw refusal(
+      `these still connect with the old CA:\n${old.map((line) => `  ${line}\n`).join("")}Give them their new files, or lock them out with --now`,
+    );
+  const phase = rotationPhases[rotationPhases.indexOf(rotation.phase) + 1];
+  // Until now, whoever had the old CA could have changed it again.
+  if (phase === undefined) await setRootPassword(client, draft);
+  const next = { ...plan, rotation: phase && { ...rotation, phase } };
+  // The phase is on the disk before the files that follow from it.
+  draft.set(planFile, planText(next));
+  addFolders(draft, next, "none");
+  return next;
+}
+
+export async function setRootPassword({ auth }: QuorateClient, draft: Draft): Promise<void> {
+  await auth.userChangePassword("root", passwordIn(draft, passwordFile));
+}
+
+/** A line for each client that is connected with a certificate of another CA than the new one. */
+export async function oldClients(
+  client: QuorateClient,
+  draft: Draft,
+  plan: Plan,
+): Promise<readonly string[]> {
+  const { subject } = certificateOf(draft, "ca");
+  const lines = new Set<string>();
+  for (const host of plan.hosts) {
+    const issuers = (await reportOf(client, host))?.issuers?.issuers;
+    if (issuers === undefined) lines.add(`any client of ${host.name}, whose release does not list them`);
+    for (const { clients, moreClients } of issuers?.filter(({ issuer }) => issuer !== subject) ?? []) {
+      for (const { user, address } of clients)
+        if (!user.startsWith(memberPrefix)) lines.add(escapeControls(`${user} at ${address}`));
+      if (moreClients > 0) lines.add(`and ${moreClients} more at ${host.name}`);
+    }
+  }
+  return [...lines];
+}
+
+async function reportOf({ load }: QuorateClient, host: Host): Promise<CertificateReport | undefined> {
+  return (await load.member({ endpoint: urlOf(host, "client") })).certificates;
+}
+
+function problemOf(draft: Draft, host: Host, report: CertificateReport | undefined): string | undefined {
+  const { own = [], faults } = report ?? {};
+  for (const name of ["ca.crt", "peer-ca.crt", "server.crt", "peer.crt"]) {
+    const wanted = readCertificates(draft.read(`${folderOf(host)}/${name}`)).map(
+      ({ subject, validTo }) => `${subject.replaceAll("\n", ", ")} ${Date.parse(validTo)}`,
+    );
+    const loaded = own
+      .filter(({ file }) => file.endsWith(`/${name}`))
+      .map(({ subject, endMs }) => `${subject} ${endMs}`);
+    if (String([...new Set(loaded)].sort()) !== String([...new Set(wanted)].sort()))
+      return `does not use ${name} of its folder yet`;
+  }
+  const [failed] = faults?.failedHandshakes ?? [];
+  return failed && `cannot open a new connection to ${failed.peer}: ${failed.reason}`;
+}

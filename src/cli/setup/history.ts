@@ -1,0 +1,81 @@
+/**
+ * Tells a current copy of the directory from a stale one. The file `history` begins with the cluster's ID, and gets a line for each version
+ * of what the hosts shall have: a digest of their folders and the package. Each folder has a copy. So a host whose last line is missing
+ * in a directory has changes that this directory lacks.
+ *
+ * Example: two admins have the lines A, B. One renews the certificates, and installs A, B, C. The other then adds a host, and has A, B, D.
+ * The hosts' C is not among those, so the second admin is refused.
+ */
+import { createHash, type X509Certificate } from "node:crypto";
+import { certificateOf } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { folderOf, type Host, type Plan, urlOf } from "./plan.js";
+
+export const historyFile = "history";
+/** In each folder after a restore: its ID. */
+export const generationFile = "generation";
+export const packageFile = "quorate.deb";
+
+export const staleAdvice =
+  'Get the current directory from whoever has changed the cluster last. If it is lost, make a new one with "quorate setup recover"';
+
+export function digestOf(bytes: Buffer | string): string {
+  return createHash("sha256").update(bytes).digest("hex");
+}
+
+/** By the key of its first peer CA. So a host of 0.6.0, which has no history, shows it too. */
+export function clusterIdOf(peerCa: X509Certificate): string {
+  return digestOf(peerCa.publicKey.export({ type: "spki", format: "der" }));
+}
+
+/** Leaves out what is no line of a history. */
+export function historyIn(text: string): readonly string[] {
+  return text.split("\n").filter((line) => /^[\da-f]{64}$/.test(line));
+}
+
+export function historyOf(draft: Draft): readonly string[] {
+  const lines = draft.has(historyFile) ? historyIn(draft.read(historyFile).bytes.toString()) : [];
+  return lines.length > 0 ? lines : [clusterIdOf(certificateOf(draft, "peer-ca"))];
+}
+
+export function setHistory(draft: Draft, lines: readonly string[]): void {
+  draft.set(historyFile, `${lines.join("\n")}\n`);
+}
+
+/** The digest of each file that a host shall have, except the history. */
+export function filesOf(draft: Draft, host: Host): ReadonlyMap<string, string> {
+  const folder = folderOf(host);
+  const names = draft.filesIn(folder).filter((name) => name !== historyFile);
+  return new Map(names.map((name) => [name, digestOf(draft.read(`${folder}/${name}`).bytes)]));
+}
+
+export function packageDigestOf(draft: Draft): string | undefined {
+  return draft.has(packageFile) ? digestOf(draft.read(packageFile).bytes) : undefined;
+}
+
+/** Changes nothing if the folders are as at the last call. The members of a Compose project read the directory itself. */
+export function recordVersion(draft: Draft, plan: Plan): void {
+  if (plan.isCompose) return;
+  const hosts = plan.hosts.filter((host) => draft.filesIn(folderOf(host)).length > 0);
+  const version = digestOf(
+    JSON.stringify([hosts.map((host) => [...filesOf(draft, host)]), packageDigestOf(draft)]),
+  );
+  const history = historyOf(draft);
+  setHistory(draft, history.at(-1) === version ? history : [...history, version]);
+  for (const host of hosts) draft.set(`${folderOf(host)}/${historyFile}`, draft.read(historyFile).bytes);
+}
+
+/** The refusal for a cluster with a member that is none of `hosts`; undefined if it has none. */
+export function unknownMemberText(
+  members: readonly { readonly name: string; readonly peerUrls: readonly string[] }[],
+  hosts: readonly Host[],
+): string | undefined {
+  const unknown = members.find(
+    ({ peerUrls }) => !hosts.some((host) => peerUrls.includes(urlOf(host, "peer"))),
+  );
+  return (
+    unknown &&
+    `the cluster has the member ${unknown.name}=${unknown.peerUrls.join()}, which this copy of the directory lacks. ${staleAdvice}. ` +
+      'If you have added that member by hand, record it with "quorate setup add-host NAME=ADDRESS"'
+  );
+}

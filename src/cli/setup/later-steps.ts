@@ -1,0 +1,124 @@
+/** What the commands for the later days print: what to run next, and what to hand out. */
+import { shell } from "../../base/text/printed-text.js";
+import type { Draft } from "./draft.js";
+import { appsIn, rootPair } from "./layout.js";
+import { installSteps, section, setupCommand } from "./next-steps.js";
+import { endpointsOf, type Host, hostText, type Plan } from "./plan.js";
+
+/** `added`: hosts that the cluster does not all expect yet. */
+export function applySteps(draft: Draft, plan: Plan, added: readonly Host[]): string {
+  return (
+    section("Next, run:", [setupCommand(draft, plan, "apply")]) +
+    section(
+      "Without SSH, add one host after the other, and follow the steps that each command prints:",
+      added.map((host) => setupCommand(draft, plan, shell`add-host ${hostText(host)}`)),
+    )
+  );
+}
+
+export function removalSteps(draft: Draft, plan: Plan): string {
+  const { hosts, leaving } = plan;
+  return (
+    `The directory has ${hosts.length} hosts now.\n${applySteps(draft, plan, [])}` +
+    section(
+      "Without SSH, stop and remove one member at a time. Then install the other folders, and restart their members in turn:",
+      [
+        ...leaving.map(
+          ({ name, address }) =>
+            shell`systemctl disable --now quorate (on ${address}); quorate member remove ${name}`,
+        ),
+        ...(hosts.length % 2 === 1 ? [`quorate member scale ${hosts.length}`] : []),
+      ],
+    )
+  );
+}
+
+export function revocationSteps(draft: Draft, plan: Plan, app: string): string {
+  return (
+    `The old key of ${app} has no rights any more, and its watches have ended.\n` +
+    section("To end its connections too, give the members the revocation list:", rolloutOf(draft, plan)) +
+    section("To let the application continue, give it the new key in:", [draft.pathOf(`apps/${app}`)])
+  );
+}
+
+function rolloutOf(draft: Draft, plan: Plan): readonly string[] {
+  if (!plan.isCompose) return [setupCommand(draft, plan, "apply")];
+  return [plan.hosts.map(({ name }) => `docker compose up -d --wait --force-recreate ${name}`).join(" && ")];
+}
+
+/** For the phase that the directory is in. */
+export function rotationSteps(draft: Draft, plan: Plan): string {
+  if (plan.rotation === undefined) return rotatedSteps(draft);
+  const next = setupCommand(draft, plan, "rotate --continue");
+  const byHand = plan.isCompose
+    ? section("Restart the members one at a time, and continue:", [...rolloutOf(draft, plan), next])
+    : section("Next, run:", rolloutOf(draft, plan)) +
+      section("Without SSH, install each folder and restart its member, one at a time. Then continue:", [
+        ...installSteps(draft, plan.hosts),
+        next,
+      ]);
+  if (plan.rotation.phase !== "trust")
+    return `The rotation is in its ${plan.rotation.phase === "present" ? "second" : "last"} phase.\n${byHand}`;
+  return (
+    `The directory has new CAs and secrets. Keep a new copy of it in a safe place.\n${byHand}` +
+    "\nThe new files in apps/ and admin/ work once the members trust the new CA. Hand them out before the next phase.\n" +
+    `After a leak, ${plan.isCompose ? "" : '"apply --now" or '}"rotate --continue --now" does not wait for that.\n`
+  );
+}
+
+function rotatedSteps(draft: Draft): string {
+  return (
+    "The rotation is complete: the old CAs and the old root password no longer work.\n" +
+    section(
+      "Give each application its folder again, so that it stops trusting the old CA:",
+      appFolders(draft),
+    ) +
+    section("For the dashboard, replace in your browser:", [
+      draft.pathOf("ca.crt"),
+      `${draft.pathOf(rootPair)}.p12`,
+    ])
+  );
+}
+
+function appFolders(draft: Draft): readonly string[] {
+  return appsIn(draft).map((name) => draft.pathOf(`apps/${name}`));
+}
+
+export interface Applied {
+  readonly before: Plan;
+  readonly after: Plan;
+  /** Undefined unless a rotation waits. */
+  readonly oldClients: readonly string[] | undefined;
+  /** The former hosts that did not answer. */
+  readonly lost: readonly Host[];
+  /** By address. */
+  readonly homeCopies: ReadonlyMap<string, readonly string[]>;
+}
+
+export function afterApplySteps(
+  draft: Draft,
+  { before, after, oldClients, lost, homeCopies }: Applied,
+): string {
+  const hasMoved = before.leaving.length > 0 || before.restore !== undefined;
+  const rotation =
+    oldClients === undefined
+      ? before.rotation && rotatedSteps(draft)
+      : section("The members trust both CAs. Give each application its new files:", appFolders(draft)) +
+        (section("These still connect with the old CA:", oldClients) ||
+          "\nNo connected client uses the old CA.\n") +
+        section("When all have their new files, end the rotation:", [
+          setupCommand(draft, after, "apply --drop-old-ca"),
+        ]);
+  return (
+    section("Give applications the endpoints:", hasMoved ? [endpointsOf(after).join()] : []) +
+    section(
+      'These former hosts did not answer. If one comes back, stop its service. Its keys stay valid until "quorate setup rotate":',
+      lost.map(({ address }) => address),
+    ) +
+    section(
+      "These folders have copies of a host's keys, and can be deleted:",
+      [...homeCopies].flatMap(([address, homes]) => homes.map((home) => `${home}/${address} on ${address}`)),
+    ) +
+    (rotation ?? "")
+  );
+}

@@ -1,0 +1,146 @@
+/**
+ * Makes a new directory from the public files of the hosts, and begins a rotation, because the old keys are gone. The admin names the
+ * hosts, so no host chooses where keys go. What a host answers is checked, and written again where the admin's shell will read it.
+ */
+import { readCertificates } from "../../base/certificates/pem.js";
+import { escapeControls } from "../../base/text/printed-text.js";
+import type { CommandContext } from "../command.js";
+import { badArguments, CliFailure, ExitCode } from "../failure.js";
+import { textsIn } from "./apply/host-report.js";
+import { HostError } from "./apply/session.js";
+import { asHostError, withSessions } from "./apply/sessions.js";
+import { cas } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { generationFile, historyFile, historyIn, setHistory } from "./history.js";
+import { addFolders } from "./layout.js";
+import { bucketOf, checkPlan, folderOf, type Host, newPlan, type Plan, parseHost } from "./plan.js";
+import { isGeneration } from "./plan-file.js";
+import { beginRotation } from "./rotation.js";
+import { bucketSettings, revocationFile, settingIn } from "./settings.js";
+
+interface Fetched {
+  readonly host: Host;
+  readonly files: ReadonlyMap<string, string>;
+}
+
+const failure = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
+
+export async function recover(context: CommandContext, draft: Draft): Promise<Plan> {
+  if (context.positional.length === 0) throw badArguments("name the addresses of all hosts that still run");
+  if (draft.list(".").length > 0) throw failure(`${draft.directory} is not empty; choose another --dir`);
+  const named = context.positional.map((text) => parseHost(text, "m"));
+  const all = await withSessions(context, named, (sessions) =>
+    Promise.all(
+      named.map(async ({ address }): Promise<Fetched> => {
+        const session = sessions.get(address)!;
+        const report =
+          session instanceof HostError ? session : await session.request("fetch").catch(asHostError);
+        if (report instanceof HostError) throw failure(`${address}: ${report.message}`);
+        const files = textsIn(report);
+        return { host: hostOf(address, files), files };
+      }),
+    ),
+  );
+  return recoverFrom(draft, all);
+}
+
+function hostOf(address: string, files: Fetched["files"]): Host {
+  const missing = ["settings.env", "ca.crt", "peer-ca.crt", "server.crt", "peer.crt"].find(
+    (name) => !files.has(name),
+  );
+  if (missing !== undefined)
+    throw failure(
+      `${address} has no /etc/quorate/${missing}; name only hosts that run a member of "quorate setup"`,
+    );
+  const setting = (variable: string): string => settingIn(files.get("settings.env")!, variable) ?? "";
+  const host = parseHost(
+    `${setting("ETCD_NAME")}=${setting("ETCD_ADVERTISE_CLIENT_URLS").replace("https://", "")}`,
+    "",
+  );
+  if (host.address !== address)
+    throw failure(
+      `the member at ${address} has the address ${host.address}; name that one, and use --ssh-name`,
+    );
+  return host;
+}
+
+export function recoverFrom(draft: Draft, all: readonly Fetched[]): Plan {
+  const agreed = (
+    what: string,
+    read: (files: Fetched["files"]) => string | undefined,
+  ): string | undefined => {
+    const other = all.find(({ files }) => read(files) !== read(all[0]!.files));
+    if (other !== undefined)
+      throw failure(
+        `${all[0]!.host.address} and ${other.host.address} differ in ${what}; make them equal, or leave one out`,
+      );
+    return read(all[0]!.files);
+  };
+  const file = (name: string) => agreed(`/etc/quorate/${name}`, (files) => files.get(name));
+  const backups = agreed("ETCD_BACKUP_DIR", (files) =>
+    settingIn(files.get("settings.env")!, "ETCD_BACKUP_DIR"),
+  );
+  const generation = file(generationFile)?.trim() ?? "";
+  const plan = {
+    ...newPlan({ hosts: [...all.map(({ host }) => host), ...absentHosts(all)], backups, isCompose: false }),
+    isNew: false,
+    generations: isGeneration(generation) ? [generation] : [],
+  };
+  checkPlan(plan);
+  const histories = all
+    .map(({ files }) => historyIn(files.get(historyFile) ?? ""))
+    .sort((a, b) => b.length - a.length);
+  if (histories[0]!.length > 0) setHistory(draft, histories[0]!);
+  for (const ca of cas) draft.set(`${ca}.crt`, sharedBundle(all, `${ca}.crt`));
+  if (bucketOf(plan) !== undefined) {
+    const lines = [...(file("bucket.env") ?? "").matchAll(/^(\w+)='?(.*?)'?$/gm)];
+    draft.set(
+      "bucket.env",
+      bucketSettings(Object.fromEntries(lines.map(([, name, value]) => [name, value]))),
+    );
+  }
+  const members = file("members.env");
+  if (members !== undefined) draft.set("members.env", members);
+  // A host that lacks a list has only missed a revocation.
+  const lists = all.map(({ files }) => files.get(revocationFile) ?? "").sort((a, b) => b.length - a.length);
+  if (lists[0] !== "") draft.set(revocationFile, lists[0]!);
+  // These only go back to the host that has sent them.
+  for (const { host, files } of all)
+    for (const name of ["settings.env", "server.crt", "peer.crt"])
+      draft.set(`${folderOf(host)}/${name}`, files.get(name)!);
+  const rotating = beginRotation(draft, plan, { lacksApps: true });
+  addFolders(draft, rotating, "none");
+  return rotating;
+}
+
+/** Members that all named hosts list. Only `remove-host` removes one. */
+function absentHosts(all: readonly Fetched[]): readonly Host[] {
+  const [first, ...others] = all.map(({ files }) =>
+    (settingIn(files.get("settings.env")!, "ETCD_INITIAL_CLUSTER") ?? "").split(","),
+  );
+  return first!
+    .filter((entry) => entry !== "" && others.every((list) => list.includes(entry)))
+    .map((entry) =>
+      parseHost(
+        entry.replace("https://", "").replace(/\d+$/, (port) => String(Number(port) - 1)),
+        "",
+      ),
+    )
+    .filter(({ name }) => !all.some(({ host }) => host.name === name));
+}
+
+/** The CAs that all hosts trust. In each phase of an interrupted rotation, those have issued the certificates in use. */
+function sharedBundle(all: readonly Fetched[], name: string): string {
+  const [first, ...others] = all.map(({ host, files }) => {
+    try {
+      return readCertificates({ name: `${host.address}: ${name}`, bytes: Buffer.from(files.get(name)!) });
+    } catch (error) {
+      throw failure((error as Error).message);
+    }
+  });
+  const shared = first!.filter(({ publicKey }) =>
+    others.every((bundle) => bundle.some((ca) => ca.publicKey.equals(publicKey))),
+  );
+  if (shared.length === 0) throw failure(`the hosts share no CA in ${name}, so they are not of one cluster`);
+  return shared.join("");
+}

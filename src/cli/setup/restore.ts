@@ -1,0 +1,59 @@
+/** Plans a restore, which `setup apply` carries out. It keeps the CAs, and calls no cluster: that may be gone. */
+import type { CommandContext } from "../command.js";
+import { targetOf } from "../commands/backups/restore-flags.js";
+import { badArguments } from "../failure.js";
+import { findHost, nextName, withHosts } from "./change-hosts.js";
+import type { Draft } from "./draft.js";
+import { checkPlan, type Host, type Plan, parseHost } from "./plan.js";
+import { backupKeyFile, newTag } from "./secrets.js";
+
+/** More than the writes that a restore loses. It doubles with each restore, because the next one may go back beyond all before it. */
+const firstBump = 1e9;
+/** A store could not take the bumps of many more rehearsals. */
+const doublingsMax = 12;
+
+/** Errors: CliFailure. */
+export function planRestore({ flags, positional }: CommandContext, draft: Draft, plan: Plan): Plan {
+  const from = flags.changed("from") ? flags.string("from") : plan.backups;
+  if (from === undefined)
+    throw badArguments("this cluster saves no backups; name a snapshot file on the first host with --from");
+  if (!/^(?:\/|s3:\/\/)\P{Cc}*$/u.test(from))
+    throw badArguments("--from takes s3://bucket/prefix, or an absolute path on the first host");
+  if (!flags.changed("from")) draft.read(backupKeyFile);
+  const until = targetOf(flags);
+  const usualBump = firstBump * 2 ** Math.min(plan.generations.length, doublingsMax);
+  const bump = flags.changed("bump-revision") ? flags.int("bump-revision") : usualBump;
+  if (bump < 1) throw badArguments("--bump-revision must be at least 1");
+  const source = [
+    from,
+    ...(until.kind === "revision" ? [`--to-revision=${until.revision}`] : []),
+    ...(until.kind === "time" ? [`--to-time=${new Date(until.timeMs).toISOString()}`] : []),
+    `--bump-revision=${bump}`,
+    "--mark-compacted",
+  ];
+  const hosts: Host[] = [];
+  for (const text of positional)
+    hosts.push(
+      findHost(plan.hosts, text) ?? parseHost(text, nextName([...plan.hosts, ...plan.leaving, ...hosts])),
+    );
+  // A restore that is corrected before it has finished can still be cancelled as a whole.
+  const earlier = plan.restore === undefined ? plan.generations : plan.generations.slice(0, -1);
+  const next = {
+    ...withHosts(plan, hosts.length > 0 ? hosts : plan.hosts),
+    isNew: false,
+    generations: [...earlier, newTag()],
+    restore: { source, before: plan.restore?.before ?? plan.hosts },
+  };
+  checkPlan(next);
+  return next;
+}
+
+/** Errors: CliFailure. */
+export function cancelRestore(plan: Plan): Plan {
+  if (plan.restore === undefined) throw badArguments("no restore is under way");
+  return {
+    ...withHosts(plan, plan.restore.before),
+    generations: plan.generations.slice(0, -1),
+    restore: undefined,
+  };
+}

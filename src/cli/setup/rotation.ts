@@ -1,0 +1,72 @@
+/**
+ * What a rotation does to the directory. It first copies the CAs, the root password and the backup key to `rotations/NUMBER`, then records
+ * its phase, and only then replaces them. All else follows from the phase, so any later command completes an interrupted one.
+ */
+import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { addCa, type Ca, cas, certificateOf, type Leaf, type Renewal } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { historyOf, setHistory } from "./history.js";
+import type { Plan, Rotation } from "./plan.js";
+import { planFile, planText } from "./plan-file.js";
+import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, recipientsFile } from "./secrets.js";
+
+const rotated = [
+  ...cas.flatMap((ca) => [`${ca}.crt`, `${ca}.key`]),
+  passwordFile,
+  backupKeyFile,
+  recipientsFile,
+];
+
+export const rotationsFolder = "rotations";
+
+export function oldPath({ number }: Rotation, name: string): string {
+  return `${rotationsFolder}/${number}/${name}`;
+}
+
+/** It needs only the certificates of the old CAs. */
+export function beginRotation(draft: Draft, plan: Plan, { lacksApps }: Pick<Rotation, "lacksApps">): Plan {
+  const numbers = draft.list(rotationsFolder).map(Number).filter(Number.isSafeInteger);
+  const rotation = { number: Math.max(0, ...numbers) + 1, phase: "trust", lacksApps } as const;
+  // The cluster's ID comes from the old peer CA.
+  if (!plan.isCompose) setHistory(draft, historyOf(draft));
+  for (const name of rotated)
+    if (draft.has(name) || name.endsWith(".crt")) draft.set(oldPath(rotation, name), draft.read(name).bytes);
+  const next = { ...plan, rotation };
+  draft.set(planFile, planText(next));
+  return next;
+}
+
+/** Replaces what the rotation has not replaced yet. The public half of a pair is written last, and so shows that. */
+export function replaceSecrets(draft: Draft, { rotation, backups }: Plan): void {
+  if (rotation === undefined) return;
+  const oldOf = (name: string) =>
+    draft.has(oldPath(rotation, name)) ? draft.read(oldPath(rotation, name)).bytes : undefined;
+  const isOld = (name: string): boolean =>
+    draft.has(name)
+      ? oldOf(name)?.equals(draft.read(name).bytes) === true
+      : rotation.phase === "trust" && oldOf(name) === undefined;
+  const tag = newTag();
+  for (const ca of cas) if (draft.has(`${ca}.crt`) && isOld(`${ca}.crt`)) addCa(draft, ca, tag);
+  if (isOld(passwordFile)) draft.set(passwordFile, newPassword());
+  if (backups !== undefined && isOld(recipientsFile))
+    addBackupKey(draft, oldOf(backupKeyFile)?.toString() ?? "");
+}
+
+/** The CAs that members and clients trust in this phase. */
+export function bundleOf(draft: Draft, { rotation }: Plan, ca: Ca): Buffer {
+  const own = draft.read(`${ca}.crt`).bytes;
+  if (rotation === undefined || rotation.phase === "only new") return own;
+  return Buffer.concat([own, draft.read(oldPath(rotation, `${ca}.crt`)).bytes]);
+}
+
+/** Clients get new certificates at once, for their admins to hand out. Members keep theirs until all trust the new CAs. */
+export function renewalOf(
+  draft: Draft,
+  { rotation }: Plan,
+  { path, ca, hosts }: Leaf,
+  usual: Renewal,
+): Renewal {
+  if (rotation === undefined || !draft.has(`${path}.crt`)) return usual;
+  if (hasIssued(certificateOf(draft, ca), certificateOf(draft, path))) return usual;
+  return hosts.length > 0 && rotation.phase === "trust" ? "none" : "with a new key";
+}
