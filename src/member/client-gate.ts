@@ -12,6 +12,7 @@
  */
 
 import { atMost } from "../base/async/at-most.js";
+import type { Revision } from "../base/brand.js";
 import { isTimeout, StoreError } from "../base/etcd/errors.js";
 import { RequestField, requestFieldOf } from "../core/apply/raft-request.js";
 import type { Caller } from "../core/auth/caller.js";
@@ -31,12 +32,21 @@ interface GateDeps extends PartContext<"core" | "driver" | "clock"> {
   readonly keeper: Pick<StoreKeeper, "busy" | "onBusyChange" | "installed" | "apart" | "checkJoined">;
 }
 
+/** A user with open streams. */
+interface StreamingUser {
+  /** An auth revision at which it existed. */
+  readonly since: Revision;
+  readonly listeners: Set<() => void>;
+}
+
 export class ClientGate implements Gate {
   /** Only ever rises. */
   private known: KnownPermissions = "none";
   /** Set while no call passes. A member that can catch up mostly does so within an election timeout, so until then none is refused. */
   private closure: Closure | undefined;
   private hadAuth: boolean;
+  private authEpoch: symbol | undefined;
+  private readonly users = new Map<string, StreamingUser>();
   private readonly holds: (() => string | undefined)[] = [];
   private readonly changeListeners: (() => void)[] = [];
   private readonly revokeListeners = new Set<(error: Error) => void>();
@@ -101,6 +111,16 @@ export class ClientGate implements Gate {
     return () => this.revokeListeners.delete(listener);
   }
 
+  onUserDeleted(name: string, listener: () => void): () => void {
+    const user = this.users.get(name) ?? { since: this.deps.core.state.auth.revision, listeners: new Set() };
+    this.users.set(name, user);
+    user.listeners.add(listener);
+    return () => {
+      user.listeners.delete(listener);
+      if (user.listeners.size === 0 && this.users.get(name) === user) this.users.delete(name);
+    };
+  }
+
   private async catchUp(caller: Caller): Promise<void> {
     const { requests, keeper } = this.deps;
     try {
@@ -154,11 +174,23 @@ export class ClientGate implements Gate {
    */
   private noteAuth({ isLate }: { readonly isLate: boolean }): void {
     const { auth } = this.deps.core.state;
+    if (auth.epoch === this.authEpoch) return;
+    this.authEpoch = auth.epoch;
+    this.noteDeletedUsers();
     if (auth.enabled === this.hadAuth) return;
     this.hadAuth = auth.enabled;
     if (!auth.enabled || !isLate) return;
     const error = unavailable("authentication was enabled; open the stream again");
     for (const listener of [...this.revokeListeners]) listener(error);
+  }
+
+  /** Compares states instead of following the log, because a snapshot does not say which entries it replaces. */
+  private noteDeletedUsers(): void {
+    for (const [name, { since, listeners }] of this.users) {
+      if (!this.deps.core.state.auth.wasDeleted(name, since)) continue;
+      this.users.delete(name);
+      for (const listener of listeners) listener();
+    }
   }
 }
 

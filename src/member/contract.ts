@@ -148,6 +148,8 @@ export interface Gate {
   onChange(listener: () => void): void;
   /** Calls `listener` when the open streams must end with this error. Call the result to unsubscribe. */
   onRevoke(listener: (error: Error) => void): () => void;
+  /** Calls `listener` when the user that has this name now is deleted, before any later event is sent. Call the result to unsubscribe. */
+  onUserDeleted(name: string, listener: () => void): () => void;
 }
 
 /** Names, sizes and revisions of all keys, without their values. They follow the newest state. */

@@ -13,7 +13,7 @@ function restarted() {
   const own = { clientUrls: ["url"] };
   let nowMs = 0;
   const state = {
-    auth: { enabled: false },
+    auth: { enabled: false, epoch: Symbol() },
     replication: { isReadOnly: false },
     membership: { member: () => own },
   };
@@ -98,7 +98,7 @@ test.each<[string, number, Step]>([
   const revoked = vi.fn();
   member.turn(0, [1]);
   member.gate.onRevoke(revoked);
-  member.auth.enabled = true;
+  Object.assign(member.auth, { enabled: true, epoch: Symbol() });
   hear(member);
   expect(revoked).toHaveBeenCalledTimes(times);
 });

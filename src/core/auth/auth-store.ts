@@ -58,6 +58,8 @@ export interface AuthStoreDeps {
 }
 
 export class AuthStore {
+  /** Replaced whenever open streams may have to end: authentication is switched, a user is deleted, or the records are replaced. */
+  epoch!: symbol;
   private isEnabled!: boolean;
   private currentRevision!: Revision;
   private users!: StoredTable<User>;
@@ -77,6 +79,7 @@ export class AuthStore {
   reload(): void {
     const { records, sessions } = this.deps;
     this.forgetGrants();
+    this.epoch = Symbol();
     this.isEnabled = records.getState(authRecords.enabled) !== undefined;
     this.currentRevision = decodeRevision(records.getState(authRecords.revision));
     this.roles = new StoredTable(authRecords.roles, roleCodec, records);
@@ -108,6 +111,14 @@ export class AuthStore {
 
   user(name: string): User | undefined {
     return this.users.get(name);
+  }
+
+  /** True if the user that had this name at the auth revision `since` is gone, even if another one has the name now. */
+  wasDeleted(name: string, since: Revision): boolean {
+    const added = this.users.addedRevision(name);
+    if (added !== undefined) return added >= since;
+    // The empty store before a full resync says nothing about users.
+    return this.isEnabled || this.currentRevision > since;
   }
 
   /** The permissions of a user; undefined if there is none with this name. */
@@ -146,12 +157,14 @@ export class AuthStore {
     if (root === undefined) throw storeError("RootUserNotExist");
     if (!root.roles.includes(rootName)) throw storeError("RootRoleNotExist");
     this.isEnabled = true;
+    this.epoch = Symbol();
     this.deps.records.setState(authRecords.enabled, emptyBytes);
   }
 
   disable(): void {
     if (!this.isEnabled) return;
     this.isEnabled = false;
+    this.epoch = Symbol();
     this.deps.records.setState(authRecords.enabled, undefined);
     this.changed();
     this.deps.sessions.endAll();
@@ -183,6 +196,7 @@ export class AuthStore {
     if (this.isEnabled && name === rootName) throw storeError("InvalidAuthMgmt");
     this.requireUser(name);
     this.users.delete(name);
+    this.epoch = Symbol();
     this.changed();
     this.deps.sessions.endOf(name);
   }

@@ -48,6 +48,12 @@ export class StoredTable<Item extends { readonly name: string }> {
     return this.sorted;
   }
 
+  /** The revision that `set` got for the new item. 0 for one from a file of etcd, which does not record that. Undefined without the item. */
+  addedRevision(name: string): Revision | undefined {
+    const row = this.rows.get(name);
+    return row && (Number(row.recordKey.slice(this.prefix.length)) || 0);
+  }
+
   memoryBytesOf(name: string): number {
     return this.rows.get(name)?.memoryBytes ?? 0;
   }

@@ -27,6 +27,7 @@ import type {
 } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { CallerCheck, type CallerCheckDeps, type Refused, type WaitRules } from "./auth/caller-check.js";
+import { StreamUser } from "./auth/stream-user.js";
 import type { CallRow, Needs } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
@@ -307,15 +308,16 @@ function serveStream(
     await callerCheck.passGate(request, call, untilMs);
     checkRole(request);
     await callerCheck.catchUp(call, untilMs);
+    using user = new StreamUser(call, member.gate);
     let caller: Caller;
     try {
-      caller = await callerCheck.streamCallers(call, untilMs, rules)(request);
+      caller = await callerCheck.streamCallers(call, untilMs, { ...rules, user })(request);
     } catch (error) {
       if (method.emptyIfDenied && error instanceof StoreError) return;
       throw error;
     }
     method.check?.(request);
-    return callerCheck.untilRevoked(call, method.handle(request, caller, call, sink, renew));
+    await callerCheck.untilRevoked(call, method.handle(request, caller, call, sink, renew));
   };
   return {
     ...method,
@@ -342,13 +344,15 @@ function serveBidi(
         await callerCheck.passGateOrWithdraw(call, leaderLoss.detectionMs);
       checkRole(undefined);
       await callerCheck.catchUp(call, untilMs);
+      using user = method.keys && new StreamUser(call, member.gate);
       const rules = {
+        user,
         cluster: member.cluster,
         catchUpMsMax: leaderLoss.detectionMs,
         counts: requests.counts,
       };
       const admit = callerCheck.streamCallers(call, untilMs, rules);
-      return leaderLoss.watch(
+      await leaderLoss.watch(
         call,
         callerCheck.untilRevoked(call, method.handle(requests, admit, call, sink)),
       );

@@ -164,6 +164,48 @@ test("a restart finds the same users, roles and revision, whatever their names a
   for (const name of names) expect(encoded(restarted, name)).toEqual(encoded(auth, name));
 });
 
+describe("a user that a stream has known", () => {
+  let since: number;
+  const loaded = (from: MemoryState) => new AuthStore({ records: from, sessions, shares: testMemory.shares });
+  beforeEach(() => {
+    addUser("root", "root");
+    addUser("u");
+    auth.enable();
+    since = auth.revision;
+  });
+
+  test("is deleted also if its name was added again, by the log and by a snapshot", () => {
+    auth.changePassword("u", passwordHash);
+    expect([auth.wasDeleted("u", since), loaded(records).wasDeleted("u", since)]).toEqual([false, false]);
+    auth.deleteUser("u");
+    addUser("u");
+    expect([auth.wasDeleted("u", since), loaded(records).wasDeleted("u", since)]).toEqual([true, true]);
+    expect(auth.wasDeleted("u", auth.revision)).toBe(false);
+  });
+
+  test("is not deleted by a snapshot of etcd, whose records have other names", () => {
+    const imported = new MemoryState();
+    for (const [key, value] of records.listState(""))
+      imported.setState(key.replace("auth/user/", "auth/user/restored-9"), value);
+    expect(loaded(imported).wasDeleted("u", since)).toBe(false);
+  });
+
+  test("is not deleted by the empty store before a full resync, but by an older store that lacks it", () => {
+    const other = loaded(new MemoryState());
+    expect(other.wasDeleted("u", since)).toBe(false);
+    other.addUser({ name: "root", passwordHash, noPassword: false });
+    other.grantRole("root", "root");
+    other.enable();
+    expect(other.wasDeleted("u", since)).toBe(true);
+  });
+
+  test("can be deleted while authentication is off", () => {
+    auth.disable();
+    auth.deleteUser("u");
+    expect(auth.wasDeleted("u", since)).toBe(true);
+  });
+});
+
 describe("a simple token", () => {
   beforeEach(() => {
     addUser("root", "root");

@@ -82,7 +82,8 @@ test.each(["has a new password", "was deleted"])(
     const admin = first.client(root).auth;
     await (name === "was deleted" ? admin.userDelete(name) : admin.userChangePassword(name, "new"));
     await cluster.advance({ seconds: ttlSeconds / 2 });
-    expect(await addWatch(stream)).toBe(invalid);
+    if (name === "was deleted") expect((await stream.ended).details).toBe("etcdserver: permission denied");
+    else expect(await addWatch(stream)).toBe(invalid);
     expect(await verdicts(token)).toEqual([invalid, invalid, invalid]);
   },
 );

@@ -18,4 +18,5 @@ export const openGate: Gate = {
   closeWhile() {},
   onChange() {},
   onRevoke: () => () => {},
+  onUserDeleted: () => () => {},
 };

@@ -10,6 +10,7 @@ import type { Member } from "../../../member/contract.js";
 import { type CallRow, permissionsFor, reading } from "../call-row.js";
 import { withdrawn } from "../routing/clients.js";
 import type { Identification } from "./identification.js";
+import type { StreamUser } from "./stream-user.js";
 
 /** A call that its caller may not make. */
 export interface Refusal {
@@ -40,6 +41,8 @@ export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
   /** The later requests of the stream wait too. */
   readonly catchUpMsMax: number;
+  /** Undefined for a stream that delivers no keys. */
+  readonly user: StreamUser | undefined;
 }
 
 /** A request that had to wait for its caller. */
@@ -132,14 +135,21 @@ export class CallerCheck {
   streamCallers(
     call: CallContext,
     untilMs: number,
-    { cluster, catchUpMsMax, counts }: StreamRules,
+    { cluster, catchUpMsMax, counts, user }: StreamRules,
   ): (request: unknown) => Caller | Promise<Caller> {
     const { identification, clock } = this.deps;
     let caughtUpCount = 0;
     return (request) => {
       const caller = this.admitNow(request, call, untilMs);
-      if (caller !== undefined) return caller;
-      const admit = (): Caller => this.admit(request, call, untilMs);
+      if (caller !== undefined) {
+        user?.admitted(caller);
+        return caller;
+      }
+      const admit = (): Caller => {
+        const late = this.admit(request, call, untilMs);
+        user?.admitted(late);
+        return late;
+      };
       if (cluster.isWithoutLeader || (counts !== undefined && counts.taken <= caughtUpCount)) return admit();
       caughtUpCount = counts?.arrived ?? 0;
       const caughtUp = identification.newestUsers(Math.min(untilMs, clock.monotonicMs() + catchUpMsMax));
