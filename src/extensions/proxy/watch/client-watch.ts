@@ -3,8 +3,20 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { ProtoWriter } from "../../../base/protobuf/protowire.js";
 import type { ResponseHeader, WatchCreateRequest } from "../../../gen/etcdserver.js";
 import type { CallMetadata } from "../../../http2/client/client.js";
+import type { RpcStatus } from "../../../http2/rpc.js";
 
 const watchIdField = 2;
+
+/** How a stream at a member has ended, and the token that it was opened with. */
+export interface StreamEnd {
+  readonly status: RpcStatus;
+  readonly token: string | undefined;
+}
+
+/** A stream that is kept open at the member for the token of a watch (token-stream.ts). */
+export interface TokenHold {
+  remove(watch: ClientWatch): void;
+}
 
 /** The watch at a member that feeds watches of clients (member-watch.ts). */
 export interface EventSource {
@@ -12,6 +24,8 @@ export interface EventSource {
   askProgress(): void;
   /** Ends the watch at the member with its last client. */
   remove(watch: ClientWatch): void;
+  /** Removes `watches`, which then continue on another stream, or fail. */
+  lose(watches: readonly ClientWatch[], end: StreamEnd): void;
 }
 
 /** The call of a client, with all its watches (watch-call.ts). */
@@ -34,6 +48,8 @@ export interface WatchClient {
 export class ClientWatch {
   /** The watch at a member that feeds this one. Undefined while none does. */
   source: EventSource | undefined;
+  /** Set while `source` may have been opened with another token. */
+  hold: TokenHold | undefined;
   isCreated = false;
   /** The client does not want it any more. */
   isOver = false;
@@ -55,6 +71,11 @@ export class ClientWatch {
     readonly shape: string,
   ) {
     this.idField = id === 0n ? emptyBytes : new ProtoWriter(11).bigField(watchIdField, id).finish();
+  }
+
+  get token(): string | undefined {
+    const { token, authorization } = this.client.metadata;
+    return token ?? authorization;
   }
 
   /**
