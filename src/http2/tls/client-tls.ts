@@ -32,7 +32,11 @@ export interface ServerTrust {
    * A further check of a certificate that is trusted and valid for the host. Throws an Error to refuse it. `chain` gives the
    * certificate and its issuers, and may be called once.
    */
-  readonly admit?: (certificate: X509Certificate, chain: () => readonly X509Certificate[]) => void;
+  readonly admit?: (
+    certificate: X509Certificate,
+    chain: () => readonly X509Certificate[],
+    socket: TLSSocket,
+  ) => void;
 }
 
 /** For `ServerTrust.warn`: one warning for each host, not for each connection. */
@@ -60,7 +64,11 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
         `etcd would refuse the certificate of ${host}: the host matches only its common name or a partial wildcard. Add the host to its subjectAltName`,
       );
     }
-    admit?.(certificate, () => (socket.authorized ? verifiedChain(socket, trusted) : sentChain(certificate)));
+    admit?.(
+      certificate,
+      () => (socket.authorized ? verifiedChain(socket, trusted) : sentChain(certificate)),
+      socket,
+    );
   };
   return { ...common, rejectUnauthorized: true, verify };
 }

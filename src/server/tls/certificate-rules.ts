@@ -7,6 +7,7 @@
  */
 
 import type { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
 import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
@@ -54,14 +55,16 @@ export class CertificateRules {
 
   /**
    * Rejects if `certificate` is not accepted. The error has etcd's text. Every certificate is rejected while the
-   * revocation list cannot be read.
+   * revocation list cannot be read. If a later list revokes the certificate, `socket` is closed.
    */
-  async admit(certificate: X509Certificate, remoteAddress: string): Promise<void> {
+  async admit(certificate: X509Certificate, socket: Socket): Promise<void> {
+    // A closed socket has no address.
+    const { remoteAddress = "" } = socket;
     if (!isAllowed(certificate, this.tls)) throw new Error(notAllowedText);
     if (this.revocations !== undefined) {
       await this.revocations.look();
       if (this.revocations.list.failure) throw this.revocations.list.failure.error;
-      this.revocations.check(sentChain(certificate));
+      this.revocations.admit(sentChain(certificate), socket);
     }
     if (this.options.checksAddress) {
       // A link-local address comes with its zone: "fe80::1%eth0".

@@ -1,13 +1,26 @@
-/** Decides if the revocation list revokes a chain. Listeners and outgoing connections ask the same question. */
+/**
+ * Decides if the revocation list revokes a chain, and closes the connections that a later list revokes. Listeners and outgoing connections
+ * ask the same question.
+ */
 
 import type { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import { inSteps } from "../../base/async/next-turn.js";
+import { sharedInterval } from "../../base/async/shared-interval.js";
+import type { Steps } from "../../base/async/steps.js";
 import { hasIssued } from "../../base/certificates/certificate-chain.js";
 import { type PemFile, readCertificates } from "../../base/certificates/pem.js";
 import type { Logger } from "../../base/logger.js";
+import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { oncePerText } from "../../http2/tls/client-tls.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { WatchedFiles, watchTogether } from "./file-watch.js";
 import { parseRevocationLists, type RevokedSerials, revokedBy } from "./revocation-list.js";
+
+/** While connections are open, the file is looked at this often. An idle connection causes no other look. */
+const lookMs = 1_000;
+/** A few milliseconds, with a line in the log for each. */
+const connectionsPerStep = 64;
 
 export class Revocations {
   /** Never rejects. */
@@ -17,9 +30,17 @@ export class Revocations {
   private readonly intermediates: WatchedFiles<readonly X509Certificate[]> | undefined;
   /** Gets a sentence about a certificate that is accepted here, but that etcd would refuse. */
   private readonly warn: (text: string) => void;
+  /** The open connections, each with its chain at the handshake. So a later bundle changes nothing for them. */
+  private readonly chains = new Map<Socket, readonly X509Certificate[]>();
+  /** The last list that the open connections were compared with. */
+  private compared: RevokedSerials | undefined;
+  private stopLooking: (() => void) | undefined;
 
   /** Nothing is read yet. */
-  constructor({ crlFile, trustedCaFile }: Pick<TlsConfig, "crlFile" | "trustedCaFile">, log: Logger) {
+  constructor(
+    { crlFile, trustedCaFile }: Pick<TlsConfig, "crlFile" | "trustedCaFile">,
+    private readonly log: Logger,
+  ) {
     this.list = new WatchedFiles([crlFile], ([file]) => serialsIn(file!));
     this.intermediates =
       trustedCaFile === ""
@@ -39,22 +60,60 @@ export class Revocations {
 
   /**
    * Throws an Error with etcd's text if a certificate of `chain`, or a trusted intermediate CA above it, is in the list that was read
-   * last. Also throws if none has been read.
+   * last. Also throws if none has been read. Otherwise `socket` is closed as soon as a later list has one of these certificates.
    */
-  check(chain: readonly X509Certificate[]): void {
+  admit(chain: readonly X509Certificate[], socket: Socket): void {
     const { inUse: serials, failure, paths } = this.list;
     if (serials === undefined) throw failure?.error ?? new Error(`${paths[0]} has not been read yet`);
     const all = new Set(chain);
     // The loop also visits the issuers that it adds.
     for (const certificate of all) {
-      const by = revokedBy(serials, certificate);
-      if (by === "its issuer")
-        throw new Error(`transport: certificate serial ${certificate.serialNumber.toLowerCase()} revoked`);
-      if (by === "another issuer") this.warn(otherIssuerText(certificate));
+      if (this.isRevoked(certificate, serials)) throw new Error(revokedText(certificate));
       for (const authority of this.intermediates?.inUse ?? [])
         if (hasIssued(authority, certificate)) all.add(authority);
     }
+    if (!socket.destroyed) this.keep(socket, [...all]);
   }
+
+  private isRevoked(certificate: X509Certificate, serials: RevokedSerials): boolean {
+    const by = revokedBy(serials, certificate);
+    if (by === "another issuer") this.warn(otherIssuerText(certificate));
+    return by === "its issuer";
+  }
+
+  private keep(socket: Socket, chain: readonly X509Certificate[]): void {
+    this.chains.set(socket, chain);
+    this.stopLooking ??= sharedInterval(
+      lookMs,
+      () => void this.look().then(() => inSteps(this.closeRevoked())),
+    );
+    socket.once("close", () => {
+      this.chains.delete(socket);
+      if (this.chains.size > 0) return;
+      this.stopLooking?.();
+      this.stopLooking = undefined;
+    });
+  }
+
+  /** A file that cannot be read leaves the list in use as it is, and so closes nothing. */
+  private *closeRevoked(): Steps<void> {
+    if (this.list.inUse === this.compared) return;
+    this.compared = this.list.inUse;
+    let looked = 0;
+    for (const [socket, chain] of this.chains) {
+      const revoked = chain.find((certificate) => this.isRevoked(certificate, this.list.inUse!));
+      if (revoked !== undefined) {
+        const fields = { "remote-addr": formatRemoteAddress(socket), error: revokedText(revoked) };
+        this.log.warn("server/tls", "closed a connection because its certificate is revoked", fields);
+        socket.destroy();
+      }
+      if (++looked % connectionsPerStep === 0) yield;
+    }
+  }
+}
+
+function revokedText({ serialNumber }: X509Certificate): string {
+  return `transport: certificate serial ${serialNumber.toLowerCase()} revoked`;
 }
 
 function serialsIn({ name, bytes }: PemFile): RevokedSerials {

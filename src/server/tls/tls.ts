@@ -6,7 +6,7 @@ import { type ChainFault, chainFault } from "../../base/certificates/certificate
 import { chainError } from "../../base/certificates/tls-error.js";
 import type { Logger } from "../../base/logger.js";
 import type { TlsListenOptions } from "../../http2/server/server-contract.js";
-import { type ClientTls, clientTls, oncePerText } from "../../http2/tls/client-tls.js";
+import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
@@ -65,7 +65,7 @@ export function listenTls(
     return options;
   };
   const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
-    rules.admit(certificate, socket.remoteAddress ?? "");
+    rules.admit(certificate, socket);
   const { alsoPlain } = address;
   const lookAtClient = watchTogether([ofClient]);
   const sources: readonly CertificateSource[] = [
@@ -197,9 +197,9 @@ export function dialTls(
   ): Promise<ClientTls> => {
     const revocations = autoTls ? undefined : await latestRevocations();
     // The allowed names apply in both directions, like in etcd. So does the revocation list: a member sends its data to those it dials.
-    const admit = (certificate: X509Certificate, chain: () => readonly X509Certificate[]): void => {
+    const admit: ServerTrust["admit"] = (certificate, chain, socket) => {
       if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
-      revocations?.check(chain());
+      revocations?.admit(chain(), socket);
       verified?.(certificate);
     };
     return clientTls({ ...(await files.latest()), warn, admit }, host);

@@ -3,12 +3,12 @@
  * the certificate of another CA is refused for its serial number.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer } from "node:tls";
 import { afterAll, describe, expect, test } from "vitest";
-import { DerTag, encodeDer, objectId, sequence } from "../../../src/base/certificates/der.js";
+import { DerTag, encodeDer, sequence } from "../../../src/base/certificates/der.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { singleRequest } from "../../../src/http2/tls/client-tls.js";
 import { noTls } from "../../../src/server/flags/no-tls.js";
@@ -25,23 +25,10 @@ import {
   pem,
   x509,
 } from "../../support/certificates/built-certificates.js";
+import { attribute, entry, list, named } from "../../support/certificates/built-lists.js";
 
 const folder = mkdtempSync(join(tmpdir(), "revocation-"));
 afterAll(() => rmSync(folder, { recursive: true }));
-
-const attribute = (id: string, text: string | Buffer, tag: number = DerTag.Utf8String): Buffer =>
-  encodeDer(DerTag.Set, sequence(objectId(id), encodeDer(tag, Buffer.from(text))));
-const named = (text: string | Buffer, tag?: number): Buffer => sequence(attribute("550403", text, tag));
-const time = encodeDer(DerTag.UtcTime, Buffer.from("200101000000Z"));
-const integer = (hex: string): Buffer => encodeDer(DerTag.Integer, Buffer.from(hex, "hex"));
-const entry = (serial: string, ...extensions: readonly Buffer[]): Buffer =>
-  sequence(integer(serial), time, ...extensions.map((one) => sequence(one)));
-
-/** A list in PEM. Its signature is not checked. */
-function list(issuer: Buffer, ...entries: readonly Buffer[]): string {
-  const der = sequence(sequence(integer("01"), sequence(), issuer, time, sequence(...entries)));
-  return `-----BEGIN X509 CRL-----\n${der.toString("base64")}\n-----END X509 CRL-----\n`;
-}
 
 const root = build({ name: "Root Cä", extensions: [ext.ca()] });
 const ofRoot = named(root.name);
@@ -58,7 +45,7 @@ describe("an entry of a list", () => {
     const revocations = new Revocations({ crlFile, trustedCaFile: "" }, log);
     revocations.load();
     try {
-      revocations.check([x509(certificate)]);
+      revocations.admit([x509(certificate)], new Socket().destroy());
       return { isRevoked: false, warnings };
     } catch (error) {
       return { isRevoked: (error as Error).message.endsWith(" revoked"), warnings };

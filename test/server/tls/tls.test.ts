@@ -5,6 +5,7 @@
 import "../../support/vitest/own-modules.js";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, type SecureVersion } from "node:tls";
@@ -73,6 +74,8 @@ function tlsConfig(change: Partial<TlsConfig> = {}): TlsConfig {
 
 const x509 = (pair: KeyPair): X509Certificate => new X509Certificate(pair.cert);
 
+const from = (remoteAddress: string) => ({ remoteAddress, destroyed: true }) as Socket;
+
 function admission(
   change: Partial<TlsConfig>,
   checksAddress = false,
@@ -85,7 +88,7 @@ describe("a member's certificate and the address of its connection", () => {
   const admit = (extension: string, address: string, resolver: Partial<Resolver> = {}): Promise<void> =>
     admission({}, true, { ...emptyResolver, ...resolver }).admit(
       x509(authority.issue("m", extension)),
-      address,
+      from(address),
     );
   const failedLookup = async (): Promise<never> => {
     throw new Error("no name server");
@@ -135,17 +138,17 @@ describe("lists of allowed names", () => {
 
   test("apply to the common name of the certificate", async () => {
     const names = admission({ allowedCommonNames: ["carol", "alice"] });
-    await names.admit(x509(alice), "127.0.0.1");
-    await expect(names.admit(x509(bob), "127.0.0.1")).rejects.toThrow(refused);
+    await names.admit(x509(alice), from("127.0.0.1"));
+    await expect(names.admit(x509(bob), from("127.0.0.1"))).rejects.toThrow(refused);
     const disguised = authority.issue("mallory/O=CN=alice", "keyUsage=digitalSignature");
-    await expect(names.admit(x509(disguised), "127.0.0.1")).rejects.toThrow(refused);
+    await expect(names.admit(x509(disguised), from("127.0.0.1"))).rejects.toThrow(refused);
   });
 
   test("apply to host names and addresses in the certificate, but never to its common name", async () => {
     const hosts = admission({ allowedHostnames: ["bob.example.org", "127.0.0.1", "alice"] });
-    await hosts.admit(x509(bob), "10.0.0.1");
-    await hosts.admit(x509(server), "10.0.0.1");
-    await expect(hosts.admit(x509(alice), "127.0.0.1")).rejects.toThrow(refused);
+    await hosts.admit(x509(bob), from("10.0.0.1"));
+    await hosts.admit(x509(server), from("10.0.0.1"));
+    await expect(hosts.admit(x509(alice), from("127.0.0.1"))).rejects.toThrow(refused);
   });
 
   test("end the start with an error if both kinds are set", () => {
@@ -189,14 +192,14 @@ describe("revocation lists", () => {
     const dave = authority.issue("dave", "extendedKeyUsage=clientAuth");
     writeFileSync(path("crl"), authority.revoke([carol]));
     const checked = admission({ crlFile: path("crl") });
-    await expect(checked.admit(x509(carol), "127.0.0.1")).rejects.toThrow(
+    await expect(checked.admit(x509(carol), from("127.0.0.1"))).rejects.toThrow(
       `transport: certificate serial ${x509(carol).serialNumber.toLowerCase()} revoked`,
     );
-    await checked.admit(x509(dave), "127.0.0.1");
+    await checked.admit(x509(dave), from("127.0.0.1"));
     writeFileSync(path("crl"), authority.revoke([dave]));
-    await expect(checked.admit(x509(dave), "127.0.0.1")).rejects.toThrow("revoked");
+    await expect(checked.admit(x509(dave), from("127.0.0.1"))).rejects.toThrow("revoked");
     rmSync(path("crl"));
-    await expect(checked.admit(x509(bob), "127.0.0.1")).rejects.toThrow("no such file");
+    await expect(checked.admit(x509(bob), from("127.0.0.1"))).rejects.toThrow("no such file");
   });
 });
 
