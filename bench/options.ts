@@ -127,6 +127,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
   if (modes.length > 1) throw new Error(`choose one: ${modes.map((mode) => `--${mode}`).join(", ")}`);
   for (const name of ["warm", "quick"] as const)
     if (values[name] && values.gate) throw new Error(`choose one: --gate, --${name}`);
+  if (values.gate && values.client === "lean") throw new Error("choose one: --gate, --client lean");
   return {
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),
     runs,

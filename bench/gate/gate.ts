@@ -15,7 +15,7 @@ export const gateMsMax = 28 * 60_000;
 
 const statuses: Readonly<Record<Verdict, number>> = { passed: 0, slower: 1, undecided: undecidedStatus };
 
-export interface Judged {
+export interface JudgedRow {
   readonly row: GateRow;
   readonly pairs: readonly Pair[];
   readonly findings: readonly Finding[];
@@ -35,12 +35,12 @@ export async function judge(
   all: readonly Series[],
   pairsMin: number,
   host: Host,
-): Promise<readonly Judged[]> {
+): Promise<readonly JudgedRow[]> {
   const endMs = host.nowMs() + gateMsMax;
   const pairs = new Map(all.flat().map((row) => [row, [] as Pair[]]));
   const missing = new Map<Series, string | undefined>();
   const lastMs = new Map<Series, number>();
-  const judged = (series: Series, row: GateRow): Judged => {
+  const judged = (series: Series, row: GateRow): JudgedRow => {
     const own = pairs.get(row)!;
     const findings = findingsOf(row, own);
     const verdict = own.length < pairsMin ? "undecided" : worstOf(findings);
@@ -89,7 +89,7 @@ export async function runGate(bench: Bench, launches: Launches): Promise<number>
   return hasFailed ? 1 : statuses[worstOf(results)];
 }
 
-function cellsOf({ row, pairs, findings, verdict, missing }: Judged): readonly string[] {
+function cellsOf({ row, pairs, findings, verdict, missing }: JudgedRow): readonly string[] {
   const speeds = findings.map(({ figure, speed }) => {
     const [value, low, high] = [speed.value, speed.low, speed.high].map((part) => part.toFixed(2));
     return `${figure} ${value} (${low} to ${high})`;
