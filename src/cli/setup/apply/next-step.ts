@@ -105,10 +105,7 @@ function converge(view: View): Step | undefined {
 
 function guardedRestart(view: View, one: Reached): Step {
   if (mayRestart(view, one.host)) return install("restart", view.wanted, one);
-  return {
-    kind: "refuse",
-    reason: `without ${one.host.name}, the others would have no quorum, so it is not restarted`,
-  };
+  return noQuorum(one.host, "restarted");
 }
 
 /** Only the hosts that a command has removed. Each is stopped first, because a removed member asks to join again. */
@@ -124,14 +121,22 @@ function remove(view: View, cluster: SeenCluster): Step | undefined {
     if (isVoter && (isReplacing || (state?.isReady === true && !isComplete))) continue;
     if (state !== undefined && isInService(state)) {
       if (!isVoter || !state.isRunning || keepsQuorum(view, host)) return { kind: "retire", host };
-      return {
-        kind: "refuse",
-        reason: `without ${host.name}, the others would have no quorum, so it is not stopped`,
-      };
+      return noQuorum(host, "stopped");
     }
-    if (member !== undefined) return { kind: "remove member", host };
+    if (member === undefined) continue;
+    // One that SSH does not reach may still vote.
+    if (!isVoter || readyBeside(view, host) >= quorumOf(voterCountOf(view) - 1))
+      return { kind: "remove member", host };
+    return noQuorum(host, "removed");
   }
   return undefined;
+}
+
+function noQuorum({ name }: Host, action: string): Step {
+  return {
+    kind: "refuse",
+    reason: `without ${name}, the others would have no quorum, so it is not ${action}`,
+  };
 }
 
 function add({ hosts }: View, cluster: SeenCluster): Step | undefined {

@@ -1,0 +1,73 @@
+/** A model of the admin's directory. A file's digest is its content, such as "1,2" for a bundle with the first and the second CA. */
+import type { ClusterStep, Wanted } from "../../../../src/cli/setup/apply/state.js";
+import { type Host, type RotationPhase, rotationPhases } from "../../../../src/cli/setup/plan.js";
+
+export const hostAt = (number: number, name = `m${number}`): Host => ({
+  name,
+  address: `10.0.0.${number}`,
+  port: 2379,
+});
+
+export type Flags = Partial<Pick<Wanted, "dropsOldCa" | "setAside">>;
+
+export class Directory {
+  hosts: readonly Host[] = [];
+  leaving: readonly Host[] = [];
+  history: readonly string[] = ["ours"];
+  /** A member with the setting "fatal" exits, and one with "useless" never gets ready. */
+  setting = "usual";
+  package = "first";
+  renewals = 0;
+  /** The newest CA. */
+  ca = 1;
+  phase: RotationPhase | undefined = undefined;
+  generation = "";
+  isRestoring = false;
+  isNew = true;
+  revokedUsers: readonly string[] = [];
+
+  copy(): Directory {
+    return Object.assign(new Directory(), this);
+  }
+
+  setHosts(hosts: readonly Host[]): void {
+    this.leaving = [...this.leaving, ...this.hosts].filter(
+      (old) => !hosts.some(({ name }) => name === old.name),
+    );
+    this.hosts = hosts;
+  }
+
+  filesOf(host: Host): ReadonlyMap<string, string> {
+    const { ca, phase } = this;
+    const issuer = phase === "trust" ? ca - 1 : ca;
+    return new Map([
+      ["settings.env", [host.name, host.address, ...this.hosts.map(({ address }) => address)].join(" ")],
+      ["members.env", this.setting],
+      ["peer-ca.crt", phase === "trust" || phase === "present" ? `${ca - 1},${ca}` : `${ca}`],
+      ["peer.key", `${issuer}`],
+      ["peer.crt", `${issuer} ${this.renewals}`],
+      ["revoked.crl", this.revokedUsers.join()],
+      ["generation", this.generation],
+    ]);
+  }
+
+  wanted({ dropsOldCa = "not yet", setAside = [] }: Flags): Wanted {
+    const hosts = this.hosts.map((host) => ({ ...host, files: this.filesOf(host) }));
+    const version = [...hosts[0]!.files.values(), this.package].join();
+    if (this.history.at(-1) !== version) this.history = [...this.history, version];
+    const { leaving, history, generation, isNew, revokedUsers, phase } = this;
+    return {
+      ...{ hosts, leaving, history, generation, isNew, revokedUsers, dropsOldCa, setAside },
+      origin: this.isRestoring ? "restore" : isNew ? "bootstrap" : "none",
+      package: { digest: this.package, isNamed: false },
+      rotation: phase && { phase, lacksApps: false },
+    };
+  }
+
+  take({ kind }: ClusterStep): void {
+    if (kind === "note bootstrap") this.isNew = false;
+    if (kind === "note departures") this.leaving = [];
+    if (kind === "end restore") this.isRestoring = false;
+    if (kind === "continue rotation") this.phase = rotationPhases[rotationPhases.indexOf(this.phase!) + 1];
+  }
+}
