@@ -33,7 +33,7 @@ const firstWithProcesses = [
 const secondWithoutProcesses = [
   "advice/complete.test.ts",
   "advice/members.ts",
-  "cli/setup/directory.test.ts",
+  "cli/setup/offline.ts",
   "client/live/live-backlog.test.ts",
   "client/live/live-failures.test.ts",
   "client/live/live-timeline.test.ts",

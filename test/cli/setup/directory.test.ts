@@ -6,7 +6,6 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -19,57 +18,25 @@ import { parse } from "yaml";
 import { writeCertificate } from "../../../src/base/certificates/write-certificate.js";
 import { keysOf } from "../../../src/cli/setup/app-rights.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
-import { run } from "../../support/fakes/fake-host.js";
 import { freePorts } from "../../support/network/ports.js";
-import { makeTempDir } from "../../support/temp-dir.js";
 import { contentsOf, daysAgo } from "./files.js";
+import {
+  at,
+  bucket,
+  certificate,
+  changedSince,
+  credentials,
+  directory,
+  hosts,
+  parent,
+  read,
+  refuses,
+  setup,
+  succeeds,
+  useNewDirectory,
+} from "./offline.js";
 
-const hosts = ["10.0.0.1", "b=FD00:0::2", "DB3.example.com"];
-const bucket = "--bucket=s3://backups/quorate";
-const credentials = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "se$cret" };
-
-let parent: string;
-let directory: string;
-beforeEach(async () => {
-  const temp = await makeTempDir("setup");
-  [parent, directory] = [temp.path, join(temp.path, "cluster")];
-  return () => temp.remove();
-});
-
-async function setup(args: readonly string[], environment: Record<string, string> = credentials) {
-  const { exitCode, out, error } = await run(["setup", `--dir=${directory}`, ...args], {
-    program: "quorate",
-    environment,
-  });
-  return { exitCode, text: out + error };
-}
-
-async function succeeds(...args: readonly string[]): Promise<string> {
-  const { exitCode, text } = await setup(args);
-  expect(exitCode, text).toBe(0);
-  return text;
-}
-
-async function refuses(
-  args: readonly string[],
-  reason: string,
-  environment?: Record<string, string>,
-): Promise<void> {
-  const before = contentsOf(parent);
-  const { exitCode, text } = await setup(args, environment);
-  expect([exitCode > 0, text], args.join(" ")).toEqual([true, expect.stringContaining(reason)]);
-  expect(contentsOf(parent)).toEqual(before);
-}
-
-const at = (path: string): string => join(directory, path);
-const read = (path: string): string => readFileSync(at(path), "utf8");
-const certificate = (path: string): X509Certificate => new X509Certificate(read(path));
-
-function changedSince(before: Readonly<Record<string, string>>): readonly string[] {
-  return Object.entries(contentsOf(directory)).flatMap(([path, content]) =>
-    before[path] === content ? [] : path,
-  );
-}
+beforeEach(useNewDirectory);
 
 test("a host gets its own keys and no other, only certificates are public, and a second run changes nothing", async () => {
   const text = await succeeds("cluster", ...hosts, bucket);

@@ -109,11 +109,14 @@ export class SetupCluster implements AsyncDisposable {
     return join(this.directory, "hosts", host.replace(/^\[?(.*?)\]?:(\d+)$/, "$1_$2"));
   }
 
-  /** Also restarts a member that has ended, on its data. */
-  startMember(host: string): TestProcess {
+  /** Also restarts a member that has ended, on its data. `dataOf`: the address that it had before a move. */
+  startMember(
+    host: string,
+    { dataOf = host, folder }: { readonly dataOf?: string; readonly folder?: string | undefined } = {},
+  ): TestProcess {
     const member = startFromFolder(
-      this.folderOf(host),
-      join(this.temp.path, `data-${host.split(":").at(-1)}`),
+      folder ?? this.folderOf(host),
+      join(this.temp.path, `data-${dataOf.split(":").at(-1)}`),
       this.env,
     );
     this.members.set(host, member);

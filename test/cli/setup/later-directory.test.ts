@@ -1,0 +1,134 @@
+/** What the commands for the later days do to the directory. If this fails, one of them loses a key, or trusts what it must not. */
+import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { identityToRecipient } from "age-encryption";
+import { beforeEach, expect, test } from "vitest";
+import { readKeyPair } from "../../../src/base/certificates/pem.js";
+import { readPlan } from "../../../src/cli/setup/directory.js";
+import { Draft } from "../../../src/cli/setup/draft.js";
+import { addFolders } from "../../../src/cli/setup/layout.js";
+import { folderOf } from "../../../src/cli/setup/plan.js";
+import { recoverFrom } from "../../../src/cli/setup/recover.js";
+import { beginRotation } from "../../../src/cli/setup/rotation.js";
+import { contentsOf } from "./files.js";
+import {
+  at,
+  bucket,
+  certificate,
+  changedSince,
+  directory,
+  hosts,
+  parent,
+  read,
+  refuses,
+  setup,
+  succeeds,
+  useNewDirectory,
+} from "./offline.js";
+
+beforeEach(useNewDirectory);
+
+const planned = () => JSON.parse(read("setup.json"));
+
+test("a directory for backups is encrypted too, and needs no credentials", async () => {
+  await refuses(["cluster", ...hosts, "--backup-dir=backups"], "absolute path");
+  await refuses(["cluster", ...hosts, "--backup-dir=/mnt/a b"], "invalid directory");
+  await refuses(["cluster", ...hosts, "--bucket=/mnt/backups"], "expected s3://");
+  await refuses(["cluster", ...hosts, bucket, "--backup-dir=/mnt"], "exclude each other");
+  expect((await setup(["cluster", ...hosts, "--backup-dir=/mnt/backups"], {})).exitCode).toBe(0);
+  expect(read("hosts/10.0.0.1/settings.env")).toMatch(/DIR=\/mnt\/backups\nETCD_BACKUP_RECIPIENTS_FILE=/);
+  expect(existsSync(at("bucket.env"))).toBe(false);
+});
+
+test("a removed host leaves all lists, and its keys are kept", async () => {
+  await succeeds("cluster", ...hosts);
+  const key = read("hosts/10.0.0.1/peer.key");
+  await refuses(["remove-host", "m1", "b", "m3"], "needs a host");
+  await refuses(["remove-host", "m4"], "no host of the cluster");
+  await succeeds("remove-host", "m1");
+  expect(read("admin.env") + read("hosts/fd00::2/settings.env")).not.toContain("10.0.0.1");
+  expect(planned().leaving).toEqual(["m1=10.0.0.1"]);
+  expect(Object.values(contentsOf(at("replaced")))).toContain(key);
+});
+
+test("a restore onto other hosts keeps the CAs and the backup key, and can be cancelled", async () => {
+  await succeeds("cluster", ...hosts, bucket);
+  const [before, plan] = [contentsOf(directory), planned()];
+  await refuses(["cluster", "10.0.1.1", bucket], '"quorate setup restore"');
+  await refuses(["restore", "--from=--wal-dir=/"], "--from takes");
+  await refuses(["restore", "--cancel"], "no restore is under way");
+  await succeeds("restore", "10.0.1.1", "10.0.1.2", "10.0.1.3", "--to-revision=7");
+  expect(changedSince(before).filter((path) => !path.includes("/"))).toEqual([
+    "admin.env",
+    "history",
+    "setup.json",
+  ]);
+  expect(certificate("hosts/10.0.1.1/server.crt").checkIssued(certificate("ca.crt"))).toBe(true);
+  expect(planned().restore.source).toContain("--to-revision=7");
+  await succeeds("restore", "--cancel");
+  expect([planned().hosts, planned().generations]).toEqual([plan.hosts, undefined]);
+});
+
+test("a rotation keeps the old keys, and any command completes one that was interrupted after any file", async () => {
+  await succeeds("cluster", "10.0.0.1", bucket);
+  const before = contentsOf(directory);
+  const whole = new Draft(directory);
+  addFolders(whole, beginRotation(whole, readPlan(whole), { lacksApps: false }), "none");
+  const { changed } = whole;
+  for (let count = changed.indexOf("setup.json") + 1; count <= changed.length; count++) {
+    rmSync(directory, { recursive: true });
+    const written = changed.slice(0, count).map((path) => [path, whole.read(path).bytes] as const);
+    for (const [path, content] of [...Object.entries(before), ...written]) {
+      mkdirSync(dirname(at(path)), { recursive: true });
+      writeFileSync(at(path), content, "latin1");
+    }
+    const draft = new Draft(directory);
+    addFolders(draft, readPlan(draft), "none");
+    const text = (path: string): string => draft.read(path).bytes.toString();
+    for (const pair of ["ca", "peer-ca", "admin/root"]) {
+      expect(text(`${pair}.key`), `after ${changed[count - 1]}`).not.toBe(before[`${pair}.key`]);
+      readKeyPair(draft.read(`${pair}.crt`), draft.read(`${pair}.key`));
+    }
+    expect(text("hosts/10.0.0.1/peer-ca.crt")).toBe(text("peer-ca.crt") + before["peer-ca.crt"]);
+    expect(text("hosts/10.0.0.1/peer.crt")).toBe(before["hosts/10.0.0.1/peer.crt"]);
+    expect([text("rotations/1/ca.key"), text("backup-key.txt")]).toEqual([
+      before["ca.key"],
+      expect.stringContaining(before["backup-key.txt"]!),
+    ]);
+    expect(`${await identityToRecipient(text("backup-key.txt").split("\n")[1]!)}\n`).toBe(
+      text("hosts/10.0.0.1/backup-recipients.txt"),
+    );
+    expect(text("backup-recipients.txt")).not.toBe(before["backup-recipients.txt"]);
+  }
+});
+
+test("a rotation gives no application the user whose certificate it has put into its folder", async () => {
+  await succeeds("cluster", ...hosts);
+  mkdirSync(at("apps/shop"), { recursive: true });
+  cpSync(at("admin/root.crt"), at("apps/shop/client.crt"));
+  await refuses(["rotate"], "is not that of shop");
+});
+
+test("a lost directory comes back from the hosts' public files, and nothing of theirs reaches the admin's shell", async () => {
+  await succeeds("cluster", ...hosts, bucket);
+  const fetched = readPlan(new Draft(directory)).hosts.map((host) => ({
+    host,
+    files: new Map(Object.entries(contentsOf(at(folderOf(host)))).filter(([name]) => !name.endsWith(".key"))),
+  }));
+  const recovered = (all: typeof fetched) => {
+    const draft = new Draft(join(parent, "new"));
+    return { draft, plan: recoverFrom(draft, all) };
+  };
+  for (const { files } of fetched) files.set("bucket.env", `${read("bucket.env")}touch owned\nPATH=/tmp\n`);
+  const { draft, plan } = recovered(fetched.slice(0, 2));
+  expect(plan.hosts).toEqual(fetched.map(({ host }) => host));
+  expect(
+    ["bucket.env", "history", "hosts/10.0.0.1/peer.crt"].map((path) => String(draft.read(path).bytes)),
+  ).toEqual(["bucket.env", "history", "hosts/10.0.0.1/peer.crt"].map(read));
+  fetched[0]!.files.set("ca.crt", read("ca.crt") + read("peer-ca.crt"));
+  expect(String(recovered(fetched).draft.read("hosts/fd00::2/ca.crt").bytes)).not.toContain(
+    read("peer-ca.crt"),
+  );
+  fetched[0]!.files.set("members.env", "NODE_OPTIONS=--import=x\n");
+  expect(() => recovered(fetched)).toThrow("differ in /etc/quorate/members.env");
+});
