@@ -70,13 +70,16 @@ export function addClientSettings(
   { pair, hasBucket }: { readonly pair: string; readonly hasBucket: boolean },
 ): void {
   const endpoints = `export ETCDCTL_ENDPOINTS='${endpointsOf(plan).join()}'`;
+  const trust = (file: string): string => `export ETCDCTL_CACERT="\${quorate_file%/*}/${file}"`;
+  // The copy beside the certificate has both CAs during a rotation, and the original only the new one.
+  const bundle = trust(pair.replace(/[^/]+$/, "ca.crt"));
   draft.add(
     path,
     `# Source this file. With bash, it also works in a copy of its folder.
 quorate_file=${shell`${resolve(draft.pathOf(path))}`}
 quorate_file=$(readlink -f "\${BASH_SOURCE:-$quorate_file}")
 ${endpoints}
-export ETCDCTL_CACERT="\${quorate_file%/*}/ca.crt"
+${bundle}
 export ETCDCTL_CERT="\${quorate_file%/*}/${pair}.crt"
 export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
 `,
@@ -84,6 +87,8 @@ export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
   if (hasBucket)
     appendUnless(draft, path, "bucket.env", `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n`);
   keepCurrent(draft, path, endpoints);
+  // 0.6.0 has named the original.
+  replaceLine(draft, path, (line) => line === trust("ca.crt"), bundle);
 }
 
 /** A bucket can come later than the file. A line that the operator has changed or turned into a comment stays. */
@@ -96,11 +101,12 @@ function appendUnless(draft: Draft, path: string, mark: string, lines: string): 
 /** Replaces the line that sets the same variable, which lists the members. What the operator has changed in other lines stays. */
 function keepCurrent(draft: Draft, path: string, assignment: string): void {
   const start = assignment.slice(0, assignment.indexOf("=") + 1);
+  replaceLine(draft, path, (line) => line.startsWith(start), assignment);
+}
+
+function replaceLine(draft: Draft, path: string, isOld: (line: string) => boolean, next: string): void {
   const lines = draft.read(path).bytes.toString("latin1").split("\n");
-  draft.set(
-    path,
-    Buffer.from(lines.map((line) => (line.startsWith(start) ? assignment : line)).join("\n"), "latin1"),
-  );
+  draft.set(path, Buffer.from(lines.map((line) => (isOld(line) ? next : line)).join("\n"), "latin1"));
 }
 
 /** The others name files or agents of this host. */

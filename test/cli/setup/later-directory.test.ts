@@ -69,6 +69,15 @@ test("a restore onto other hosts keeps the CAs and the backup key, and can be ca
   expect([planned().hosts, planned().generations]).toEqual([plan.hosts, undefined]);
 });
 
+test("during a rotation, admin.env trusts both CAs, also that of 0.6.0", async () => {
+  await succeeds("cluster", "10.0.0.1");
+  const [oldCa, current] = [read("ca.crt"), read("admin.env")];
+  writeFileSync(at("admin.env"), current.replace("/admin/ca.crt", "/ca.crt"));
+  await succeeds("rotate");
+  expect(read("admin.env")).toBe(current);
+  expect(read(/CACERT=".*?\}\/(.*)"/.exec(current)![1]!)).toBe(read("ca.crt") + oldCa);
+});
+
 test("a rotation keeps the old keys, and any command completes one that was interrupted after any file", async () => {
   await succeeds("cluster", "10.0.0.1", bucket);
   const before = contentsOf(directory);
