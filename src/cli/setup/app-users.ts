@@ -3,21 +3,39 @@
  * that the directory does not know. The list still ends the connections, which could otherwise keep leases alive.
  */
 import type { QuorateClient } from "../../client/index.js";
-import { CliFailure, ExitCode } from "../failure.js";
+import type { CommandContext } from "../command.js";
+import { CliFailure, ExitCode, failureText } from "../failure.js";
 import { unless } from "./app-rights.js";
 import { revocationOf } from "./certificates.js";
+import { moveAway, save } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { staleAdvice } from "./history.js";
-import { addApp, addFolders, serialsOf } from "./layout.js";
+import { addApp, addFolders, noteSerial, serialsOf } from "./layout.js";
 import { appOf, checkName, type Plan, userOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
 import { newTag } from "./secrets.js";
 import { revocationFile } from "./settings.js";
 
+/** The folder may belong to the application, which must not get the new key by that, or block its revocation with a broken file. */
+export async function setAppAside(
+  context: CommandContext,
+  draft: Draft,
+  plan: Plan,
+  app: string,
+): Promise<void> {
+  if (!draft.has(`apps/${app}`)) return;
+  draft.add(`serials/${app}`, "");
+  try {
+    noteSerial(draft, { path: `apps/${app}/client`, commonName: userOf(plan, app) });
+  } catch (error) {
+    context.host.error(`Warning: ${failureText(error)}; the revocation list may lack that certificate\n`);
+  }
+  await save(draft, context);
+  await moveAway(draft, `apps/${app}`);
+}
+
 /** Gives the application a new user, key and certificate in the directory. */
 export function revoke(draft: Draft, plan: Plan, app: string): Plan {
-  // That notes the serial number of the present certificate.
-  if (draft.has(`apps/${app}/client.crt`)) addApp(draft, plan, app, "none");
   const serials = serialsOf(draft, userOf(plan, app));
   const earlier = draft.has(revocationFile) ? draft.read(revocationFile).bytes.toString() : "";
   if (serials.length > 0) draft.set(revocationFile, earlier + revocationOf(draft, serials));

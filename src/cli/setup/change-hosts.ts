@@ -6,11 +6,10 @@ import { quorumOf } from "../../base/quorum.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import type { Member, QuorateClient } from "../../client/index.js";
 import { patiently } from "../../client/services/member-steps.js";
-import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { asRoot } from "./as-root.js";
-import { readPlan, save } from "./directory.js";
+import { readPlan, save, saveHosts } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { unknownMemberText } from "./history.js";
 import { applySteps, removalSteps } from "./later-steps.js";
@@ -58,7 +57,7 @@ export async function replaceHost(
   const plan = readHosts(draft);
   const [old, known] = [findHost(plan.hosts, oldText), findHost(plan.hosts, newText)];
   if (old === undefined && known !== undefined) {
-    await saveHosts(context, draft, plan);
+    await saveHosts(context, draft, plan, { keepsLeaving: false });
     return context.host.out(
       `${oldText} is no host of the cluster any more.\n${newHostSteps(draft, plan, known)}`,
     );
@@ -71,7 +70,7 @@ export async function replaceHost(
   }
   // The list of the new member would have only itself.
   if (plan.hosts.length === 1) throw badArguments("the only host cannot be replaced; add two hosts first");
-  const added = newHost(plan, newText);
+  const added = findHost(plan.leaving, newText) ?? newHost(plan, newText);
   checkPlan({ ...plan, hosts: [...plan.hosts, added] });
   const next = withHosts(
     plan,
@@ -89,7 +88,7 @@ export async function replaceHost(
         : client.cluster.memberReplace(id, urls),
     );
   });
-  await saveHosts(context, draft, next);
+  await saveHosts(context, draft, next, { keepsLeaving: false });
   context.host.out(
     `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then erase ${old.address}, ` +
       'because its keys stay valid until "quorate setup rotate".\n',
@@ -106,15 +105,18 @@ export async function moveHost(
   const plan = readHosts(draft);
   const [old, known] = [findHost(plan.hosts, oldText), findHost(plan.hosts, newText)];
   if (known !== undefined && (old ?? known) === known) {
-    await saveHosts(context, draft, plan);
+    await saveHosts(context, draft, plan, { keepsLeaving: true });
     return context.host.out(`${known.name} has that address already.\n${applySteps(draft, plan, [])}`);
   }
   if (old === undefined) throw noHost(plan, oldText);
   const moved = parseHost(newText, old.name);
   if (moved.name !== old.name) throw badArguments("a member keeps its name when it moves");
   const others = plan.hosts.filter((host) => host !== old);
-  const leaving = plan.leaving.filter(({ address }) => address !== moved.address);
-  const next = { ...plan, hosts: plan.hosts.map((host) => (host === old ? moved : host)), leaving };
+  if (plan.leaving.some(({ address }) => address === moved.address))
+    throw badArguments(
+      `${moved.address} is the address of a host that is still leaving; run "quorate setup apply" first`,
+    );
+  const next = { ...plan, hosts: plan.hosts.map((host) => (host === old ? moved : host)) };
   checkPlan(next);
   if (others.length < quorumOf(plan.hosts.length))
     throw badArguments(
@@ -138,7 +140,7 @@ export async function moveHost(
       );
     await client.cluster.memberUpdate(member.ID, [urlOf(moved, "peer")]);
   });
-  await saveHosts(context, draft, next);
+  await saveHosts(context, draft, next, { keepsLeaving: true });
   context.host.out(
     `The cluster expects ${moved.name} at ${urlOf(moved, "peer")}.\n${applySteps(draft, next, [])}`,
   );
@@ -170,15 +172,20 @@ export async function removeHosts(
     plan.hosts.filter((host) => !removed.includes(host)),
   );
   if (next.hosts.length === 0) throw badArguments("a cluster needs a host");
-  await saveHosts(context, draft, next);
+  await saveHosts(context, draft, next, { keepsLeaving: true });
   context.host.out(removalSteps(draft, next));
 }
 
-/** The hosts that are none any more are leaving, unless a host has their address. */
+/** The hosts that are none any more are leaving. Errors: CliFailure. */
 export function withHosts(plan: Plan, hosts: readonly Host[]): Plan {
-  const isGone = (old: Host): boolean =>
-    !hosts.some((host) => host.address === old.address && host.port === old.port);
-  return { ...plan, hosts, leaving: [...plan.leaving, ...plan.hosts].filter(isGone) };
+  const leaving = [...plan.leaving, ...plan.hosts].filter((old) => {
+    const host = hosts.find((one) => folderOf(one) === folderOf(old));
+    // Its folder has the name.
+    if (host !== undefined && host.name !== old.name)
+      throw badArguments(`the member at ${old.address} keeps its name, ${old.name}`);
+    return host === undefined;
+  });
+  return { ...plan, hosts, leaving };
 }
 
 /** Errors: CliFailure. */
@@ -221,15 +228,4 @@ async function membersOf(client: QuorateClient, { hosts, leaving }: Plan): Promi
 
 function memberAt(members: readonly Member[], host: Host): Member | undefined {
   return members.find(({ peerURLs }) => peerURLs.includes(urlOf(host, "peer")));
-}
-
-/** Also moves the folders of former hosts to replaced/, so that nobody installs them, and a later host at that address gets new keys. */
-export async function saveHosts(context: CommandContext, draft: Draft, plan: Plan): Promise<void> {
-  addFolders(draft, plan, "none");
-  await save(draft, context);
-  for (const name of draft.list("hosts")) {
-    if (plan.hosts.some((host) => folderOf(host) === `hosts/${name}`)) continue;
-    makeDirectory(draft.pathOf("replaced"));
-    await renameDurably(draft.pathOf(`hosts/${name}`), draft.pathOf(`replaced/${name}-${Date.now()}`));
-  }
 }

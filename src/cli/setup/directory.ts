@@ -1,11 +1,14 @@
 /** Finds the directory of a cluster, and reports the errors of its files. */
 import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { fileErrorText } from "../../base/file-error.js";
+import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { Draft } from "./draft.js";
 import { recordVersion } from "./history.js";
-import type { Plan } from "./plan.js";
+import { addFolders } from "./layout.js";
+import { folderOf, type Plan } from "./plan.js";
 import { parsePlan, planFile } from "./plan-file.js";
 
 /** Turns errors of the file system into CliFailure. */
@@ -47,4 +50,26 @@ export async function save(draft: Draft, { host }: CommandContext): Promise<read
   host.untilInterrupted();
   await draft.commit();
   return changed;
+}
+
+/**
+ * Also moves the folders of former hosts away, so that nobody installs them, and a later host at that address gets new keys.
+ * `keepsLeaving`: a host that `apply` has not removed yet can return with its keys and settings.
+ */
+export async function saveHosts(
+  context: CommandContext,
+  draft: Draft,
+  plan: Plan,
+  { keepsLeaving }: { readonly keepsLeaving: boolean },
+): Promise<void> {
+  addFolders(draft, plan, "none");
+  await save(draft, context);
+  const kept = [...plan.hosts, ...(keepsLeaving ? plan.leaving : [])].map(folderOf);
+  for (const name of draft.list("hosts"))
+    if (!kept.includes(`hosts/${name}`)) await moveAway(draft, `hosts/${name}`);
+}
+
+export async function moveAway(draft: Draft, folder: string): Promise<void> {
+  makeDirectory(draft.pathOf("replaced"));
+  await renameDurably(draft.pathOf(folder), draft.pathOf(`replaced/${basename(folder)}-${Date.now()}`));
 }

@@ -1,6 +1,6 @@
 /**
  * Tells a current copy of the directory from a stale one. The file `history` begins with the cluster's ID, and gets a line for each version
- * of what the hosts shall have: a digest of their folders and the package. Each folder has a copy. So a host whose last line is missing
+ * of what the hosts shall have: a digest of their folders, the package and the line before. Each folder has a copy. So a host whose last line is missing
  * in a directory has changes that this directory lacks.
  *
  * Example: two admins have the lines A, B. One renews the certificates, and installs A, B, C. The other then adds a host, and has A, B, D.
@@ -17,7 +17,7 @@ export const generationFile = "generation";
 export const packageFile = "quorate.deb";
 
 export const staleAdvice =
-  'Get the current directory from whoever has changed the cluster last. If it is lost, make a new one with "quorate setup recover"';
+  'Get the current directory from whoever has changed the cluster last. If it is lost, make a new one with "quorate setup recover", and keep this copy for its backup key';
 
 export function digestOf(bytes: Buffer | string): string {
   return createHash("sha256").update(bytes).digest("hex");
@@ -57,11 +57,10 @@ export function packageDigestOf(draft: Draft): string | undefined {
 export function recordVersion(draft: Draft, plan: Plan): void {
   if (plan.isCompose) return;
   const hosts = plan.hosts.filter((host) => draft.filesIn(folderOf(host)).length > 0);
-  const version = digestOf(
-    JSON.stringify([hosts.map((host) => [...filesOf(draft, host)]), packageDigestOf(draft)]),
-  );
+  const content = JSON.stringify([hosts.map((host) => [...filesOf(draft, host)]), packageDigestOf(draft)]);
   const history = historyOf(draft);
-  setHistory(draft, history.at(-1) === version ? history : [...history, version]);
+  const isRecorded = history.at(-1) === digestOf(history.at(-2) + content);
+  setHistory(draft, isRecorded ? history : [...history, digestOf(history.at(-1) + content)]);
   for (const host of hosts) draft.set(`${folderOf(host)}/${historyFile}`, draft.read(historyFile).bytes);
 }
 

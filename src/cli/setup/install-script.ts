@@ -17,12 +17,16 @@ export function needsRestart(name: string): boolean {
   );
 }
 
-/** Prints what tells one installation of the package from the next. */
-export const programCommand = "stat -c %i-%Y /usr/lib/quorate/bin/etcd";
+/** Prints what tells one version of a file from the next, without the right to read it. */
+const identify = "stat -c %i-%.9Y";
+export const programCommand = `${identify} /usr/lib/quorate/bin/etcd`;
 const restartPaths = restartPatterns.map((pattern) => `${installedFolder}/${pattern}`).join(" ");
-/** Prints a digest of all that a member reads only at its start. Each start records it, so a restart that is due is never forgotten. */
-export const fingerprintCommand = `{ ${programCommand}; LC_ALL=C sha256sum ${restartPaths} /etc/default/quorate; } 2>/dev/null | LC_ALL=C sort | sha256sum`;
-export const startedFile = "/run/quorate-started";
+/**
+ * Prints a digest of all that a member reads only at its start. Each start records it, so a restart that is due is never forgotten.
+ * It runs as the member's user, because it gets the member's environment.
+ */
+export const fingerprintCommand = `{ ${programCommand} /etc/default/quorate; sha256sum ${restartPaths}; } 2>/dev/null | LC_ALL=C sort | sha256sum`;
+export const startedFile = "/run/quorate/started";
 
 export const installScript = `#!/bin/sh
 # Installs this folder as ${installedFolder}, and starts the member the first time. Run it as root on its host, after each change.
@@ -59,7 +63,8 @@ EnvironmentFile=${installedFolder}/settings.env
 EnvironmentFile=-${installedFolder}/bucket.env
 EnvironmentFile=-${installedFolder}/members.env
 EnvironmentFile=-/etc/default/quorate
-ExecStartPre=+/bin/sh -c '${fingerprintCommand.replaceAll("%", "%%")} >${startedFile}'
+RuntimeDirectory=quorate
+ExecStartPre=-/bin/sh -c '${fingerprintCommand.replaceAll("%", "%%")} >${startedFile}'
 END
 chmod 644 $dropin.part
 mv -f $dropin.part $dropin
@@ -67,11 +72,16 @@ systemctl daemon-reload
 
 # All files are on the disk before the first takes effect, so that a key and its certificate change together.
 changed=
+replaced=/var/lib/quorate-setup/replaced-$(date -u +%Y%m%dT%H%M%S.%NZ)
 rm -rf $target/.new
 mkdir -m 700 $target/.new
 for file in *; do
   cmp -s "./$file" "$target/$file" || case $file in ${restartPatterns.join(" | ")}) changed=yes ;; esac
-  install -m 600 -o quorate -g quorate "./$file" $target/.new/
+  # A key or a setting that was changed on this host may have no other copy.
+  case $file in *.key | settings.env | members.env)
+    [ ! -e "$target/$file" ] || cmp -s "./$file" "$target/$file" || install -D -m 600 "$target/$file" "$replaced/$file" ;;
+  esac
+  install -m 640 -o root -g quorate "./$file" $target/.new/
 done
 sync $target/.new/*
 mv -f $target/.new/* $target/

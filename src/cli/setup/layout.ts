@@ -6,7 +6,7 @@
  *     admin/                               the certificate of root, which admin.env names
  *     apps/NAME/                           all that one application needs
  *     serials/USER                         the serial numbers of all its certificates, for a revocation
- *     rotations/NUMBER/, replaced/         earlier secrets, and the folders of former hosts
+ *     rotations/NUMBER/, replaced/         earlier secrets, and the folders of former hosts and revoked keys
  */
 
 import { hasIssued } from "../../base/certificates/certificate-chain.js";
@@ -30,16 +30,8 @@ import { installScript } from "./install-script.js";
 import { appOf, bucketOf, folderOf, type Host, type Plan, revokedUsersOf, userOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
 import { bundleOf, renewalOf, replaceSecrets } from "./rotation.js";
-import {
-  addBackupKey,
-  backupKeyFile,
-  newPassword,
-  newTag,
-  passwordFile,
-  passwordHashOf,
-  recipientsFile,
-} from "./secrets.js";
-import { addClientSettings, addMemberSettings, revocationFile } from "./settings.js";
+import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, passwordHashOf } from "./secrets.js";
+import { addClientSettings, addMemberSettings, recipientsFile, revocationFile } from "./settings.js";
 
 export const rootPair = "admin/root";
 /** With its spaces, a member's name is that of no application, so its certificate has the rights of none. */
@@ -166,7 +158,7 @@ export function addApp(draft: Draft, plan: Plan, name: string, renewal: Renewal)
 }
 
 /** A renewal replaces a certificate that stays valid. */
-function noteSerial(draft: Draft, { path, commonName }: Leaf): void {
+export function noteSerial(draft: Draft, { path, commonName }: Pick<Leaf, "path" | "commonName">): void {
   if (!draft.has(`${path}.crt`) || !draft.has("ca.crt")) return;
   const certificate = certificateOf(draft, path);
   if (commonNameOf(certificate) !== commonName || !hasIssued(certificateOf(draft, "ca"), certificate)) return;

@@ -4,6 +4,7 @@
  */
 import { readCertificates } from "../../base/certificates/pem.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import { parseRevocationLists } from "../../server/tls/revocation-list.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { textsIn } from "./apply/host-report.js";
@@ -13,10 +14,20 @@ import { cas } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { generationFile, historyFile, historyIn, setHistory } from "./history.js";
 import { addFolders } from "./layout.js";
-import { bucketOf, checkPlan, folderOf, type Host, newPlan, type Plan, parseHost } from "./plan.js";
+import {
+  bucketOf,
+  checkPlan,
+  folderOf,
+  type Host,
+  hostText,
+  newPlan,
+  type Plan,
+  parseHost,
+  portOffsets,
+} from "./plan.js";
 import { isGeneration } from "./plan-file.js";
 import { beginRotation } from "./rotation.js";
-import { bucketSettings, revocationFile, settingIn } from "./settings.js";
+import { revocationFile, settingIn } from "./settings.js";
 
 interface Fetched {
   readonly host: Host;
@@ -26,22 +37,29 @@ interface Fetched {
 const failure = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
 
 export async function recover(context: CommandContext, draft: Draft): Promise<Plan> {
-  if (context.positional.length === 0) throw badArguments("name the addresses of all hosts that still run");
+  if (context.positional.length === 0) throw badArguments("name the addresses of all hosts");
   if (draft.list(".").length > 0) throw failure(`${draft.directory} is not empty; choose another --dir`);
   const named = context.positional.map((text) => parseHost(text, "m"));
-  const all = await withSessions(context, named, (sessions) =>
+  const fetched = await withSessions(context, named, (sessions) =>
     Promise.all(
-      named.map(async ({ address }): Promise<Fetched> => {
+      named.map(async ({ address }): Promise<readonly Fetched[]> => {
         const session = sessions.get(address)!;
         const report =
           session instanceof HostError ? session : await session.request("fetch").catch(asHostError);
-        if (report instanceof HostError) throw failure(`${address}: ${report.message}`);
-        const files = textsIn(report);
-        return { host: hostOf(address, files), files };
+        if (!(report instanceof HostError))
+          return [{ host: hostOf(address, textsIn(report)), files: textsIn(report) }];
+        if (!report.isUnreachable) throw failure(`${address}: ${report.message}`);
+        context.host.error(`Warning: ${address} is unreachable: ${report.message}\n`);
+        return [];
       }),
     ),
   );
-  return recoverFrom(draft, all);
+  if (fetched.flat().length === 0) throw failure("no host answers");
+  return recoverFrom(
+    draft,
+    fetched.flat(),
+    named.map(({ address }) => address),
+  );
 }
 
 function hostOf(address: string, files: Fetched["files"]): Host {
@@ -64,16 +82,14 @@ function hostOf(address: string, files: Fetched["files"]): Host {
   return host;
 }
 
-export function recoverFrom(draft: Draft, all: readonly Fetched[]): Plan {
+export function recoverFrom(draft: Draft, all: readonly Fetched[], named: readonly string[]): Plan {
   const agreed = (
     what: string,
     read: (files: Fetched["files"]) => string | undefined,
   ): string | undefined => {
     const other = all.find(({ files }) => read(files) !== read(all[0]!.files));
     if (other !== undefined)
-      throw failure(
-        `${all[0]!.host.address} and ${other.host.address} differ in ${what}; make them equal, or leave one out`,
-      );
+      throw failure(`${all[0]!.host.address} and ${other.host.address} differ in ${what}; make them equal`);
     return read(all[0]!.files);
   };
   const file = (name: string) => agreed(`/etc/quorate/${name}`, (files) => files.get(name));
@@ -82,7 +98,11 @@ export function recoverFrom(draft: Draft, all: readonly Fetched[]): Plan {
   );
   const generation = file(generationFile)?.trim() ?? "";
   const plan = {
-    ...newPlan({ hosts: [...all.map(({ host }) => host), ...absentHosts(all)], backups, isCompose: false }),
+    ...newPlan({
+      hosts: [...all.map(({ host }) => host), ...absentHosts(all, named)],
+      backups,
+      isCompose: false,
+    }),
     isNew: false,
     generations: isGeneration(generation) ? [generation] : [],
   };
@@ -90,20 +110,17 @@ export function recoverFrom(draft: Draft, all: readonly Fetched[]): Plan {
   const histories = all
     .map(({ files }) => historyIn(files.get(historyFile) ?? ""))
     .sort((a, b) => b.length - a.length);
+  if (!histories.every((lines) => lines.every((line, at) => line === histories[0]![at])))
+    throw failure(
+      `the hosts have diverged in /etc/quorate/${historyFile}; copy that file from one that you trust to the others`,
+    );
   if (histories[0]!.length > 0) setHistory(draft, histories[0]!);
   for (const ca of cas) draft.set(`${ca}.crt`, sharedBundle(all, `${ca}.crt`));
-  if (bucketOf(plan) !== undefined) {
-    const lines = [...(file("bucket.env") ?? "").matchAll(/^(\w+)='?(.*?)'?$/gm)];
-    draft.set(
-      "bucket.env",
-      bucketSettings(Object.fromEntries(lines.map(([, name, value]) => [name, value]))),
-    );
-  }
+  if (bucketOf(plan) !== undefined) draft.set("bucket.env", bucketLines(file("bucket.env") ?? ""));
   const members = file("members.env");
   if (members !== undefined) draft.set("members.env", members);
-  // A host that lacks a list has only missed a revocation.
-  const lists = all.map(({ files }) => files.get(revocationFile) ?? "").sort((a, b) => b.length - a.length);
-  if (lists[0] !== "") draft.set(revocationFile, lists[0]!);
+  const lists = file(revocationFile);
+  if (lists !== undefined) draft.set(revocationFile, checkedLists(lists));
   // These only go back to the host that has sent them.
   for (const { host, files } of all)
     for (const name of ["settings.env", "server.crt", "peer.crt"])
@@ -113,20 +130,45 @@ export function recoverFrom(draft: Draft, all: readonly Fetched[]): Plan {
   return rotating;
 }
 
-/** Members that all named hosts list. Only `remove-host` removes one. */
-function absentHosts(all: readonly Fetched[]): readonly Host[] {
+/** The admin's shell sources these, so each becomes a plain assignment to a variable for buckets or proxies. */
+function bucketLines(text: string): string {
+  const lines = text.split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
+  const assignments = lines.map((line, at) => {
+    const [, name, , value] =
+      /^(AWS_[A-Z\d_]+|(?:HTTPS?|NO)_PROXY)=(["']?)([^"'\\\p{Cc}]*)\2$/iu.exec(line) ?? [];
+    if (name === undefined)
+      throw failure(
+        `assignment ${at + 1} of the hosts' bucket.env is no plain one to an AWS_… or …_PROXY variable; remove it there`,
+      );
+    return `${name}='${value}'\n`;
+  });
+  return assignments.join("");
+}
+
+function checkedLists(text: string): string {
+  try {
+    parseRevocationLists(Buffer.from(text));
+    return text;
+  } catch (error) {
+    throw failure(`the hosts' ${revocationFile}: ${(error as Error).message}`);
+  }
+}
+
+/** The members that all hosts list, and that did not answer. Only `remove-host` removes one. */
+function absentHosts(all: readonly Fetched[], named: readonly string[]): readonly Host[] {
   const [first, ...others] = all.map(({ files }) =>
     (settingIn(files.get("settings.env")!, "ETCD_INITIAL_CLUSTER") ?? "").split(","),
   );
-  return first!
+  const withClientPort = (entry: string): string =>
+    entry.replace("https://", "").replace(/\d+$/, (port) => String(Number(port) - portOffsets.peer));
+  const absent = first!
     .filter((entry) => entry !== "" && others.every((list) => list.includes(entry)))
-    .map((entry) =>
-      parseHost(
-        entry.replace("https://", "").replace(/\d+$/, (port) => String(Number(port) - 1)),
-        "",
-      ),
-    )
+    .map((entry) => parseHost(withClientPort(entry), ""))
     .filter(({ name }) => !all.some(({ host }) => host.name === name));
+  const unnamed = absent.find(({ address }) => !named.includes(address));
+  if (unnamed !== undefined)
+    throw failure(`the hosts also list ${hostText(unnamed)}; name it too, even if it is down`);
+  return absent;
 }
 
 /** The CAs that all hosts trust. In each phase of an interrupted rotation, those have issued the certificates in use. */

@@ -34,7 +34,8 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
   const hosts: Host[] = [];
   for (const text of positional)
     hosts.push(
-      findHost(plan.hosts, text) ?? parseHost(text, nextName([...plan.hosts, ...plan.leaving, ...hosts])),
+      findHost([...plan.hosts, ...plan.leaving], text) ??
+        parseHost(text, nextName([...plan.hosts, ...plan.leaving, ...hosts])),
     );
   // A restore that is corrected before it has finished can still be cancelled as a whole.
   const earlier = plan.restore === undefined ? plan.generations : plan.generations.slice(0, -1);

@@ -8,7 +8,8 @@ import type { Draft } from "./draft.js";
 import { historyOf, setHistory } from "./history.js";
 import type { Plan, Rotation } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
-import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, recipientsFile } from "./secrets.js";
+import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile } from "./secrets.js";
+import { recipientsFile } from "./settings.js";
 
 const rotated = [
   ...cas.flatMap((ca) => [`${ca}.crt`, `${ca}.key`]),
@@ -50,6 +51,17 @@ export function replaceSecrets(draft: Draft, { rotation, backups }: Plan): void 
   if (isOld(passwordFile)) draft.set(passwordFile, newPassword());
   if (backups !== undefined && isOld(recipientsFile))
     addBackupKey(draft, oldOf(backupKeyFile)?.toString() ?? "");
+}
+
+export function hadMoreRecipients(draft: Draft, rotation: Rotation): boolean {
+  const path = oldPath(rotation, recipientsFile);
+  return (
+    draft.has(path) &&
+    (draft
+      .read(path)
+      .bytes.toString()
+      .match(/^\s*age1/gm)?.length ?? 0) > 1
+  );
 }
 
 /** The CAs that members and clients trust in this phase. */

@@ -5,11 +5,11 @@ import { bcryptHash } from "../../net/api/auth/passwords.js";
 import { hashAtOnce, loadBcrypt } from "../../server/password-hasher.js";
 import { newBackupKey } from "../../storage/backups/encryption/new-key.js";
 import type { Draft } from "./draft.js";
+import { recipientsFile } from "./settings.js";
 
 export const passwordFile = "root-password";
 const hashFile = "root-password.hash";
 export const backupKeyFile = "backup-key.txt";
-export const recipientsFile = "backup-recipients.txt";
 
 export const newPassword = (): string => `${randomBytes(16).toString("hex")}\n`;
 export const newTag = (): string => randomBytes(4).toString("hex");

@@ -9,6 +9,7 @@ import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 
 /** Where a member finds the files of its folder. */
 export const installedFolder = "/etc/quorate";
+export const recipientsFile = "backup-recipients.txt";
 /** One list for each revocation. */
 export const revocationFile = "revoked.crl";
 
@@ -24,7 +25,7 @@ export function addMemberSettings(draft: Draft, path: string, host: Host, plan: 
   const listening = isName ? { ...host, address: "0.0.0.0" } : host;
   const members = `ETCD_INITIAL_CLUSTER=${plan.hosts.map((one) => `${one.name}=${urlOf(one, "peer")}`).join()}`;
   const backups = `ETCD_BACKUP_DIR=${plan.backups}
-ETCD_BACKUP_RECIPIENTS_FILE=${installedFolder}/backup-recipients.txt
+ETCD_BACKUP_RECIPIENTS_FILE=${installedFolder}/${recipientsFile}
 `;
   draft.add(
     path,

@@ -1,6 +1,6 @@
 /** The commands that change the directory, with real members and without SSH. If this fails, a leaked key keeps working, or a rotation locks clients out. */
-import { cpSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, readFileSync, rmSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { compareSync } from "bcrypt";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type ConnectOptions, connect } from "../../../src/client/index.js";
@@ -75,7 +75,9 @@ test("a revoked key has no rights with any of its certificates, and neither setu
   rmSync(join(cluster.directory, "serials"), { recursive: true });
   const [renewed, stale] = [pemOf(files), await copyOfDirectory()];
 
+  const { ino } = statSync(dirname(files.key));
   await cluster.setup("revoke", "shop");
+  expect(statSync(dirname(files.key)).ino, "the application may have mounted its folder").not.toBe(ino);
   await cluster.addApp("shop");
   expect(await stale("app", "shop")).toContain("shop was revoked");
   for (const leaked of [first, renewed])

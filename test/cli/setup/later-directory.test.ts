@@ -40,7 +40,7 @@ test("a directory for backups is encrypted too, and needs no credentials", async
   expect(existsSync(at("bucket.env"))).toBe(false);
 });
 
-test("a removed host leaves all lists, and its keys are kept", async () => {
+test("a removed host leaves all lists, and keeps its folder until it has left", async () => {
   await succeeds("cluster", ...hosts);
   const key = read("hosts/10.0.0.1/peer.key");
   await refuses(["remove-host", "m1", "b", "m3"], "needs a host");
@@ -48,7 +48,7 @@ test("a removed host leaves all lists, and its keys are kept", async () => {
   await succeeds("remove-host", "m1");
   expect(read("admin.env") + read("hosts/fd00::2/settings.env")).not.toContain("10.0.0.1");
   expect(planned().leaving).toEqual(["m1=10.0.0.1"]);
-  expect(Object.values(contentsOf(at("replaced")))).toContain(key);
+  expect(read("hosts/10.0.0.1/peer.key")).toBe(key);
 });
 
 test("a restore onto other hosts keeps the CAs and the backup key, and can be cancelled", async () => {
@@ -67,6 +67,10 @@ test("a restore onto other hosts keeps the CAs and the backup key, and can be ca
   expect(planned().restore.source).toContain("--to-revision=7");
   await succeeds("restore", "--cancel");
   expect([planned().hosts, planned().generations]).toEqual([plan.hosts, undefined]);
+  expect(changedSince(before).filter((path) => path in before && !path.endsWith("history"))).toEqual([
+    "setup.json",
+  ]);
+  await refuses(["restore", "x=10.0.0.1"], "keeps its name, m1");
 });
 
 test("during a rotation, admin.env trusts both CAs, also that of 0.6.0", async () => {
@@ -124,11 +128,21 @@ test("a lost directory comes back from the hosts' public files, and nothing of t
     host,
     files: new Map(Object.entries(contentsOf(at(folderOf(host)))).filter(([name]) => !name.endsWith(".key"))),
   }));
-  const recovered = (all: typeof fetched) => {
+  const recovered = (all: typeof fetched, named = fetched.map(({ host }) => host.address)) => {
     const draft = new Draft(join(parent, "new"));
-    return { draft, plan: recoverFrom(draft, all) };
+    return { draft, plan: recoverFrom(draft, all, named) };
   };
-  for (const { files } of fetched) files.set("bucket.env", `${read("bucket.env")}touch owned\nPATH=/tmp\n`);
+  const withFile = (name: string, content: string, count = fetched.length) =>
+    fetched.map((one, at) => (at < count ? { ...one, files: new Map(one.files).set(name, content) } : one));
+  for (const line of ["touch owned", "PATH=/tmp", "AWS_REGION='a';id;''"])
+    expect(() => recovered(withFile("bucket.env", `${line}\n`))).toThrow("is no plain one");
+  const quoted = recovered(withFile("bucket.env", 'HTTPS_PROXY="$(id)"\n')).draft.read("bucket.env");
+  expect(String(quoted.bytes)).toBe("HTTPS_PROXY='$(id)'\n");
+  expect(() => recovered(withFile("history", `${"a".repeat(64)}\n`.repeat(9), 1))).toThrow("have diverged");
+  expect(() => recovered(withFile("revoked.crl", "garbage"))).toThrow("malformed crl");
+  expect(() => recovered(fetched.slice(0, 2), ["10.0.0.1", "fd00::2"])).toThrow(
+    "also list m3=db3.example.com",
+  );
   const { draft, plan } = recovered(fetched.slice(0, 2));
   expect(plan.hosts).toEqual(fetched.map(({ host }) => host));
   expect(
@@ -140,4 +154,14 @@ test("a lost directory comes back from the hosts' public files, and nothing of t
   );
   fetched[0]!.files.set("members.env", "NODE_OPTIONS=--import=x\n");
   expect(() => recovered(fetched)).toThrow("differ in /etc/quorate/members.env");
+});
+
+test("a change that is taken back is a new version, so a copy that has only seen the change is stale", async () => {
+  await succeeds("cluster", ...hosts);
+  const usual = read("members.env");
+  for (const text of ["ETCD_LOG_LEVEL=debug\n", usual]) {
+    writeFileSync(at("members.env"), text);
+    await succeeds("cluster", ...hosts);
+  }
+  expect(new Set(read("history").trim().split("\n")).size).toBe(4);
 });

@@ -2,19 +2,20 @@
 import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
 import type { CommandContext, Subcommand } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
-import { checkAppName, replaceUsers, revoke } from "../../setup/app-users.js";
+import { checkAppName, replaceUsers, revoke, setAppAside } from "../../setup/app-users.js";
 import { apply } from "../../setup/apply/apply.js";
 import { sshFlags } from "../../setup/apply/sessions.js";
 import { asRoot } from "../../setup/as-root.js";
-import { moveHost, readHosts, removeHosts, saveHosts } from "../../setup/change-hosts.js";
+import { moveHost, readHosts, removeHosts } from "../../setup/change-hosts.js";
 import { continueRotation } from "../../setup/continue-rotation.js";
-import { inDirectory, readPlan, save } from "../../setup/directory.js";
+import { inDirectory, readPlan, save, saveHosts } from "../../setup/directory.js";
 import { applySteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
 import { addFolders } from "../../setup/layout.js";
 import { hostText } from "../../setup/plan.js";
 import { recover } from "../../setup/recover.js";
 import { cancelRestore, planRestore } from "../../setup/restore.js";
-import { beginRotation } from "../../setup/rotation.js";
+import { beginRotation, hadMoreRecipients } from "../../setup/rotation.js";
+import { recipientsFile } from "../../setup/settings.js";
 import { targetFlags } from "../backups/restore-flags.js";
 
 export function noArguments({ positional }: CommandContext, command: string): void {
@@ -90,6 +91,7 @@ The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
       const before = readPlan(draft);
       if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
         throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
+      await setAppAside(context, draft, before, name);
       const plan = revoke(draft, before, name);
       await save(draft, context);
       await asRoot(context, { draft, plan }, (client) => replaceUsers(client, plan)).catch(
@@ -137,6 +139,10 @@ who still connects with the old CA. "apply --drop-old-ca" takes the other two, a
       if (flags.bool("continue"))
         plan = await asRoot(context, begun, (client) => continueRotation(client, begun, { isForced }));
       await save(draft, context);
+      if (plan.rotation?.phase === "trust" && hadMoreRecipients(draft, plan.rotation))
+        host.error(
+          `Warning: ${recipientsFile} has only the new key; add your other recipients again, unless they have leaked\n`,
+        );
       host.out(rotationSteps(draft, plan));
     }),
 };
@@ -145,7 +151,8 @@ const recoverCommand: Subcommand = {
   use: "recover [options] <address>...",
   summary: "Makes a new directory for a running cluster whose directory is lost",
   description: `Reads the settings and certificates of the hosts over SSH, and begins a rotation, because the keys of the CAs are lost. apply then
-writes the folders of the applications. Without the old backup key, only the backups from now on can be read.`,
+writes the folders of the applications. Without the old backup key, only the backups from now on can be read, and only
+with the new key. Name all hosts, also one that is down.`,
   flags: sshFlags,
   run: (context) =>
     inDirectory(context, async (draft) => {
@@ -161,7 +168,9 @@ const restoreCommand: Subcommand = {
   use: "restore [options] [[name=]address[:port]]...",
   summary: "Plans to restore the backups onto these hosts, or onto the present ones",
   description: `The next apply restores the backups on the first host, and lets the others join it. The CAs stay, so applications only need the new
-endpoints. Writes after the restored state are lost. Hosts that still have data keep them: apply asks for --set-aside.`,
+endpoints. Writes after the restored state are lost. Hosts that still have data keep them: apply asks for --set-aside.
+
+The restored cluster saves its backups where the original does, so this is no way to make a copy for staging.`,
   examples: `  quorate setup restore 10.0.1.1 10.0.1.2 10.0.1.3
   quorate setup restore --to-time 2026-12-19T18:04:05Z`,
   flags: [
@@ -181,7 +190,7 @@ endpoints. Writes after the restored state are lost. Hosts that still have data 
       const before = readHosts(draft);
       const isCancelled = context.flags.bool("cancel");
       const plan = isCancelled ? cancelRestore(before) : planRestore(context, draft, before);
-      await saveHosts(context, draft, plan);
+      await saveHosts(context, draft, plan, { keepsLeaving: true });
       const hosts = plan.hosts.map(hostText).join(" ");
       context.host.out(
         `${isCancelled ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,

@@ -32,19 +32,23 @@ input() { cat "$work/$1"; }
 fail() { echo "$*"; exit 1; }
 journal() { echo "$admin: $*" | systemd-cat -t quorate-setup; }
 text() { if [ -f "$2" ]; then echo "text $1 $(head -c 300000 "$2" | base64 -w 0)"; fi; }
-# The last assignment counts, as for systemd.
+# The last assignment counts, as for systemd. $settings is the folder with those of "quorate setup".
+settings=$etc
 setting() {
-  { cat $etc/settings.env $etc/members.env /etc/default/quorate 2>/dev/null || true; } |
-    sed -n -e 's/[[:space:]]*$//' -e "s/^[[:space:]]*$1=//p" | tail -n 1 | sed -e "s/^[\"']\(.*\)[\"']$/\1/"
+  systemctl show --value --property=Environment quorate | tr ' ' '\n' |
+    sed -n -e 's/[[:space:]]*$//' -e "s/^[[:space:]]*$1=//p" - $settings/{settings,members}.env /etc/default/quorate 2>/dev/null |
+    tail -n 1 | sed -e "s/^[\"']\(.*\)[\"']$/\1/"
 }
 data_dir() { local dir; dir=$(setting ETCD_DATA_DIR); if [ -n "$dir" ]; then echo "$dir"; else echo /var/lib/quorate; fi; }
+has_data() { [ -n "$(ls -A -- "$(data_dir)/member/wal" 2>/dev/null)$(ls -A -- "$(setting ETCD_WAL_DIR)" 2>/dev/null)" ]; }
 get() {
   timeout 3 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n" "$2" >&3 && cat <&3' \
     "$(input address)" "$(input port)" "$1" 2>/dev/null || true
 }
 # An uninstalled unit cannot be stopped.
 stop() { if systemctl cat quorate >/dev/null 2>&1; then systemctl "$@" quorate; fi; }
-# Root must not follow the links that the owner of the data directory could make.
+# Root must not follow the links that the member's user, or another owner of the data directory, could make.
+as_member() { setpriv --reuid quorate --regid quorate --init-groups "$@"; }
 as_owner() { setpriv --reuid "$(stat -L -c %u "$data")" --regid "$(stat -L -c %g "$data")" --clear-groups "$@"; }
 find_data() {
   data=$(data_dir)
@@ -64,18 +68,16 @@ check_package() {
   [ "$(dpkg-deb --field $package Package)" = quorate ] || fail "the package is not quorate"
   [ "$(dpkg-deb --field $package Architecture)" = "$(dpkg --print-architecture)" ] || fail "the package is for another architecture"
 }
-install_all() {
-  if [ -e $package ]; then
-    (umask 022; DEBIAN_FRONTEND=noninteractive dpkg --install --force-confold $package)
-    mkdir -p $record
-    echo "$(sha256sum <$package | cut -c -64) $(${programCommand})" >$record/package
-  fi
-  if [ -d $work/files ]; then sh $work/files/install --only-files; fi
-}`;
+install_package() {
+  [ -e $package ] || return 0
+  (umask 022; DEBIAN_FRONTEND=noninteractive dpkg --install --force-confold $package)
+  mkdir -p $record
+  echo "$(sha256sum <$package | cut -c -64) $(${programCommand})" >$record/package
+}
+install_files() { sh $work/files/install --only-files; }`;
 
 const verbs = `
 do_observe() {
-  local wal
   if [ -f $etc/${historyFile} ]; then echo "history $(head -n 1 $etc/${historyFile}) $(tail -n 1 $etc/${historyFile})"; fi
   for name in settings.env peer-ca.crt ${generationFile}; do text $name $etc/$name; done
   text applied $record/applied
@@ -84,12 +86,12 @@ do_observe() {
     echo "program $(${programCommand})"
     if [ -f $record/package ]; then echo "package $(cat $record/package)"; fi
   fi
-  wal=$(setting ETCD_WAL_DIR)
-  if [ -n "$(ls -A -- "$(data_dir)/member/wal" 2>/dev/null)$(ls -A -- "$wal" 2>/dev/null)" ]; then echo "data yes"; fi
   systemctl show --property=ActiveState,SubState,Job,UnitFileState quorate | tr = ' '
-  if [ "$(${fingerprintCommand})" != "$(cat ${startedFile} 2>/dev/null)" ]; then echo "due yes"; fi
+  as_member timeout 3 sh -c '[ "$(${fingerprintCommand})" = "$(cat ${startedFile})" ]' >/dev/null 2>&1 || echo "due yes"
   echo "text ready $(get '/readyz?exclude=takes_writes' | head -c 4000 | base64 -w 0)"
-  get /metrics | grep '^etcd_server_is_leader ' || true
+  get /metrics | grep -m 1 -ax 'etcd_server_is_leader 1' || true
+  # After the probe, because a member that is ready by then has its data.
+  if has_data; then echo "data yes"; fi
   for home in /root /home/*; do
     if [ -f "$home/$(input address)/peer.key" ]; then echo "copy $home"; fi
   done
@@ -108,14 +110,16 @@ do_claim() {
   sync $etc/.${historyFile}
   mv -f $etc/.${historyFile} $etc/${historyFile}
 }
-do_reload() { install_all; }
+do_reload() { install_files; }
 do_start() {
   check_package
+  # A failure must not leave a member stopped that was running.
+  if systemctl is-active quorate | grep -q ^activ; then trap 'systemctl start --no-block quorate' EXIT; fi
   stop stop
-  # A failure must not leave the member stopped.
-  trap 'stop start --no-block' EXIT
-  install_all
+  install_package
+  install_files
   systemctl enable --quiet quorate
+  systemctl start --no-block quorate
 }
 do_retire() { stop disable --now; }
 do_set_aside() {
@@ -131,16 +135,20 @@ do_restore() {
   if [ -e $work/key ]; then exec 7<$work/key; rm $work/key; set -- "$@" --backup-identity-file=/proc/self/fd/7; fi
   check_package
   stop disable --now
-  install_all
+  install_package
+  settings=$work/files
   find_data
-  if [ ! -d "$data" ]; then install -d -m 700 -o quorate -g quorate -- "$data"; fi
+  if has_data; then fail "$data has data that are not set aside"; fi
+  if [ -z "$(ls -A -- "$data" 2>/dev/null | grep -vx lost+found)" ]; then install -d -m 700 -o quorate -g quorate -- "$data"; fi
   [ "$(stat -L -c %U "$data")" = quorate ] || fail "$data does not belong to the user quorate"
   if [ -e /proc/self/fd/7 ]; then chown quorate /proc/self/fd/7; fi
+  (if [ -e $settings/bucket.env ]; then set -a; . $settings/bucket.env; fi
+    as_member timeout "$(input seconds)" bash -ec 'cd -- "$0"; rm -rf unfinished-restore
+      quorate snapshot restore --data-dir unfinished-restore "$@"' "$data" "$@")
+  # Only now, so that the host keeps its generation after a failure.
+  install_files
   move_data
-  as_owner timeout "$(input seconds)" bash -ec 'cd -- "$0"; rm -rf unfinished-restore
-    if [ -e ${installedFolder}/bucket.env ]; then set -a; . ${installedFolder}/bucket.env; set +a; fi
-    quorate snapshot restore --data-dir unfinished-restore "$@"
-    mv -T unfinished-restore/member member; rm -r unfinished-restore; sync .' "$data" "$@"
+  as_member bash -ec 'cd -- "$0"; mv -T unfinished-restore/member member; rm -r unfinished-restore; sync .' "$data"
 }`;
 
 const main = String.raw`

@@ -16,9 +16,11 @@ export function planText(wanted: Wanted, seen: Seen): string {
   const line = (host: Host, needs: readonly string[]): string =>
     `${nameOf(host)}: ${stateText(seen.hosts.get(host.address)!)}${needs.map((need) => `\n    ${need}`).join("")}`;
   const isPaused = rotation?.phase === "trust" && dropsOldCa === "not yet";
+  const isEmpty = [...seen.hosts.values()].every((state) => state.kind === "seen" && !state.hasData);
   const lines = [
     ...hosts.map((host) => line(host, needsOf(wanted, seen, host))),
     ...leaving.map((host) => line(host, departureOf(wanted, seen, host))),
+    ...(isEmpty && wanted.origin === "bootstrap" ? ["cluster: create a new, empty one"] : []),
     ...(rotation === undefined
       ? []
       : [

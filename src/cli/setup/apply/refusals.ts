@@ -2,12 +2,15 @@
 import { quorumOf } from "../../../base/quorum.js";
 import { staleAdvice, unknownMemberText } from "../history.js";
 import type { Host } from "../plan.js";
+import { recipientsFile } from "../settings.js";
 import type { Seen, SeenHost, Wanted } from "./state.js";
 
 export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
   for (const host of [...wanted.hosts, ...wanted.leaving]) {
     const state = seen.hosts.get(host.address);
     if (state?.kind === "refused") return `${host.address}: ${state.reason}`;
+    if (state?.kind === "seen" && state.isReady && !state.hasData && wanted.hosts.some((one) => one === host))
+      return `${host.address} serves from an unknown data directory; name it as ETCD_DATA_DIR in /etc/default/quorate`;
     if (state?.kind === "seen" && isAhead(wanted, state)) {
       const by = state.appliedBy && `, applied by ${state.appliedBy}`;
       return `${host.address} has changes that this copy of the directory lacks${by}. ${staleAdvice}`;
@@ -16,12 +19,12 @@ export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
   return otherData(wanted, seen) ?? tooFewHosts(wanted, seen) ?? unknownMember(wanted, seen);
 }
 
-function isAhead({ history }: Wanted, state: SeenHost): boolean {
-  return (
-    state.history !== undefined &&
-    state.history.cluster === history[0] &&
-    !history.includes(state.history.version)
-  );
+function isAhead({ history, hosts }: Wanted, state: SeenHost): boolean {
+  if (state.history === undefined || state.history.cluster !== history[0]) return false;
+  // Besides the members, 0.6.0 could only add backups, and recorded no version.
+  if (state.history.version === history[0])
+    return state.files.has(recipientsFile) && !hosts[0]!.files.has(recipientsFile);
+  return !history.includes(state.history.version);
 }
 
 /** True if it has the files of another cluster, or data that are not those of this member since the last restore. */
@@ -72,7 +75,10 @@ function tooFewHosts(wanted: Wanted, seen: Seen): string | undefined {
   if (!hasData && reached.length < wanted.hosts.length)
     return "no host that answers has data, so all hosts must answer";
   if (!hasData && wanted.origin === "none")
-    return 'no host has data, but this directory has had a cluster. Run "quorate setup restore", or add --bootstrap for an empty cluster';
+    return (
+      'no host has data, but this directory has had a cluster. Run "quorate setup restore", or add --bootstrap for an empty cluster. ' +
+      "To return to data that were set aside, move the contents of set-aside-TIME up into each data directory"
+    );
   const bare = reached.find(({ state }) => state.package === "none");
   if (bare !== undefined && wanted.package === undefined)
     return `${bare.host.address} lacks the package quorate; name its file with --package`;

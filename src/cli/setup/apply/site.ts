@@ -6,10 +6,9 @@ import { CliFailure, ExitCode, failureText } from "../../failure.js";
 import { adoptApps, replaceUsers } from "../app-users.js";
 import { connectAsRoot } from "../as-root.js";
 import { continueRotation, setRootPassword } from "../continue-rotation.js";
-import { save } from "../directory.js";
+import { saveHosts } from "../directory.js";
 import type { Draft } from "../draft.js";
 import { filesOf, historyFile, historyOf, packageDigestOf, packageFile, recordVersion } from "../history.js";
-import { addFolders } from "../layout.js";
 import { folderOf, type Host, type Plan, portOffsets, revokedUsersOf, urlOf } from "../plan.js";
 import { rotationsFolder } from "../rotation.js";
 import { backupKeyFile } from "../secrets.js";
@@ -79,8 +78,7 @@ export class Site {
     const next = await this.withClient(this.plan.hosts, (client) => this.change(client, step));
     if (next === undefined) return;
     this.plan = next;
-    addFolders(this.draft, next, "none");
-    await save(this.draft, this.context);
+    await saveHosts(this.context, this.draft, next, { keepsLeaving: true });
     this.wanted = this.readWanted();
   }
 
