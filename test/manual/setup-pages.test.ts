@@ -1,6 +1,6 @@
 /**
- * Types "Set it up" and "Restore a prefix" of docs/operate/systemd.md and docs/operate/compose.md without packages, systemd or Docker.
- * test/packaging/long/production.check.ts types the whole pages with them.
+ * Types "Set it up" and "Restore a prefix" of docs/operate/systemd.md and docs/operate/compose.md without packages, SSH, systemd or Docker.
+ * test/packaging/long/production.check.ts and days.check.ts beside it type the whole pages with them.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -42,25 +42,23 @@ async function openShell(functions: string) {
   return { type, directory: temp.path };
 }
 
-test.each(["systemd.md", "compose.md"])(
-  "%s has at most ten lines up to the first write of an application",
-  (page) => {
-    expect(linesUpToFirstWrite(page).length).toBeGreaterThan(0);
-    expect(linesUpToFirstWrite(page).length).toBeLessThanOrEqual(10);
-  },
-);
+test.each([
+  ["systemd.md", 6],
+  ["compose.md", 10],
+])("%s has at most %i lines up to the first write of an application", (page, linesMax) => {
+  expect(linesUpToFirstWrite(page).length).toBeGreaterThan(0);
+  expect(linesUpToFirstWrite(page).length).toBeLessThanOrEqual(linesMax);
+});
 
 test("the lines for systemd give an application its first write, and the admin a backup that restores a prefix", async () => {
   using bucket = await MemoryBucket.start();
   const port = await freePortRow(3);
-  const { type, directory } = await openShell(
-    `dpkg() { :; }; scp() { cp -r "$3" .; }; ssh() { test -f "$host/install"; }`,
-  );
+  const { type, directory } = await openShell("dpkg() { :; }");
   // One member shows the same, in a third of the time.
   const [written, used] = linesUpToFirstWrite("systemd.md")
     .join("\n")
     .replace("cluster 10.0.0.1 10.0.0.2 10.0.0.3", `cluster 127.0.0.1:${port}`)
-    .replace("in 10.0.0.1 10.0.0.2 10.0.0.3", `in 127.0.0.1_${port}`)
+    .replace(/quorate setup apply .*/, `cp -r cluster/hosts/127.0.0.1_${port} .`)
     .replace("https://s3.example.com", bucket.env.AWS_ENDPOINT_URL_S3)
     .replace("s3://backups", bucket.url)
     .split(/^(?=quorate setup app)/m);
