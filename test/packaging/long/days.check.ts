@@ -1,0 +1,100 @@
+/**
+ * Types the manual's commands for each day of a cluster's life, on hosts with systemd and sshd, while an application writes. If this fails,
+ * an operator who follows the manual is stuck, or interrupts the applications.
+ *
+ * The days share one cluster, and `-t` runs one alone. The bound on a client's wait needs a machine without other load.
+ */
+import { afterAll, expect, test } from "vitest";
+import { leaveOut } from "../../support/vitest/leave-out.js";
+import { rootRefusal } from "../debian-root.js";
+import { Application } from "./application.js";
+import { type Day, days } from "./days.js";
+import { expectNoSecrets, hostState, onEach } from "./inspection.js";
+import { scriptsOf, setUpCluster } from "./pages.js";
+import { type Parts, Site, useParts } from "./site.js";
+
+const waitMsMax = 1_000;
+/** A bucket gets the log every 4 s. */
+const unarchivedMsMax = 10_000;
+
+const linesOf = (script: string): number => script.match(/^[^#\n]/gm)!.length;
+const secondsSince = (startMs: number): string => ((performance.now() - startMs) / 1_000).toFixed(0);
+
+let shared: Site | undefined;
+
+async function startCluster(parts: Parts): Promise<Site> {
+  const site = await Site.start(parts, 3);
+  shared = site;
+  const startMs = performance.now();
+  await setUpCluster(site);
+  console.log(`first day: ${secondsSince(startMs)} s`);
+  await site.admin.run("quorate setup app writer");
+  return site;
+}
+
+/** After an error, the next day gets a new cluster. */
+async function withCluster(parts: Parts, work: (site: Site) => Promise<void>): Promise<void> {
+  try {
+    await work(shared ?? (await startCluster(parts)));
+  } catch (error) {
+    console.log(await shared?.network.journals(Date.now() - 10_000, Date.now()));
+    await shared?.end();
+    shared = undefined;
+    throw error;
+  }
+}
+
+async function expectSettled(site: Site): Promise<void> {
+  await site.expectHealthy();
+  await expectNoSecrets(site);
+  const before = await onEach(site.members, hostState);
+  await site.admin.run("quorate setup apply");
+  expect(await onEach(site.members, hostState), "after a second apply").toEqual(before);
+}
+
+async function live(site: Site, day: Day): Promise<void> {
+  const application = await Application.start(site);
+  let [lines, typingMs, firstMs] = [0, 0, 0];
+  const type = async (block: string | undefined, ...others: readonly string[]): Promise<string> => {
+    const addresses = [...site.members.slice(0, 3).map(({ address }) => address), ...others];
+    const startMs = Date.now();
+    const script = block!.replaceAll(/10\.0\.0\.(\d)/g, (_, number) => addresses[number - 1]!);
+    const output = await site.admin.run(script);
+    console.log(script + output);
+    firstMs ||= startMs;
+    typingMs += Date.now() - startMs;
+    lines += linesOf(block!);
+    return output;
+  };
+  await day.run({ site, application, blocks: scriptsOf(...day.section), type });
+  const { writes, lost, waitMs, waitStartMs, errors } = await application.end();
+  console.log(
+    `${day.title}: ${lines} lines in ${Math.round(typingMs / 1_000)} s; ${writes.length} writes, ` +
+      `${lost.length} lost, ${errors.length} repeated, longest wait ${waitMs} ms`,
+  );
+  if (day.cost === undefined && waitMs > waitMsMax) {
+    const journals = await site.network.journals(waitStartMs - 1_000, waitStartMs + waitMs);
+    expect
+      .soft(waitMs, `from ${new Date(waitStartMs).toISOString()}\n${errors.join("\n")}\n${journals}\n`)
+      .toBeLessThanOrEqual(waitMsMax);
+  }
+  expect(lines).toBeLessThanOrEqual(day.linesMax);
+  const mayBeLost =
+    day.cost === "downtime and the newest writes" ? writes.filter(({ timeMs }) => timeMs < firstMs) : [];
+  const newest = mayBeLost.slice(mayBeLost.length - lost.length);
+  expect(lost).toEqual(newest.filter(({ timeMs }) => timeMs > firstMs - unarchivedMsMax));
+  await expectSettled(site);
+}
+
+const firstDay = "the first day, up to an application's write";
+
+const refusal = await rootRefusal();
+if (refusal !== undefined) leaveOut([firstDay, ...days.map(({ title }) => title)], refusal);
+else {
+  const parts = useParts();
+  afterAll(() => shared?.end());
+
+  // test/manual/setup-pages.test.ts counts its lines.
+  test(firstDay, () => withCluster(parts, expectSettled));
+  for (const day of days) test(day.title, () => withCluster(parts, (site) => live(site, day)));
+}
