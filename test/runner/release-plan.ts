@@ -15,6 +15,7 @@ const scenario = (args: string): string => `npm run cluster-test -- ${args}`;
 /** For a check that writes to its checkout while others run. */
 const inClone = (command: string): string => `.ci/run-in-clone ${packagedNode.major} 'npm ci && ${command}'`;
 
+const daysFile = "test/packaging/long/days.check.ts";
 const mixMinutes = 15;
 
 /** The search for a shorter plan would only delay the verdict. The log names the plan, for `mix --plan`. */
@@ -37,6 +38,14 @@ const alone: readonly Check[] = [
     shows: "a flood costs no lease, no leader and no write of a bystander",
     minutes: 2,
     limitMinutes: 10,
+  },
+  {
+    name: "days",
+    command: `npm run package-test -- ${daysFile}`,
+    shows:
+      "each day of a cluster's life works on hosts with systemd, and none without a disaster stops a client's writes for a second",
+    minutes: 8,
+    limitMinutes: 25,
   },
   {
     name: "never-worse",
@@ -105,7 +114,7 @@ const sideBySide: readonly Check[] = [
   {
     name: "packages",
     // It downloads systemd and Docker. The long tests have the files outside of that folder.
-    command: inClone("apt-get update -qq && npm run package-test -- test/packaging/long/"),
+    command: inClone(`npm run package-test -- test/packaging/long/ --exclude ${daysFile}`),
     shows: "the packages, the example manifests, and the pages for systemd and Compose work",
     minutes: 22,
     limitMinutes: 50,

@@ -4,7 +4,7 @@
  *
  * `npm run test:all` (`--all`) goes on with the second level: all that the first has left out (levels.ts). `--after=<tally>` runs only
  * that, after a first level that ran elsewhere (stranger.mjs), and first installs the programs that Debian has and this host lacks.
- * `--no-short-forms` leaves out the last two steps of the second level, `overload --short` and `chart-test --short`.
+ * `--no-short-forms` leaves out the last three steps of the second level: `overload --short`, one day on hosts with systemd, and `chart-test --short`.
  *
  * Further arguments are those of vitest. `npm test -- test/end-to-end` runs the files with this in their names, of both levels, in the
  * environment of the caller.
@@ -92,7 +92,16 @@ async function runSecondLevel() {
     const program = (path) => [tool("vite-node"), "-c", "vitest.config.ts", path, "--"];
     await runStep("overload", [...program("cluster-test/main.ts"), "overload", "--short"], process.env);
     // CI must provide privileges and programs, but it cannot choose how its kernel was booted.
-    const refusal = kernelRefusal() ?? (process.env.CI === "true" ? undefined : setupRefusal());
+    const lack = process.env.CI === "true" ? undefined : setupRefusal();
+    const oneDay = ["test/packaging/long/days.check.ts", "--testNamePattern=^replace a host$"];
+    if (lack !== undefined) console.log(`left out: the hosts with systemd, because ${lack}`);
+    else
+      await runStep(
+        "hosts",
+        [tool("vitest"), "run", "-c", "test/runner/packages.config.ts", ...oneDay],
+        process.env,
+      );
+    const refusal = kernelRefusal() ?? lack;
     if (refusal !== undefined) console.log(`left out: chart-test, because ${refusal}`);
     else await runStep("chart", [...program("test/packaging/chart/main.ts"), "--short"], process.env);
   }
