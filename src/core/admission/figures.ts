@@ -16,7 +16,7 @@ export const admissionFigures = {
    */
   urgentPart: 1 / 4,
   urgentCostMin: 512 * kib,
-  /** The calls of a client that is being refused cost so many times more: it also takes the time that its refused calls need. */
+  /** The calls of a throttled client (verdict.ts) cost so many times more: it also takes the time that its refused calls need. */
   refusedCostFactor: 8,
   /** Calls of light clients that start without room, until another call finds some. Without a bound, they would fill the log and starve the others. */
   passesMax: 8,
