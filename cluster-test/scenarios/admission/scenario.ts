@@ -17,6 +17,8 @@ import type { Scenario, ScenarioContext } from "../scenario.js";
 import { canRun, runOnProcesses } from "./real-case.js";
 
 const usualRounds = 12;
+/** The limits excuse about 2 % of the simulator's cases. At that rate, one run of 12 cases in 650 has more than a sixth of them excused. */
+const excusedPartMax = 1 / 6;
 const withoutRules = ["--feature-gates=AdmissionControl=false"];
 
 export const admission: Scenario<JudgedReport> = {
@@ -38,6 +40,8 @@ export const admission: Scenario<JudgedReport> = {
     for (const loadCase of cases) seeds[(await judge(loadCase, controls, context)).kind].push(loadCase.seed);
     if (seeds.harmed.length > 0)
       throw new Error(`admission control did harm in the seeds ${seeds.harmed.join(", ")}`);
+    if (seeds.limit.length > Math.ceil(excusedPartMax * cases.length))
+      throw new Error(`the manual's limits excuse too many cases: the seeds ${seeds.limit.join(", ")}`);
     return { judged: { cases: cases.length - seeds.limit.length }, seeds };
   },
 };
