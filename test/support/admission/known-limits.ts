@@ -20,8 +20,11 @@ const limits: Readonly<Record<string, Limit>> = {
     [before, after].some(isLogSlow) &&
     (kind === "total" ? clients.some(hasLargeValues) : kind === "share" && hasLargeValues(victim)),
 
-  "a call without a deadline": (_, kind, victim) =>
-    kind === "failures" && victim !== undefined && victim.deadlineMs === undefined,
+  // The refused calls are also missing from the total, unless their callers make others instead.
+  "a call without a deadline": ({ clients }, kind, victim) =>
+    kind === "total"
+      ? clients.some((each) => isWriter(each) && each.deadlineMs === undefined && each.pace.kind !== "closed")
+      : kind === "failures" && victim !== undefined && victim.deadlineMs === undefined,
 
   "large values beside small ones": ({ clients }, kind, victim) =>
     kind === "share" &&
