@@ -20,11 +20,8 @@ const limits: Readonly<Record<string, Limit>> = {
     [before, after].some(isLogSlow) &&
     (kind === "total" ? clients.some(hasLargeValues) : kind === "share" && hasLargeValues(victim)),
 
-  // The refused calls are also missing from the total, unless their callers make others instead.
-  "a call without a deadline": ({ clients }, kind, victim) =>
-    kind === "total"
-      ? clients.some((each) => isWriter(each) && each.deadlineMs === undefined && each.pace.kind !== "closed")
-      : kind === "failures" && victim !== undefined && victim.deadlineMs === undefined,
+  "a call without a deadline": (_, kind, victim) =>
+    kind === "failures" && victim !== undefined && victim.deadlineMs === undefined,
 
   "large values beside small ones": ({ clients }, kind, victim) =>
     kind === "share" &&
