@@ -2,11 +2,11 @@
  * Revokes an application by replacing its user. A revocation list alone would not do: it names certificates, and a key may have older ones
  * that the directory does not know. The list still ends the connections, which could otherwise keep leases alive.
  */
-import type { QuorateClient } from "../../client/index.js";
+import type { Auth, QuorateClient } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
 import { CliFailure, ExitCode, failureText } from "../failure.js";
 import { unless } from "./app-rights.js";
-import { revocationOf } from "./certificates.js";
+import { revocationOf, signerOf } from "./certificates.js";
 import { moveAway, save } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { staleAdvice } from "./history.js";
@@ -23,6 +23,12 @@ export async function setAppAside(
   plan: Plan,
   app: string,
 ): Promise<void> {
+  try {
+    signerOf(draft, "ca");
+  } catch (error) {
+    const remedy = `To end the key's rights without the CA, run "quorate user delete ${userOf(plan, app)}"`;
+    throw new CliFailure(ExitCode.Error, `nothing is revoked: ${failureText(error)}. ${remedy}`);
+  }
   if (!draft.has(`apps/${app}`)) return;
   draft.add(`serials/${app}`, "");
   try {
@@ -51,6 +57,7 @@ export function revoke(draft: Draft, plan: Plan, app: string): Plan {
 export async function replaceUsers({ auth, limits }: QuorateClient, plan: Plan): Promise<void> {
   for (const [app, names] of plan.users) {
     const user = userOf(plan, app);
+    await usersOf(auth, plan, app);
     for (const revoked of names.slice(0, -1)) {
       const found = await unless("user-not-found", auth.userGet(revoked));
       if (found === undefined) continue;
@@ -69,15 +76,20 @@ export async function replaceUsers({ auth, limits }: QuorateClient, plan: Plan):
   }
 }
 
-/** True if somebody has deleted the application's user, whose key must then stay without rights. Errors: CliFailure for a stale directory. */
-export async function isWithdrawn({ auth }: QuorateClient, plan: Plan, app: string): Promise<boolean> {
+/** The application's users in the cluster. Errors: CliFailure if another copy of the directory has made one. */
+async function usersOf(auth: Auth, plan: Plan, app: string): Promise<readonly string[]> {
   const users = (await auth.userList()).users.filter((user) => appOf(user) === app);
   const unknown = users.find((user) => user !== app && !plan.users.get(app)?.includes(user));
-  if (unknown !== undefined)
-    throw new CliFailure(
-      ExitCode.Error,
-      `${app} was revoked, and is ${unknown} now, which this copy of the directory lacks. ${staleAdvice}`,
-    );
+  if (unknown === undefined) return users;
+  throw new CliFailure(
+    ExitCode.Error,
+    `${app} was revoked, and is ${unknown} now, which this copy of the directory lacks. ${staleAdvice}`,
+  );
+}
+
+/** True if somebody has deleted the application's user, whose key must then stay without rights. Errors: CliFailure for a stale directory. */
+export async function isWithdrawn({ auth }: QuorateClient, plan: Plan, app: string): Promise<boolean> {
+  const users = await usersOf(auth, plan, app);
   return users.length === 0 && ((await unless("role-not-found", auth.roleGet(app)))?.perm.length ?? 0) > 0;
 }
 

@@ -121,16 +121,21 @@ export function revocationOf(draft: Draft, serials: readonly string[]): string {
   return writeRevocationList({ serials, ...validity(caMs) }, signerOf(draft, "ca"));
 }
 
-function signerOf(draft: Draft, ca: Ca): Signer {
+/** Errors: CliFailure. */
+export function signerOf(draft: Draft, ca: Ca): Signer {
   const files = [draft.read(`${ca}.crt`), draft.read(`${ca}.key`)] as const;
-  const { chain, key } = orFailure(() => readKeyPair(...files));
-  const name = commonNameOf(chain[0]!) ?? "";
-  if (!name.startsWith(`quorate ${ca} `))
-    throw new CliFailure(
-      ExitCode.Error,
-      `${files[0].name} is not the CA that "quorate setup cluster" has made`,
-    );
-  return { name: named(name), privateKey: key, hash: "sha256" };
+  const { key } = orFailure(() => readKeyPair(...files));
+  return { name: named(ownCaName(draft, ca)), privateKey: key, hash: "sha256" };
+}
+
+/** Errors: CliFailure if the operator has put in a CA of their own. */
+export function ownCaName(draft: Draft, ca: Ca): string {
+  const name = commonNameOf(certificateOf(draft, ca)) ?? "";
+  if (name.startsWith(`quorate ${ca} `)) return name;
+  throw new CliFailure(
+    ExitCode.Error,
+    `${draft.pathOf(ca)}.crt is not the CA that "quorate setup cluster" has made`,
+  );
 }
 
 /** Errors: CliFailure. */

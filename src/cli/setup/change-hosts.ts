@@ -16,6 +16,7 @@ import { applySteps, removalSteps } from "./later-steps.js";
 import { addFolders } from "./layout.js";
 import { newHostSteps, sizeSteps } from "./next-steps.js";
 import { checkPlan, folderOf, type Host, hostText, type Plan, parseHost, urlOf } from "./plan.js";
+import { settingIn } from "./settings.js";
 
 /** A cluster takes one learner at a time. `apply` adds the others, and so does this command when it is repeated. */
 export async function addHosts(
@@ -27,7 +28,7 @@ export async function addHosts(
   let next = plan;
   const added = texts.map((text) => {
     const host = findHost(next.hosts, text) ?? findHost(next.leaving, text) ?? newHost(next, text);
-    if (!next.hosts.includes(host)) next = withHosts(next, [...next.hosts, host]);
+    if (!next.hosts.includes(host)) next = withHosts(draft, next, [...next.hosts, host]);
     return host;
   });
   checkPlan(next);
@@ -36,7 +37,7 @@ export async function addHosts(
     const members = await membersOf(client, next);
     const missing = added.find((host) => memberAt(members, host) === undefined);
     if (missing === undefined) return true;
-    if (next.hosts.some((host) => memberAt(members, host)?.isLearner)) return false;
+    if (added.length > 1 && members.some(({ isLearner }) => isLearner)) return false;
     await patiently(() =>
       client.cluster.memberAdd([urlOf(missing, "peer")], { learner: true, autoPromote: true }),
     );
@@ -73,6 +74,7 @@ export async function replaceHost(
   const added = findHost(plan.leaving, newText) ?? newHost(plan, newText);
   checkPlan({ ...plan, hosts: [...plan.hosts, added] });
   const next = withHosts(
+    draft,
     plan,
     plan.hosts.map((host) => (host === old ? added : host)),
   );
@@ -146,13 +148,17 @@ export async function moveHost(
   );
 }
 
-/** Appends the variables that the operator has added to the old file. */
+/** Takes only the URLs from the new file, so that the operator's changes stay. */
 function keepOwnSettings(draft: Draft, oldPath: string, newPath: string): void {
-  const text = draft.read(newPath).bytes.toString();
-  const isOwn = (line: string): boolean =>
-    /^\w+=/.test(line) && !text.includes(`\n${line.slice(0, line.indexOf("=") + 1)}`);
-  const own = draft.read(oldPath).bytes.toString().split("\n").filter(isOwn);
-  draft.set(newPath, text + own.map((line) => `${line}\n`).join(""));
+  const moved = draft.read(newPath).bytes.toString();
+  const lines = draft.read(oldPath).bytes.toString();
+  draft.set(
+    newPath,
+    lines.replace(/^(ETCD_(?:\w+_URLS|INITIAL_CLUSTER))=.*$/gm, (line, variable: string) => {
+      const value = settingIn(moved, variable);
+      return value === undefined ? line : `${variable}=${value}`;
+    }),
+  );
 }
 
 /** It calls no cluster: a member that is removed while it runs would join again. */
@@ -168,6 +174,7 @@ export async function removeHosts(
     return host;
   });
   const next = withHosts(
+    draft,
     plan,
     plan.hosts.filter((host) => !removed.includes(host)),
   );
@@ -177,11 +184,11 @@ export async function removeHosts(
 }
 
 /** The hosts that are none any more are leaving. Errors: CliFailure. */
-export function withHosts(plan: Plan, hosts: readonly Host[]): Plan {
+export function withHosts(draft: Draft, plan: Plan, hosts: readonly Host[]): Plan {
   const leaving = [...plan.leaving, ...plan.hosts].filter((old) => {
     const host = hosts.find((one) => folderOf(one) === folderOf(old));
     // Its folder has the name.
-    if (host !== undefined && host.name !== old.name)
+    if (host !== undefined && host.name !== old.name && draft.has(folderOf(old)))
       throw badArguments(`the member at ${old.address} keeps its name, ${old.name}`);
     return host === undefined;
   });

@@ -27,8 +27,9 @@ export async function continueRotation(
     plan.hosts,
   );
   if (unknown !== undefined) throw refusal(unknown);
-  for (const host of plan.hosts) {
-    const problem = problemOf(draft, host, await reportOf(client, host));
+  const reports = await Promise.all(plan.hosts.map((host) => reportOf(client, host)));
+  for (const [at, host] of plan.hosts.entries()) {
+    const problem = problemOf(draft, host, reports[at]);
     if (problem !== undefined)
       throw refusal(`the rotation does not continue, because ${host.name} ${problem}`);
   }
@@ -37,6 +38,11 @@ export async function continueRotation(
     throw refusal(
       `these still connect with the old CA:\n${old.map((line) => `  ${line}\n`).join("")}Give them their new files, or lock them out with --now`,
     );
+  // A member reloads its CAs, and keeps the connections that the old one has admitted.
+  const left =
+    rotation.phase === "only new" ? reports.flatMap((report) => oldClientsIn(draft, report) ?? []) : [];
+  if (left.length > 0)
+    throw refusal(`${left[0]} is still connected with the old CA; restart the members one at a time`);
   const phase = rotationPhases[rotationPhases.indexOf(rotation.phase) + 1];
   // Until now, whoever had the old CA could have changed it again.
   if (phase === undefined) await setRootPassword(client, draft);
@@ -57,18 +63,27 @@ export async function oldClients(
   draft: Draft,
   plan: Plan,
 ): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const host of plan.hosts)
+    lines.push(
+      ...(oldClientsIn(draft, await reportOf(client, host)) ?? [
+        `any client of ${host.name}, whose release does not list them`,
+      ]),
+    );
+  return [...new Set(lines)];
+}
+
+/** Undefined for a member of an earlier release. */
+function oldClientsIn(draft: Draft, report: CertificateReport | undefined): readonly string[] | undefined {
   const { subject } = certificateOf(draft, "ca");
-  const lines = new Set<string>();
-  for (const host of plan.hosts) {
-    const issuers = (await reportOf(client, host))?.issuers?.issuers;
-    if (issuers === undefined) lines.add(`any client of ${host.name}, whose release does not list them`);
-    for (const { clients, moreClients } of issuers?.filter(({ issuer }) => issuer !== subject) ?? []) {
-      for (const { user, address } of clients)
-        if (!user.startsWith(memberPrefix)) lines.add(escapeControls(`${user} at ${address}`));
-      if (moreClients > 0) lines.add(`and ${moreClients} more at ${host.name}`);
-    }
-  }
-  return [...lines];
+  return report?.issuers?.issuers
+    .filter(({ issuer }) => issuer !== subject)
+    .flatMap(({ clients, moreClients }) => [
+      ...clients
+        .filter(({ user }) => !user.startsWith(memberPrefix))
+        .map(({ user, address }) => escapeControls(`${user} at ${address}`)),
+      ...(moreClients > 0 ? [`and ${moreClients} more at one member`] : []),
+    ]);
 }
 
 async function reportOf({ load }: QuorateClient, host: Host): Promise<CertificateReport | undefined> {

@@ -54,7 +54,7 @@ export function rotationSteps(draft: Draft, plan: Plan): string {
     ? section("Restart the members one at a time, and continue:", [...rolloutOf(draft, plan), next])
     : section("Next, run:", rolloutOf(draft, plan)) +
       section("Without SSH, install each folder and restart its member, one at a time. Then continue:", [
-        ...installSteps(draft, plan.hosts),
+        ...installSteps(draft, plan.hosts, " && systemctl restart quorate"),
         next,
       ]);
   if (plan.rotation.phase !== "trust")

@@ -46,15 +46,17 @@ export async function recover(context: CommandContext, draft: Draft): Promise<Pl
         const session = sessions.get(address)!;
         const report =
           session instanceof HostError ? session : await session.request("fetch").catch(asHostError);
-        if (!(report instanceof HostError))
-          return [{ host: hostOf(address, textsIn(report)), files: textsIn(report) }];
+        if (!(report instanceof HostError)) {
+          const files = textsIn(report);
+          return files.has("settings.env") ? [{ host: hostOf(address, files), files }] : [];
+        }
         if (!report.isUnreachable) throw failure(`${address}: ${report.message}`);
         context.host.error(`Warning: ${address} is unreachable: ${report.message}\n`);
         return [];
       }),
     ),
   );
-  if (fetched.flat().length === 0) throw failure("no host answers");
+  if (fetched.flat().length === 0) throw failure('no host that answers has a member of "quorate setup"');
   return recoverFrom(
     draft,
     fetched.flat(),
@@ -63,13 +65,8 @@ export async function recover(context: CommandContext, draft: Draft): Promise<Pl
 }
 
 function hostOf(address: string, files: Fetched["files"]): Host {
-  const missing = ["settings.env", "ca.crt", "peer-ca.crt", "server.crt", "peer.crt"].find(
-    (name) => !files.has(name),
-  );
-  if (missing !== undefined)
-    throw failure(
-      `${address} has no /etc/quorate/${missing}; name only hosts that run a member of "quorate setup"`,
-    );
+  const missing = ["ca.crt", "peer-ca.crt", "server.crt", "peer.crt"].find((name) => !files.has(name));
+  if (missing !== undefined) throw failure(`${address} has no /etc/quorate/${missing}`);
   const setting = (variable: string): string => settingIn(files.get("settings.env")!, variable) ?? "";
   const host = parseHost(
     `${setting("ETCD_NAME")}=${setting("ETCD_ADVERTISE_CLIENT_URLS").replace("https://", "")}`,
@@ -154,7 +151,7 @@ function checkedLists(text: string): string {
   }
 }
 
-/** The members that all hosts list, and that did not answer. Only `remove-host` removes one. */
+/** The members that all hosts list, and that are down or empty. Only `remove-host` removes one. */
 function absentHosts(all: readonly Fetched[], named: readonly string[]): readonly Host[] {
   const [first, ...others] = all.map(({ files }) =>
     (settingIn(files.get("settings.env")!, "ETCD_INITIAL_CLUSTER") ?? "").split(","),

@@ -40,7 +40,7 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
   // A restore that is corrected before it has finished can still be cancelled as a whole.
   const earlier = plan.restore === undefined ? plan.generations : plan.generations.slice(0, -1);
   const next = {
-    ...withHosts(plan, hosts.length > 0 ? hosts : plan.hosts),
+    ...withHosts(draft, plan, hosts.length > 0 ? hosts : plan.hosts),
     isNew: false,
     generations: [...earlier, newTag()],
     restore: { source, before: plan.restore?.before ?? plan.hosts },
@@ -50,10 +50,10 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
 }
 
 /** Errors: CliFailure. */
-export function cancelRestore(plan: Plan): Plan {
+export function cancelRestore(draft: Draft, plan: Plan): Plan {
   if (plan.restore === undefined) throw badArguments("no restore is under way");
   return {
-    ...withHosts(plan, plan.restore.before),
+    ...withHosts(draft, plan, plan.restore.before),
     generations: plan.generations.slice(0, -1),
     restore: undefined,
   };

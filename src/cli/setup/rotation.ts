@@ -3,7 +3,16 @@
  * its phase, and only then replaces them. All else follows from the phase, so any later command completes an interrupted one.
  */
 import { hasIssued } from "../../base/certificates/certificate-chain.js";
-import { addCa, type Ca, cas, certificateOf, type Leaf, type Renewal } from "./certificates.js";
+import {
+  addCa,
+  type Ca,
+  cas,
+  certificateOf,
+  expiryMs,
+  type Leaf,
+  ownCaName,
+  type Renewal,
+} from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { historyOf, setHistory } from "./history.js";
 import type { Plan, Rotation } from "./plan.js";
@@ -26,6 +35,7 @@ export function oldPath({ number }: Rotation, name: string): string {
 
 /** It needs only the certificates of the old CAs. */
 export function beginRotation(draft: Draft, plan: Plan, { lacksApps }: Pick<Rotation, "lacksApps">): Plan {
+  for (const ca of cas) ownCaName(draft, ca);
   const numbers = draft.list(rotationsFolder).map(Number).filter(Number.isSafeInteger);
   const rotation = { number: Math.max(0, ...numbers) + 1, phase: "trust", lacksApps } as const;
   // The cluster's ID comes from the old peer CA.
@@ -71,7 +81,7 @@ export function bundleOf(draft: Draft, { rotation }: Plan, ca: Ca): Buffer {
   return Buffer.concat([own, draft.read(oldPath(rotation, `${ca}.crt`)).bytes]);
 }
 
-/** Clients get new certificates at once, for their admins to hand out. Members keep theirs until all trust the new CAs. */
+/** Clients get new certificates at once, for their admins to hand out. Members keep theirs until all trust the new CAs, or until they expire. */
 export function renewalOf(
   draft: Draft,
   { rotation }: Plan,
@@ -80,5 +90,6 @@ export function renewalOf(
 ): Renewal {
   if (rotation === undefined || !draft.has(`${path}.crt`)) return usual;
   if (hasIssued(certificateOf(draft, ca), certificateOf(draft, path))) return usual;
-  return hosts.length > 0 && rotation.phase === "trust" ? "none" : "with a new key";
+  const isKept = hosts.length > 0 && rotation.phase === "trust" && expiryMs(draft, path) > Date.now();
+  return isKept ? "none" : "with a new key";
 }

@@ -1,5 +1,5 @@
 /** The commands that change the directory, with real members and without SSH. If this fails, a leaked key keeps working, or a rotation locks clients out. */
-import { cpSync, readFileSync, rmSync, statSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { compareSync } from "bcrypt";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -79,7 +79,7 @@ test("a revoked key has no rights with any of its certificates, and neither setu
   await cluster.setup("revoke", "shop");
   expect(statSync(dirname(files.key)).ino, "the application may have mounted its folder").not.toBe(ino);
   await cluster.addApp("shop");
-  expect(await stale("app", "shop")).toContain("shop was revoked");
+  for (const command of ["app", "revoke"]) expect(await stale(command, "shop")).toContain("shop was revoked");
   for (const leaked of [first, renewed])
     await expect(clientOf(leaked).kv.put("shop/a", "1")).rejects.toThrow("permission denied");
   await clientOf(pemOf(files)).kv.put("shop/a", "1");
@@ -123,8 +123,14 @@ test("a rotation without the old CA keys waits for each member and for old clien
   expect(await cluster.setup("rotate", "--continue", "--now")).toContain("second phase");
   await restart(skipped, earlier);
   await expect(cluster.setup("rotate", "--continue")).rejects.toThrow("m1 does not use server.crt");
-  for (const host of cluster.hosts) await restart(host);
+  await restart(skipped);
+  const thief = clientOf({ ...oldRoot, caPem: pemOf(cluster.root).caPem });
+  await thief.kv.get("a");
   expect(await cluster.setup("rotate", "--continue")).toContain("last phase");
+  await expect(cluster.setup("rotate", "--continue", "--now")).rejects.toThrow(
+    "still connected with the old CA",
+  );
+  for (const host of cluster.hosts) await restart(host);
   expect(await cluster.setup("rotate", "--continue")).toContain("The rotation is complete");
 
   await updated.kv.put("app/a", "3");
@@ -144,7 +150,13 @@ test("a host moves with its member, and a copy of the directory that has missed 
   const idOfMoved = async () => (await members.memberList()).members.find(({ name }) => name === "m3")!.ID;
   const id = await idOfMoved();
   await cluster.members.get(old)!.kill();
+  const settingsOf = (host: string): string => join(cluster.folderOf(host), "settings.env");
+  writeFileSync(
+    settingsOf(old),
+    readFileSync(settingsOf(old), "utf8").replace("RETENTION=1h", "RETENTION=72h"),
+  );
   await cluster.setup("move-host", "m3", moved);
+  expect(readFileSync(settingsOf(moved), "utf8")).toContain("RETENTION=72h");
   await untilReady(cluster.startMember(moved, { dataOf: old }));
   expect(await idOfMoved()).toBe(id);
   expect(await stale("add-host", added)).toContain("which this copy of the directory lacks");

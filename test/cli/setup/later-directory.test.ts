@@ -10,7 +10,7 @@ import { addFolders } from "../../../src/cli/setup/layout.js";
 import { folderOf } from "../../../src/cli/setup/plan.js";
 import { recoverFrom } from "../../../src/cli/setup/recover.js";
 import { beginRotation } from "../../../src/cli/setup/rotation.js";
-import { contentsOf } from "./files.js";
+import { contentsOf, daysAgo } from "./files.js";
 import {
   at,
   bucket,
@@ -164,4 +164,13 @@ test("a change that is taken back is a new version, so a copy that has only seen
     await succeeds("cluster", ...hosts);
   }
   expect(new Set(read("history").trim().split("\n")).size).toBe(4);
+});
+
+test("a rotation replaces expired certificates of members at once, and a revocation without the CA's key changes nothing", async () => {
+  await daysAgo(400, () => succeeds("cluster", ...hosts));
+  await succeeds("rotate");
+  expect(certificate("hosts/10.0.0.1/peer.crt").checkIssued(certificate("peer-ca.crt"))).toBe(true);
+  mkdirSync(at("apps/shop"), { recursive: true });
+  rmSync(at("ca.key"));
+  await refuses(["revoke", "shop"], "quorate user delete shop");
 });

@@ -189,7 +189,7 @@ The restored cluster saves its backups where the original does, so this is no wa
     inDirectory(context, async (draft) => {
       const before = readHosts(draft);
       const isCancelled = context.flags.bool("cancel");
-      const plan = isCancelled ? cancelRestore(before) : planRestore(context, draft, before);
+      const plan = isCancelled ? cancelRestore(draft, before) : planRestore(context, draft, before);
       await saveHosts(context, draft, plan, { keepsLeaving: true });
       const hosts = plan.hosts.map(hostText).join(" ");
       context.host.out(

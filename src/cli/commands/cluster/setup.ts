@@ -181,6 +181,8 @@ It needs no cluster, so it also works after the certificates have expired.`,
     inDirectory(context, async (draft) => {
       noArguments(context, "renew");
       const plan = readPlan(draft);
+      if (plan.rotation?.phase === "trust")
+        context.host.error("Warning: the members get new certificates only when the rotation continues\n");
       for (const ca of cas) renewCa(draft, ca);
       addFolders(draft, plan, context.flags.bool("force") ? "all" : "old");
       context.host.out(renewalSteps(draft, plan, await save(draft, context)));

@@ -66,12 +66,13 @@ function start(view: View): Step | undefined {
   if (empty !== undefined) return install("restart", wanted, empty);
   const stopped = hosts.find(({ state }) => !state.isRunning);
   if (stopped !== undefined) return install("start", wanted, stopped);
+  // A further CA shuts nobody out, and root needs it before it can change the members.
+  const isHarmless = (name: string): boolean =>
+    !needsRestart(name) || (wanted.rotation?.phase === "trust" && name.endsWith("ca.crt"));
   for (const one of hosts) {
     const changed = changedFiles(one);
     // A certificate changes together with its key.
-    const files = changed.some((name) => name.endsWith(".key"))
-      ? []
-      : changed.filter((name) => !needsRestart(name));
+    const files = changed.some((name) => name.endsWith(".key")) ? [] : changed.filter(isHarmless);
     if (files.length > 0) return { kind: "reload", host: one.host, files };
   }
   return undefined;
@@ -96,11 +97,9 @@ function converge(view: View): Step | undefined {
       : "";
     return { kind: "wait", reason: `${late.host.name} is not ready: ${late.state.reason}${advice}` };
   }
-  const restart = outdated[0] && guardedRestart(view, outdated[0]);
-  if (cluster.kind === "seen") return remove(view, cluster) ?? restart ?? add(view, cluster);
-  // Until the first phase of a rotation is installed, no member knows the CA of root's certificate.
-  if (wanted.rotation?.phase === "trust" && restart !== undefined) return restart;
-  return { kind: "wait", reason: `the cluster does not answer this host: ${cluster.reason}` };
+  if (cluster.kind !== "seen")
+    return { kind: "wait", reason: `the cluster does not answer this host: ${cluster.reason}` };
+  return remove(view, cluster) ?? (outdated[0] && guardedRestart(view, outdated[0])) ?? add(view, cluster);
 }
 
 function guardedRestart(view: View, one: Reached): Step {

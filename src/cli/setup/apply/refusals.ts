@@ -1,9 +1,9 @@
 /** The reasons for which `setup apply` changes nothing at all. */
 import { quorumOf } from "../../../base/quorum.js";
 import { staleAdvice, unknownMemberText } from "../history.js";
-import type { Host } from "../plan.js";
+import { type Host, urlOf } from "../plan.js";
 import { recipientsFile } from "../settings.js";
-import type { Seen, SeenHost, Wanted } from "./state.js";
+import type { Seen, SeenHost, Wanted, WantedHost } from "./state.js";
 
 export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
   for (const host of [...wanted.hosts, ...wanted.leaving]) {
@@ -16,7 +16,12 @@ export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
       return `${host.address} has changes that this copy of the directory lacks${by}. ${staleAdvice}`;
     }
   }
-  return otherData(wanted, seen) ?? tooFewHosts(wanted, seen) ?? unknownMember(wanted, seen);
+  return (
+    otherData(wanted, seen) ??
+    tooFewHosts(wanted, seen) ??
+    unknownMember(wanted, seen) ??
+    needsDowntime(wanted, seen)
+  );
 }
 
 function isAhead({ history, hosts }: Wanted, state: SeenHost): boolean {
@@ -90,4 +95,32 @@ function unknownMember({ hosts, leaving, rotation }: Wanted, { cluster }: Seen):
   if (cluster.kind !== "seen") return undefined;
   const counted = cluster.members.filter(({ isLearner }) => !isLearner || rotation !== undefined);
   return unknownMemberText(counted, [...hosts, ...leaving]);
+}
+
+/** Two changes that no order of steps makes while the cluster serves. */
+function needsDowntime({ hosts, leaving, rotation }: Wanted, seen: Seen): string | undefined {
+  const hasOtherKey = (host: WantedHost): boolean => {
+    const state = seen.hosts.get(host.address);
+    const key = host.files.get("peer.key");
+    return (
+      state?.kind === "seen" &&
+      state.isRunning &&
+      state.hasData &&
+      key !== undefined &&
+      state.files.get("peer.key") !== key
+    );
+  };
+  const expired = rotation?.phase === "trust" ? hosts.filter(hasOtherKey) : [];
+  if (expired.length > 0)
+    return (
+      "the members' old certificates have expired or are lost, so all change at once. " +
+      `Run "systemctl stop quorate" on ${expired.map(({ address }) => address).join(", ")}, and apply again`
+    );
+  const voters =
+    seen.cluster.kind === "seen" ? seen.cluster.members.filter(({ isLearner }) => !isLearner) : [];
+  const votes = (host: Host): boolean =>
+    voters.some(({ peerUrls }) => peerUrls.includes(urlOf(host, "peer")));
+  if (hosts.length === 1 && leaving.some(votes))
+    return 'the last but one member cannot be stopped. Run "quorate member scale 1" first, which keeps the first by name, or add a host again';
+  return undefined;
 }

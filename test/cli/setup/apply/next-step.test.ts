@@ -74,6 +74,18 @@ const days: Readonly<Record<string, Day>> = {
   "a revocation": change({ revokedUsers: ["shop"] }),
   "a rotation that waits": change({ ca: 2, phase: "trust" }),
   "a whole rotation": change({ ca: 2, phase: "trust", renewals: 1 }, { dropsOldCa: "now" }),
+  "a rotation after the theft of a host": {
+    begin: (directory, world) => {
+      const [stolen, ...others] = directory.hosts;
+      world.at(stolen!).condition = "off";
+      Object.assign(directory, { ca: 2, phase: "trust" }).setHosts([...others, newHosts[0]!]);
+      return { dropsOldCa: "now" };
+    },
+  },
+  "the cluster shrinks to one": {
+    begin: (directory) => void directory.setHosts(directory.hosts.slice(0, 1)),
+    fails: "member scale 1",
+  },
   "a running host is replaced": { begin: replace(false) },
   "a lost host is replaced": { begin: replace(true) },
   "a host moves": {

@@ -157,7 +157,7 @@ export class World {
       machine.condition === "up" &&
       this.isReady(machine) &&
       machine.files.get("generation") === directory.generation &&
-      machine.process!.files.get("peer-ca.crt")!.split(",").includes(`${directory.ca}`);
+      machine.files.get("peer-ca.crt")!.split(",").includes(`${directory.ca}`);
     return machines.find(answers)?.data;
   }
 
