@@ -1,4 +1,5 @@
 /** The application `writer`, which writes while the admin works, and what it was promised. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { TestProcess } from "../../support/processes/child-process.js";
@@ -44,9 +45,8 @@ export class Application {
   async end() {
     await this.#nextWrite(this.#process!);
     await this.#process!.kill();
-    const stored = new Set(
-      (await this.site.asRoot("quorate get writer/ --prefix --keys-only | grep . | xargs")).split(/\s/),
-    );
+    await this.site.asRoot("quorate get writer/ --prefix --keys-only >/keys");
+    const stored = new Set(readFileSync(join(this.site.admin.root, "keys"), "utf8").split("\n"));
     const times = this.#writes.map(({ timeMs }) => timeMs).sort((a, b) => a - b);
     const waits = times.slice(1).map((time, index) => time - times[index]!);
     const waitMs = Math.max(...waits);

@@ -79,10 +79,12 @@ async function live(site: Site, day: Day): Promise<void> {
       .toBeLessThanOrEqual(waitMsMax);
   }
   expect(lines).toBeLessThanOrEqual(day.linesMax);
-  const mayBeLost =
-    day.cost === "downtime and the newest writes" ? writes.filter(({ timeMs }) => timeMs < firstMs) : [];
-  const newest = mayBeLost.slice(mayBeLost.length - lost.length);
-  expect(lost).toEqual(newest.filter(({ timeMs }) => timeMs > firstMs - unarchivedMsMax));
+  if (day.cost !== "downtime and the newest writes") expect(lost).toEqual([]);
+  else {
+    const kept = writes.filter((write) => write.timeMs < firstMs && !lost.includes(write));
+    const archivedMs = Math.max(firstMs - unarchivedMsMax, kept.at(-1)?.timeMs ?? 0);
+    expect(lost.filter(({ timeMs }) => timeMs < archivedMs || timeMs > firstMs)).toEqual([]);
+  }
   await expectSettled(site);
 }
 

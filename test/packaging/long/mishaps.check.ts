@@ -26,7 +26,6 @@ const directoryState = "find ~/cluster -type f | sort | xargs sha256sum";
 async function expectNoChange(site: Site, command: string, code: number, text: RegExp, hosts = site.members) {
   const before = await onEach(hosts, hostState);
   const ended = await site.admin.type(command);
-  console.log(`${command}\n${ended.stdout}`);
   expect(ended, `${command}\n${ended.stdout}`).toMatchObject({ code, stdout: expect.stringMatching(text) });
   expect(await onEach(hosts, hostState), command).toEqual(before);
 }
@@ -87,7 +86,6 @@ async function failures(parts: Parts): Promise<void> {
   const broken = await site.admin.type(
     "echo ETCD_HEARTBEAT_INTERVAL=soon >>members.env; quorate setup apply --wait 20s",
   );
-  console.log(broken.stdout);
   expect(broken).toMatchObject({ code: 1, stdout: expect.stringContaining("soon") });
   expect((await onEach(site.members, invocation)).filter((id) => before.includes(id))).toHaveLength(2);
   await site.admin.run("sed -i /=soon/d members.env; quorate setup apply");
@@ -119,7 +117,6 @@ async function restores(parts: Parts): Promise<void> {
   const failed = await admin.type(
     "quorate setup restore 10.0.0.4 10.0.0.5 10.0.0.6 --to-revision 99999; quorate setup apply",
   );
-  console.log(failed.stdout);
   expect(failed).toMatchObject({ code: 1, stdout: expect.stringContaining("99999") });
   await expectNoSecrets(site);
   await admin.run(scriptsOf("recover/drills.md", "All hosts are lost")[0]!);
@@ -216,11 +213,11 @@ async function withoutSsh(parts: Parts): Promise<void> {
   await checkCluster(site);
   const application = await startWriter(site);
   const expectUseless = await stealDirectory(site);
-  console.log(await site.admin.run("quorate setup rotate"));
+  await site.admin.run("quorate setup rotate");
   for (const round of [1, 2, 3]) {
     await installByHand(site);
     if (round === 1) await application.takeFiles();
-    console.log(await site.admin.run("quorate setup rotate --continue"));
+    await site.admin.run("quorate setup rotate --continue");
   }
   await expectUseless();
   await site.expectHealthy();

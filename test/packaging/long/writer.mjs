@@ -1,4 +1,7 @@
-/** An application: puts the keys PREFIX0, PREFIX1 and so on, and repeats a put until it is acknowledged. Prints the key and the time of each. */
+/**
+ * An application with a client for each member, which begins there and knows all endpoints. In each round, every client puts a new key below
+ * the prefix, and repeats that until it is acknowledged. Prints the keys with the end of their round, so the slowest client sets the pace.
+ */
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { connect } from "quorate/client";
@@ -9,13 +12,28 @@ const { ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY } = process
 const [caPem, certPem, keyPem] = [ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY].map((path) =>
   readFileSync(path),
 );
-const client = connect({ endpoints: ETCDCTL_ENDPOINTS.split(","), tls: { caPem, certPem, keyPem } });
+const endpoints = ETCDCTL_ENDPOINTS.split(",");
+const clients = endpoints.map((_, first) =>
+  connect({
+    endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)],
+    balance: "ordered",
+    tls: { caPem, certPem, keyPem },
+  }),
+);
 
-for (let number = 0; ; await pause(pauseMs)) {
-  try {
-    await client.kv.put(`${prefix}${number}`, "");
-    console.log(`${prefix}${number++} ${Date.now()}`);
-  } catch (error) {
-    console.error(`${new Date().toISOString()} ${error.message}`);
+async function put(client, key) {
+  for (; ; await pause(pauseMs)) {
+    try {
+      await client.kv.put(key, "");
+      return key;
+    } catch (error) {
+      console.error(`${new Date().toISOString()} ${key}: ${error.message}`);
+    }
   }
+}
+
+for (let round = 0; ; round++, await pause(pauseMs)) {
+  const keys = await Promise.all(clients.map((client, index) => put(client, `${prefix}${round}/${index}`)));
+  const timeMs = Date.now();
+  console.log(keys.map((key) => `${key} ${timeMs}`).join("\n"));
 }
