@@ -68,10 +68,10 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     const flow = this.queue.flows.get(client);
     if (
       flow !== undefined &&
+      // A JSON call learns of no refusal before its timeout, so it keeps its chance until it is first.
+      call.caller.way !== "json" &&
       this.misses.has(client) &&
-      this.refuses(call, flow, nowMs, flow.count * flow.paceMs) &&
-      // A JSON call learns of no refusal before its timeout, so it keeps its chance until it is first. Its miss still continues the series.
-      call.caller.way !== "json"
+      this.refuses(call, flow, nowMs, flow.count * flow.paceMs)
     ) {
       this.events.refused(call);
       return;
@@ -133,7 +133,6 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
     const verdict = verdictOf(call, this.misses.get(flow.client), {
       nowMs,
       waitMs,
-      oldestMs: Math.min(call.startedMs, flow.first?.item.startedMs ?? nowMs),
       takesMs: this.capacity.takesMs,
     });
     if (verdict.kind === "refuse") this.misses.set(flow.client, verdict.misses);

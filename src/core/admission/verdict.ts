@@ -6,9 +6,9 @@
  * that keeps missing deadlines gets a growing margin, and then its calls are judged on arrival too. As many of them are served as without
  * that, but its queue is short.
  *
- * Patient callers that repeat their refused calls look like a flood while they are throttled so, and have a smaller share (queue.ts). So
- * only a miss without the throttle and the margin prolongs the throttle: by a deadline, and by as long as the series has lasted. Then the queue
- * may grow again. That of a flood grows until a call misses. That of patient callers stops short of it, and their series ends.
+ * Patient callers that repeat their refused calls look like a flood while they are throttled so, and have a smaller share (queue.ts). So a
+ * throttle lasts only a deadline, and as long as the series has lasted. Then the queue may grow again. That of a flood grows until a call
+ * is refused at its head, which starts the next throttle. That of patient callers stops short of it, and their series ends.
  *
  * Example: deadlines are 2 s, and a write takes 0.1 s. The first refusal comes after a wait of 1.9 s. If they continue for 1.5 s, a call that
  * would wait for more than 0.5 s is refused at once. The first throttle lasts 2 s. A miss 1 s after its end starts one of 5 s.
@@ -37,22 +37,20 @@ export interface Outlook {
   readonly waitMs: number;
   /** How long such a call takes once it has started. */
   readonly takesMs: number;
-  /** When the oldest waiting call of the client arrived. */
-  readonly oldestMs: number;
 }
 
 export type Verdict = { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: Misses };
 
 /** The largest margin, as a part of the time for which a call could wait. A forecast gets it twice. */
 const marginPartMax = 3 / 8;
-/** A throttle ends after so many deadlines in any case. Its client may be a patient one by now. */
-const throttleDeadlinesMax = 16;
+/** A series ends after so many deadlines in any case. Its client may be a patient one by now, which only the margin refuses. */
+const seriesDeadlinesMax = 16;
 const serve: Verdict = { kind: "serve" };
 
 export function verdictOf(
   call: Deadline,
   misses: Misses | undefined,
-  { nowMs, waitMs, takesMs, oldestMs }: Outlook,
+  { nowMs, waitMs, takesMs }: Outlook,
 ): Verdict {
   assert(waitMs >= 0 && takesMs >= 0, "a call starts and ends in the future");
   const series =
@@ -62,21 +60,23 @@ export function verdictOf(
   const patienceMs = call.untilMs - call.startedMs;
   const marginMsMax = marginPartMax * Math.max(0, patienceMs - takesMs);
   const isForecast = waitMs > 0;
+  const isThrottled = nowMs < series.throttledUntilMs;
   // The misses were few, or those of calls with much shorter deadlines.
-  if (isForecast && 2 * series.marginMs <= marginMsMax) return serve;
-  const spareMs = call.untilMs - (nowMs + waitMs + takesMs);
-  const forecastMargins = nowMs < series.throttledUntilMs ? 2 : 0;
-  if (spareMs > (isForecast ? forecastMargins : 1) * Math.min(series.marginMs, marginMsMax)) return serve;
+  if (isForecast && (!isThrottled || 2 * series.marginMs <= marginMsMax)) return serve;
+  const ownMarginMs = (isForecast ? 2 : 1) * Math.min(series.marginMs, marginMsMax);
+  if (nowMs + waitMs + takesMs + ownMarginMs < call.untilMs) return serve;
 
   const { sinceMs } = series;
   const lastedMs = nowMs - sinceMs;
   // Slower than the clock, so that a backlog which shrinks gets away from it.
   const marginMs = Math.max(series.marginMs, Math.min(lastedMs / 2, marginMsMax));
-  // The pace of calls that have waited under the throttle says nothing about the load.
-  const isReal = spareMs <= 0 && oldestMs >= series.throttledUntilMs;
-  const throttledUntilMs = isReal
-    ? nowMs + Math.min(patienceMs + lastedMs, throttleDeadlinesMax * patienceMs)
-    : series.throttledUntilMs;
-  const untilMs = Math.min(nowMs, throttledUntilMs) + patienceMs;
+  // A call that has arrived under the throttle says nothing about the load.
+  const throttledUntilMs =
+    call.startedMs >= series.throttledUntilMs ? nowMs + patienceMs + lastedMs : series.throttledUntilMs;
+  // After a throttle, the queue needs a further deadline to grow again.
+  const untilMs = Math.min(
+    nowMs + (isThrottled ? 2 : 1) * patienceMs,
+    sinceMs + seriesDeadlinesMax * patienceMs,
+  );
   return { kind: "refuse", misses: { sinceMs, marginMs, throttledUntilMs, untilMs } };
 }

@@ -5,7 +5,6 @@ import { nextWindow } from "../../../src/core/admission/window.js";
 
 const first = { sinceMs: 1_700, marginMs: 0, throttledUntilMs: 3_700, untilMs: 3_700 };
 const lasting = { sinceMs: -5_000, marginMs: 712.5, throttledUntilMs: 7_000, untilMs: 9_000 };
-const onTrial = { ...lasting, throttledUntilMs: 0 };
 
 // Each call has arrived at 0, and takes 100 ms.
 test.for([
@@ -20,26 +19,42 @@ test.for([
   ["is within the margin of a flood", 2_000, lasting, 1_200, 0, 712.5],
   ["arrives in a flood, behind a short queue", 2_000, lasting, 0, 400, undefined],
   ["arrives in a flood, behind a long queue", 2_000, lasting, 0, 500, 712.5],
-  ["arrives after its throttle, and fits", 2_000, onTrial, 0, 1_899, undefined],
-  ["arrives after its throttle, and does not fit", 2_000, onTrial, 0, 1_900, 712.5],
+  [
+    "arrives after a throttle, whatever the forecast is",
+    2_000,
+    { ...lasting, throttledUntilMs: 0 },
+    0,
+    5_000,
+    undefined,
+  ],
   ["is more patient than the flood on its connection", 7_000, lasting, 0, 6_000, undefined],
   ["comes after the flood", 2_000, { ...lasting, untilMs: 1_000 }, 1_200, 0, undefined],
 ] as const)("a call that %s", ([, untilMs, misses, nowMs, waitMs, marginMs]) => {
-  expect(
-    verdictOf({ startedMs: 0, untilMs }, misses, { nowMs, waitMs, takesMs: 100, oldestMs: 0 }),
-  ).toMatchObject(marginMs === undefined ? { kind: "serve" } : { kind: "refuse", misses: { marginMs } });
+  expect(verdictOf({ startedMs: 0, untilMs }, misses, { nowMs, waitMs, takesMs: 100 })).toMatchObject(
+    marginMs === undefined ? { kind: "serve" } : { kind: "refuse", misses: { marginMs } },
+  );
+});
+
+test("refusals cannot keep their own margin for ever", () => {
+  const misses = { ...lasting, sinceMs: -31_500 };
+  const verdict = verdictOf({ startedMs: 0, untilMs: 2_000 }, misses, {
+    nowMs: 0,
+    waitMs: 600,
+    takesMs: 100,
+  });
+  expect(verdict).toMatchObject({ misses: { untilMs: 500 } });
 });
 
 test.for([
-  // name, start of the series, arrival of the oldest call, spare time, end of the throttle
-  ["within the margin does not prolong the throttle", -5_000, -200, 600, -300],
-  ["after a wait under the throttle does not prolong it", -5_000, -400, 0, -300],
-  ["without both prolongs it by a deadline and the age of the series", -5_000, -200, 0, 7_000],
-  ["prolongs it by at most 16 deadlines", -90_000, -200, 0, 32_000],
-] as const)("a refusal %s", ([, sinceMs, oldestMs, spareMs, throttledUntilMs]) => {
-  const misses = { ...lasting, sinceMs, throttledUntilMs: -300 };
-  const call = { startedMs: spareMs - 1_900, untilMs: spareMs + 100 };
-  const verdict = verdictOf(call, misses, { nowMs: 0, waitMs: 0, takesMs: 100, oldestMs });
+  ["under a throttle does not prolong it", -1_400, -1_300],
+  ["after a throttle starts one of a deadline and the age of the series", -1_300, 7_000],
+] as const)("the refusal of a call that has arrived %s", ([, startedMs, throttledUntilMs]) => {
+  const misses = { ...lasting, throttledUntilMs: -1_300 };
+  const verdict = verdictOf({ startedMs, untilMs: startedMs + 2_000 }, misses, {
+    nowMs: 0,
+    waitMs: 0,
+    takesMs: 100,
+  });
   expect(verdict).toMatchObject({ misses: { throttledUntilMs } });
 });
 
