@@ -16,6 +16,16 @@ import { planFile, planText } from "./plan-file.js";
 import { newTag } from "./secrets.js";
 import { revocationFile } from "./settings.js";
 
+/** Errors: CliFailure without the key of the CA. */
+export function checkRevocable(draft: Draft, plan: Plan, app: string): void {
+  try {
+    signerOf(draft, "ca");
+  } catch (error) {
+    const remedy = `To end the key's rights without the CA, run "quorate user delete ${userOf(plan, app)}"`;
+    throw new CliFailure(ExitCode.Error, `nothing is revoked: ${failureText(error)}. ${remedy}`);
+  }
+}
+
 /** The folder may belong to the application, which must not get the new key by that, or block its revocation with a broken file. */
 export async function setAppAside(
   context: CommandContext,
@@ -23,12 +33,6 @@ export async function setAppAside(
   plan: Plan,
   app: string,
 ): Promise<void> {
-  try {
-    signerOf(draft, "ca");
-  } catch (error) {
-    const remedy = `To end the key's rights without the CA, run "quorate user delete ${userOf(plan, app)}"`;
-    throw new CliFailure(ExitCode.Error, `nothing is revoked: ${failureText(error)}. ${remedy}`);
-  }
   if (!draft.has(`apps/${app}`)) return;
   draft.add(`serials/${app}`, "");
   try {
@@ -77,7 +81,7 @@ export async function replaceUsers({ auth, limits }: QuorateClient, plan: Plan):
 }
 
 /** The application's users in the cluster. Errors: CliFailure if another copy of the directory has made one. */
-async function usersOf(auth: Auth, plan: Plan, app: string): Promise<readonly string[]> {
+export async function usersOf(auth: Auth, plan: Plan, app: string): Promise<readonly string[]> {
   const users = (await auth.userList()).users.filter((user) => appOf(user) === app);
   const unknown = users.find((user) => user !== app && !plan.users.get(app)?.includes(user));
   if (unknown === undefined) return users;

@@ -18,6 +18,8 @@ export function applySteps(draft: Draft, plan: Plan, added: readonly Host[]): st
 
 export function removalSteps(draft: Draft, plan: Plan): string {
   const { hosts, leaving } = plan;
+  // Stopping the last but one member would cost the quorum, and `apply` says what works.
+  if (hosts.length === 1) return `The directory has one host now.\n${applySteps(draft, plan, [])}`;
   return (
     `The directory has ${hosts.length} hosts now.\n${applySteps(draft, plan, [])}` +
     section(

@@ -42,7 +42,7 @@ export function countedMembers(cluster: ManagedCluster): readonly MemberRecord[]
 }
 
 /** "m2" comes before "m10", in every locale. */
-function compareNaturally(a: string, b: string): number {
+export function compareNaturally(a: string, b: string): number {
   const width = Math.max(a.length, b.length);
   const padded = (name: string): string => name.replace(/\d+/g, (digits) => digits.padStart(width, "0"));
   return Number(padded(a) > padded(b)) - Number(padded(a) < padded(b));

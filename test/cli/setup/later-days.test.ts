@@ -48,7 +48,10 @@ async function copyOfDirectory() {
   cpSync(cluster.directory, temp.path, { recursive: true });
   return async (...args: readonly string[]) => {
     const flags = [`--dir=${temp.path}`, `--command-timeout=${patienceMs}ms`];
-    return (await run(["setup", ...args, ...flags], { program: "quorate" })).error;
+    const before = contentsOf(temp.path);
+    const { error } = await run(["setup", ...args, ...flags], { program: "quorate" });
+    expect(contentsOf(temp.path), "a stale copy stays as it is").toEqual(before);
+    return error;
   };
 }
 

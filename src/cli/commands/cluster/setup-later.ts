@@ -2,7 +2,14 @@
 import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
 import type { CommandContext, Subcommand } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
-import { checkAppName, replaceUsers, revoke, setAppAside } from "../../setup/app-users.js";
+import {
+  checkAppName,
+  checkRevocable,
+  replaceUsers,
+  revoke,
+  setAppAside,
+  usersOf,
+} from "../../setup/app-users.js";
 import { apply } from "../../setup/apply/apply.js";
 import { sshFlags } from "../../setup/apply/sessions.js";
 import { asRoot } from "../../setup/as-root.js";
@@ -91,6 +98,8 @@ The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
       const before = readPlan(draft);
       if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
         throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
+      checkRevocable(draft, before, name);
+      await asRoot(context, { draft, plan: before }, ({ auth }) => usersOf(auth, before, name));
       await setAppAside(context, draft, before, name);
       const plan = revoke(draft, before, name);
       await save(draft, context);

@@ -1,5 +1,6 @@
 /** The reasons for which `setup apply` changes nothing at all. */
 import { quorumOf } from "../../../base/quorum.js";
+import { compareNaturally } from "../../../core/self-managed/size.js";
 import { staleAdvice, unknownMemberText } from "../history.js";
 import { type Host, urlOf } from "../plan.js";
 import { recipientsFile } from "../settings.js";
@@ -120,7 +121,9 @@ function needsDowntime({ hosts, leaving, rotation }: Wanted, seen: Seen): string
     seen.cluster.kind === "seen" ? seen.cluster.members.filter(({ isLearner }) => !isLearner) : [];
   const votes = (host: Host): boolean =>
     voters.some(({ peerUrls }) => peerUrls.includes(urlOf(host, "peer")));
-  if (hosts.length === 1 && leaving.some(votes))
-    return 'the last but one member cannot be stopped. Run "quorate member scale 1" first, which keeps the first by name, or add a host again';
-  return undefined;
+  if (hosts.length > 1 || !leaving.some(votes)) return undefined;
+  const [first] = voters.map(({ name }) => name).sort(compareNaturally);
+  const remedy =
+    first === hosts[0]!.name ? 'Run "quorate member scale 1" first' : `Only ${first} can remain alone`;
+  return `the last but one member cannot be stopped. ${remedy}, or add a host again`;
 }
