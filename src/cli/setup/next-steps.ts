@@ -25,7 +25,7 @@ export function installSteps(draft: Draft, hosts: readonly Host[], after = ""): 
 
 export function setupCommand(draft: Draft, plan: Plan, words: string): string {
   if (plan.isCompose) return `docker compose run --rm setup ${words}`;
-  return `quorate setup ${words}${draft.directory === "cluster" ? "" : shell` --dir=${draft.directory}`}`;
+  return `quorate setup ${words}${["cluster", "."].includes(draft.directory) ? "" : shell` --dir=${draft.directory}`}`;
 }
 
 export function clusterSteps(draft: Draft, plan: Plan): string {
