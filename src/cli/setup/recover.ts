@@ -157,7 +157,9 @@ function absentHosts(all: readonly Fetched[], named: readonly string[]): readonl
     (settingIn(files.get("settings.env")!, "ETCD_INITIAL_CLUSTER") ?? "").split(","),
   );
   const withClientPort = (entry: string): string =>
-    entry.replace("https://", "").replace(/\d+$/, (port) => String(Number(port) - portOffsets.peer));
+    entry
+      .replace("https://", "")
+      .replace(/(?<=:)\d{1,5}$/, (port) => String(Number(port) - portOffsets.peer));
   const absent = first!
     .filter((entry) => entry !== "" && others.every((list) => list.includes(entry)))
     .map((entry) => parseHost(withClientPort(entry), ""))

@@ -70,7 +70,7 @@ export function hadMoreRecipients(draft: Draft, rotation: Rotation): boolean {
     (draft
       .read(path)
       .bytes.toString()
-      .match(/^\s*age1/gm)?.length ?? 0) > 1
+      .match(/^[ \t]*age1/gm)?.length ?? 0) > 1
   );
 }
 

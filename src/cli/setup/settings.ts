@@ -1,6 +1,6 @@
 /** The files with variables: those of a member, of a client, and of the bucket. */
 import { isIP } from "node:net";
-import { resolve } from "node:path";
+import { posix, resolve } from "node:path";
 import { shell } from "../../base/text/printed-text.js";
 import { badArguments } from "../failure.js";
 import type { CliHost } from "../host.js";
@@ -73,7 +73,7 @@ export function addClientSettings(
   const endpoints = `export ETCDCTL_ENDPOINTS='${endpointsOf(plan).join()}'`;
   const trust = (file: string): string => `export ETCDCTL_CACERT="\${quorate_file%/*}/${file}"`;
   // The copy beside the certificate has both CAs during a rotation, and the original only the new one.
-  const bundle = trust(pair.replace(/[^/]+$/, "ca.crt"));
+  const bundle = trust(posix.join(posix.dirname(pair), "ca.crt"));
   draft.add(
     path,
     `# Source this file. With bash, it also works in a copy of its folder.
