@@ -6,7 +6,7 @@ import { CliFailure, ExitCode, failureText, isTemporary } from "../failure.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
-import { endpointsOf, type Plan } from "./plan.js";
+import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 import { bundleOf } from "./rotation.js";
 
 /** The command before may just have started the members. */
@@ -24,6 +24,11 @@ export function connectAsRoot(
     tls: { caPem: bundleOf(draft, plan, "ca"), certPem, keyPem },
     timeouts: { callMs },
   });
+}
+
+/** The leader promotes it when it has caught up. */
+export async function addLearner({ cluster }: QuorateClient, host: Host): Promise<void> {
+  await cluster.memberAdd([urlOf(host, "peer")], { learner: true, autoPromote: true });
 }
 
 /** Repeats `work` while the cluster does not answer, so that must check what is done already. Errors: CliFailure, and those of `work`. */

@@ -8,14 +8,14 @@ import type { Member, QuorateClient } from "../../client/index.js";
 import { patiently } from "../../client/services/member-steps.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
-import { asRoot } from "./as-root.js";
+import { addLearner, asRoot } from "./as-root.js";
 import { readPlan, save, saveHosts } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { unknownMemberText } from "./history.js";
 import { applySteps, removalSteps } from "./later-steps.js";
 import { addFolders } from "./layout.js";
 import { newHostSteps, sizeSteps } from "./next-steps.js";
-import { checkPlan, folderOf, type Host, hostText, type Plan, parseHost, urlOf } from "./plan.js";
+import { checkPlan, folderOf, type Host, hostText, memberAt, type Plan, parseHost, urlOf } from "./plan.js";
 import { settingIn } from "./settings.js";
 
 /** A cluster takes one learner at a time. `apply` adds the others, and so does this command when it is repeated. */
@@ -38,9 +38,7 @@ export async function addHosts(
     const missing = added.find((host) => memberAt(members, host) === undefined);
     if (missing === undefined) return true;
     if (added.length > 1 && members.some(({ isLearner }) => isLearner)) return false;
-    await patiently(() =>
-      client.cluster.memberAdd([urlOf(missing, "peer")], { learner: true, autoPromote: true }),
-    );
+    await patiently(() => addLearner(client, missing));
     return added.length === 1;
   });
   await save(draft, context);
@@ -82,13 +80,10 @@ export async function replaceHost(
   await asRoot(context, { draft, plan }, async (client) => {
     const members = await membersOf(client, { ...plan, hosts: [...plan.hosts, added] });
     if (memberAt(members, added) !== undefined) return;
-    const [id, urls] = [memberAt(members, old)?.ID, [urlOf(added, "peer")]];
+    const id = memberAt(members, old)?.ID;
     // The operator may have removed a lost member already.
-    await patiently(() =>
-      id === undefined
-        ? client.cluster.memberAdd(urls, { learner: true, autoPromote: true })
-        : client.cluster.memberReplace(id, urls),
-    );
+    if (id === undefined) await patiently(() => addLearner(client, added));
+    else await patiently(() => client.cluster.memberReplace(id, [urlOf(added, "peer")]));
   });
   await saveHosts(context, draft, next, { keepsLeaving: false });
   context.host.out(
@@ -225,14 +220,8 @@ export function nextName(hosts: readonly Host[]): string {
 /** Errors: CliFailure if the cluster has a voter that `plan` lacks. */
 async function membersOf(client: QuorateClient, { hosts, leaving }: Plan): Promise<readonly Member[]> {
   const { members } = await client.cluster.memberList();
-  const voters = members
-    .filter(({ isLearner }) => !isLearner)
-    .map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs }));
+  const voters = members.filter(({ isLearner }) => !isLearner);
   const unknown = unknownMemberText(voters, [...hosts, ...leaving]);
   if (unknown !== undefined) throw new CliFailure(ExitCode.Error, escapeControls(unknown));
   return members;
-}
-
-function memberAt(members: readonly Member[], host: Host): Member | undefined {
-  return members.find(({ peerURLs }) => peerURLs.includes(urlOf(host, "peer")));
 }

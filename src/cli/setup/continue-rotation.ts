@@ -22,10 +22,7 @@ export async function continueRotation(
 ): Promise<Plan> {
   const rotation = plan.rotation!;
   const { members } = await client.cluster.memberList();
-  const unknown = unknownMemberText(
-    members.map(({ name, peerURLs }) => ({ name, peerUrls: peerURLs })),
-    plan.hosts,
-  );
+  const unknown = unknownMemberText(members, plan.hosts);
   if (unknown !== undefined) throw refusal(unknown);
   const reports = await Promise.all(plan.hosts.map((host) => reportOf(client, host)));
   for (const [at, host] of plan.hosts.entries()) {

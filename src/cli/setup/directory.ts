@@ -6,7 +6,7 @@ import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { Draft } from "./draft.js";
-import { recordVersion } from "./history.js";
+import { recordVersion, type Version } from "./history.js";
 import { addFolders } from "./layout.js";
 import { folderOf, type Plan } from "./plan.js";
 import { parsePlan, planFile } from "./plan-file.js";
@@ -43,9 +43,13 @@ export function readPlan(draft: Draft): Plan {
   }
 }
 
-/** Writes the changes, and returns their paths. Ctrl-C does not interrupt that. */
-export async function save(draft: Draft, { host }: CommandContext): Promise<readonly string[]> {
+export async function save(draft: Draft, context: CommandContext): Promise<readonly string[]> {
   recordVersion(draft, readPlan(draft));
+  return saveRecorded(draft, context);
+}
+
+/** Writes the changes, and returns their paths. Ctrl-C does not interrupt that. */
+export async function saveRecorded(draft: Draft, { host }: CommandContext): Promise<readonly string[]> {
   const { changed } = draft;
   host.untilInterrupted();
   await draft.commit();
@@ -61,12 +65,14 @@ export async function saveHosts(
   draft: Draft,
   plan: Plan,
   { keepsLeaving }: { readonly keepsLeaving: boolean },
-): Promise<void> {
+): Promise<Version> {
   addFolders(draft, plan, "none");
-  await save(draft, context);
+  const version = recordVersion(draft, plan);
+  await saveRecorded(draft, context);
   const kept = [...plan.hosts, ...(keepsLeaving ? plan.leaving : [])].map(folderOf);
   for (const name of draft.list("hosts"))
     if (!kept.includes(`hosts/${name}`)) await moveAway(draft, `hosts/${name}`);
+  return version;
 }
 
 export async function moveAway(draft: Draft, folder: string): Promise<void> {

@@ -9,7 +9,7 @@
 import { createHash, type X509Certificate } from "node:crypto";
 import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
-import { folderOf, type Host, type Plan, urlOf } from "./plan.js";
+import { folderOf, type Host, memberAt, type Plan } from "./plan.js";
 
 export const historyFile = "history";
 /** In each folder after a restore: its ID. */
@@ -49,32 +49,32 @@ export function filesOf(draft: Draft, host: Host): ReadonlyMap<string, string> {
   return new Map(names.map((name) => [name, digestOf(draft.read(`${folder}/${name}`).bytes)]));
 }
 
-export function packageDigestOf(draft: Draft): string | undefined {
-  return draft.has(packageFile) ? digestOf(draft.read(packageFile).bytes) : undefined;
+export interface Version {
+  readonly packageDigest?: string | undefined;
 }
 
 /** Changes nothing if the folders are as at the last call. The members of a Compose project read the directory itself. */
-export function recordVersion(draft: Draft, plan: Plan): void {
-  if (plan.isCompose) return;
+export function recordVersion(draft: Draft, plan: Plan): Version {
+  if (plan.isCompose) return {};
+  const packageDigest = draft.has(packageFile) ? digestOf(draft.read(packageFile).bytes) : undefined;
   const hosts = plan.hosts.filter((host) => draft.filesIn(folderOf(host)).length > 0);
-  const content = JSON.stringify([hosts.map((host) => [...filesOf(draft, host)]), packageDigestOf(draft)]);
+  const content = JSON.stringify([hosts.map((host) => [...filesOf(draft, host)]), packageDigest]);
   const history = historyOf(draft);
   const isRecorded = history.at(-1) === digestOf(history.at(-2) + content);
   setHistory(draft, isRecorded ? history : [...history, digestOf(history.at(-1) + content)]);
   for (const host of hosts) draft.set(`${folderOf(host)}/${historyFile}`, draft.read(historyFile).bytes);
+  return { packageDigest };
 }
 
 /** The refusal for a cluster with a member that is none of `hosts`; undefined if it has none. */
 export function unknownMemberText(
-  members: readonly { readonly name: string; readonly peerUrls: readonly string[] }[],
+  members: readonly { readonly name: string; readonly peerURLs: readonly string[] }[],
   hosts: readonly Host[],
 ): string | undefined {
-  const unknown = members.find(
-    ({ peerUrls }) => !hosts.some((host) => peerUrls.includes(urlOf(host, "peer"))),
-  );
+  const unknown = members.find((member) => !hosts.some((host) => memberAt([member], host)));
   return (
     unknown &&
-    `the cluster has the member ${unknown.name}=${unknown.peerUrls.join()}, which this copy of the directory lacks. ${staleAdvice}. ` +
+    `the cluster has the member ${unknown.name}=${unknown.peerURLs.join()}, which this copy of the directory lacks. ${staleAdvice}. ` +
       'If you have added that member by hand, record it with "quorate setup add-host NAME=ADDRESS"'
   );
 }

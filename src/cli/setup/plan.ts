@@ -85,6 +85,13 @@ export function urlOf({ address, port }: Host, kind: keyof typeof portOffsets): 
   return `${kind === "metrics" ? "http" : "https"}://${bracketed(address)}:${port + portOffsets[kind]}`;
 }
 
+export function memberAt<Member extends { readonly peerURLs: readonly string[] }>(
+  members: readonly Member[],
+  host: Host,
+): Member | undefined {
+  return members.find(({ peerURLs }) => peerURLs.includes(urlOf(host, "peer")));
+}
+
 function bracketed(address: string): string {
   return isIPv6(address) ? `[${address}]` : address;
 }

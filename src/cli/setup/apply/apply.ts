@@ -5,7 +5,7 @@ import { pause } from "../../../base/timers.js";
 import type { CommandContext } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "../../failure.js";
 import { oldClients } from "../continue-rotation.js";
-import { readPlan, save } from "../directory.js";
+import { readPlan, saveRecorded } from "../directory.js";
 import type { Draft } from "../draft.js";
 import { packageFile } from "../history.js";
 import { afterApplySteps } from "../later-steps.js";
@@ -43,7 +43,7 @@ export async function apply(context: CommandContext, draft: Draft): Promise<void
     if (first.kind === "refuse") throw new CliFailure(ExitCode.Error, first.reason);
     if (flags.bool("dry-run")) return;
     // The hosts get no key that is not on this disk.
-    await save(draft, context);
+    await saveRecorded(draft, context);
     const hasChanged = await new Run(context, site).untilDone(seen);
     host.out(hasChanged ? "The hosts agree with the directory.\n" : "Nothing has changed.\n");
     const old =

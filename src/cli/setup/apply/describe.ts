@@ -1,6 +1,6 @@
 /** What `setup apply` prints about its plan and its steps. */
-import type { Host } from "../plan.js";
-import { changedFiles, isOutdated, memberAt, needsPackage } from "./next-step.js";
+import { type Host, memberAt } from "../plan.js";
+import { changedFiles, isOutdated, needsPackage } from "./next-step.js";
 import { isForeign, isFormerMember } from "./refusals.js";
 import type { ClusterStep, HostState, HostStep, Seen, Wanted, WantedHost } from "./state.js";
 
@@ -51,7 +51,7 @@ function needsOf(wanted: Wanted, { hosts, cluster }: Seen, host: WantedHost): re
     files.length > 0 && `install ${files.length === host.files.size ? "its folder" : files.join(", ")}`,
     isRestored && "restore the backup",
     isOther || !state.isRunning ? "start" : isOutdated(wanted, { host, state }) && "restart",
-    cluster.kind === "seen" && memberAt(cluster, host) === undefined && "add it to the cluster",
+    cluster.kind === "seen" && memberAt(cluster.members, host) === undefined && "add it to the cluster",
   ].filter((need) => need !== false);
 }
 
@@ -61,7 +61,7 @@ function departureOf(wanted: Wanted, { hosts, cluster }: Seen, host: Host): read
     state.kind === "seen" && isFormerMember(wanted, host, state) && (state.isRunning || state.isEnabled);
   return [
     isInService && "stop and disable its service; its data stay",
-    cluster.kind === "seen" && memberAt(cluster, host) !== undefined && "remove it from the cluster",
+    cluster.kind === "seen" && memberAt(cluster.members, host) !== undefined && "remove it from the cluster",
   ].filter((need) => need !== false);
 }
 

@@ -10,7 +10,7 @@
  */
 import { quorumOf } from "../../../base/quorum.js";
 import { needsRestart } from "../install-script.js";
-import { type Host, urlOf } from "../plan.js";
+import { type Host, memberAt } from "../plan.js";
 import { isForeign, isFormerMember, refusalOf } from "./refusals.js";
 import type { Seen, SeenCluster, SeenHost, Step, Wanted, WantedHost } from "./state.js";
 
@@ -89,7 +89,9 @@ function converge(view: View): Step | undefined {
   const broken = outdated.find(({ host, state }) => !state.isReady && mayRestart(view, host));
   if (broken !== undefined) return install("restart", wanted, broken);
   const isExpected = ({ host, state }: Reached): boolean =>
-    cluster.kind === "seen" ? memberAt(cluster, host) !== undefined : state.hasData || !hosts.some(isReady);
+    cluster.kind === "seen"
+      ? memberAt(cluster.members, host) !== undefined
+      : state.hasData || !hosts.some(isReady);
   const late = hosts.find((one) => !isReady(one) && isExpected(one));
   if (late !== undefined) {
     const advice = outdated.includes(late)
@@ -108,12 +110,12 @@ function guardedRestart(view: View, one: Reached): Step {
 }
 
 /** Only the hosts that a command has removed. Each is stopped first, because a removed member asks to join again. */
-function remove(view: View, cluster: SeenCluster): Step | undefined {
+function remove(view: View, { members }: SeenCluster): Step | undefined {
   const { wanted, former } = view;
-  const isComplete = wanted.hosts.every((host) => memberAt(cluster, host)?.isLearner === false);
-  const isReplacing = wanted.hosts.some((host) => memberAt(cluster, host)?.isLearner === true);
+  const isComplete = wanted.hosts.every((host) => memberAt(members, host)?.isLearner === false);
+  const isReplacing = wanted.hosts.some((host) => memberAt(members, host)?.isLearner === true);
   for (const host of wanted.leaving) {
-    const member = memberAt(cluster, host);
+    const member = memberAt(members, host);
     const state = former.find((one) => one.host === host)?.state;
     const isVoter = member?.isLearner === false;
     // A working voter stays until its successors vote.
@@ -138,8 +140,8 @@ function noQuorum({ name }: Host, action: string): Step {
   };
 }
 
-function add({ hosts }: View, cluster: SeenCluster): Step | undefined {
-  const missing = hosts.find(({ host }) => memberAt(cluster, host) === undefined);
+function add({ hosts }: View, { members }: SeenCluster): Step | undefined {
+  const missing = hosts.find(({ host }) => memberAt(members, host) === undefined);
   return missing && { kind: "add member", host: missing.host };
 }
 
@@ -183,10 +185,6 @@ export function isOutdated(wanted: Wanted, one: Reached): boolean {
     needsPackage(wanted, state) ||
     changedFiles(one).some(needsRestart)
   );
-}
-
-export function memberAt({ members }: SeenCluster, host: Host): SeenCluster["members"][number] | undefined {
-  return members.find(({ peerUrls }) => peerUrls.includes(urlOf(host, "peer")));
 }
 
 /** One or two voters have no quorum without either, so they accept the pause. */

@@ -2,7 +2,7 @@
 import { quorumOf } from "../../../base/quorum.js";
 import { compareNaturally } from "../../../core/self-managed/size.js";
 import { staleAdvice, unknownMemberText } from "../history.js";
-import { type Host, urlOf } from "../plan.js";
+import { type Host, memberAt } from "../plan.js";
 import { recipientsFile } from "../settings.js";
 import type { Seen, SeenHost, Wanted, WantedHost } from "./state.js";
 
@@ -119,9 +119,7 @@ function needsDowntime({ hosts, leaving, rotation }: Wanted, seen: Seen): string
     );
   const voters =
     seen.cluster.kind === "seen" ? seen.cluster.members.filter(({ isLearner }) => !isLearner) : [];
-  const votes = (host: Host): boolean =>
-    voters.some(({ peerUrls }) => peerUrls.includes(urlOf(host, "peer")));
-  if (hosts.length > 1 || !leaving.some(votes)) return undefined;
+  if (hosts.length > 1 || !leaving.some((host) => memberAt(voters, host))) return undefined;
   const [first] = voters.map(({ name }) => name).sort(compareNaturally);
   const remedy =
     first === hosts[0]!.name ? 'Run "quorate member scale 1" first' : `Only ${first} can remain alone`;

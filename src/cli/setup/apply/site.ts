@@ -4,12 +4,12 @@ import type { QuorateClient } from "../../../client/index.js";
 import type { CommandContext } from "../../command.js";
 import { CliFailure, ExitCode, failureText } from "../../failure.js";
 import { adoptApps, replaceUsers } from "../app-users.js";
-import { connectAsRoot } from "../as-root.js";
+import { addLearner, connectAsRoot } from "../as-root.js";
 import { continueRotation, setRootPassword } from "../continue-rotation.js";
 import { saveHosts } from "../directory.js";
 import type { Draft } from "../draft.js";
-import { filesOf, historyFile, historyOf, packageDigestOf, packageFile, recordVersion } from "../history.js";
-import { folderOf, type Host, type Plan, portOffsets, revokedUsersOf, urlOf } from "../plan.js";
+import { filesOf, historyFile, historyOf, packageFile, recordVersion, type Version } from "../history.js";
+import { folderOf, type Host, memberAt, type Plan, portOffsets, revokedUsersOf, urlOf } from "../plan.js";
 import { rotationsFolder } from "../rotation.js";
 import { backupKeyFile } from "../secrets.js";
 import type { Verb } from "./agent-script.js";
@@ -23,14 +23,14 @@ export class Site {
   /** By address. */
   readonly homeCopies = new Map<string, readonly string[]>();
 
-  /** `draft` has all that follows from `plan`. */
+  /** `draft` has all that follows from `plan`. This adds the version to its history, and saves nothing. */
   constructor(
     private readonly context: CommandContext,
     private readonly draft: Draft,
     public plan: Plan,
     private readonly sessions: Sessions,
   ) {
-    this.wanted = this.readWanted();
+    this.wanted = this.readWanted(recordVersion(draft, plan));
   }
 
   async look(): Promise<Seen> {
@@ -78,15 +78,14 @@ export class Site {
     const next = await this.withClient(this.plan.hosts, (client) => this.change(client, step));
     if (next === undefined) return;
     this.plan = next;
-    await saveHosts(this.context, this.draft, next, { keepsLeaving: true });
-    this.wanted = this.readWanted();
+    this.wanted = this.readWanted(await saveHosts(this.context, this.draft, next, { keepsLeaving: true }));
   }
 
-  /** The last lines of a member's log, or "". */
+  /** The last lines of a member's log, or why they cannot be read. */
   logOf(host: Host): Promise<string> {
     return this.request(host, "log").then(
       (text) => escapeControls(text.trim(), "\n"),
-      () => "",
+      (error) => `its journal cannot be read: ${asHostError(error).message}`,
     );
   }
 
@@ -106,11 +105,9 @@ export class Site {
     }
   }
 
-  private readWanted(): Wanted {
+  private readWanted({ packageDigest: digest }: Version): Wanted {
     const { draft, plan } = this;
     const { flags } = this.context;
-    recordVersion(draft, plan);
-    const digest = packageDigestOf(draft);
     const mayBootstrap = plan.isNew || flags.bool("bootstrap");
     return {
       hosts: plan.hosts.map((host) => ({ ...host, files: filesOf(draft, host) })),
@@ -146,7 +143,7 @@ export class Site {
         kind: "seen",
         members: (await cluster.memberList()).members.map(({ name, peerURLs, isLearner }) => ({
           name: escapeControls(name),
-          peerUrls: peerURLs.map((url) => escapeControls(url)),
+          peerURLs: peerURLs.map((url) => escapeControls(url)),
           isLearner,
         })),
         size: (await maintenance.status()).membership?.size,
@@ -163,13 +160,9 @@ export class Site {
     const { cluster } = client;
     switch (step.kind) {
       case "add member":
-        return void (await cluster.memberAdd([urlOf(step.host, "peer")], {
-          learner: true,
-          autoPromote: true,
-        }));
+        return void (await addLearner(client, step.host));
       case "remove member": {
-        const { members } = await cluster.memberList();
-        const member = members.find(({ peerURLs }) => peerURLs.includes(urlOf(step.host, "peer")));
+        const member = memberAt((await cluster.memberList()).members, step.host);
         return void (member && (await cluster.memberRemove(member.ID)));
       }
       case "scale":

@@ -60,7 +60,7 @@ export interface SeenCluster {
   readonly kind: "seen";
   readonly members: readonly {
     readonly name: string;
-    readonly peerUrls: readonly string[];
+    readonly peerURLs: readonly string[];
     readonly isLearner: boolean;
   }[];
   /** Undefined unless it is self-managed. */

@@ -139,7 +139,7 @@ export class World {
     const cluster = this.clusterOf(directory);
     const members = cluster?.members.map(({ host, isLearner }) => ({
       name: host.name,
-      peerUrls: [urlOf(host, "peer")],
+      peerURLs: [urlOf(host, "peer")],
       isLearner,
     }));
     return {
