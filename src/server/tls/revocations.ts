@@ -9,11 +9,13 @@ import { inSteps } from "../../base/async/next-turn.js";
 import { sharedInterval } from "../../base/async/shared-interval.js";
 import type { Steps } from "../../base/async/steps.js";
 import { hasIssued } from "../../base/certificates/certificate-chain.js";
-import { type PemFile, readCertificates } from "../../base/certificates/pem.js";
+import type { PemFile } from "../../base/certificates/pem.js";
+import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { oncePerText } from "../../http2/tls/client-tls.js";
 import type { TlsConfig } from "../flags/server-config.js";
+import { type LoadedFile, watchBundle } from "./certificate-files.js";
 import { WatchedFiles, watchTogether } from "./file-watch.js";
 import { parseRevocationLists, type RevokedSerials, revokedBy } from "./revocation-list.js";
 
@@ -26,8 +28,8 @@ export class Revocations {
   /** Never rejects. */
   readonly look: () => Promise<void>;
   readonly list: WatchedFiles<RevokedSerials>;
-  /** The trusted CAs that another CA has certified. The other side need not send their certificates. */
-  private readonly intermediates: WatchedFiles<readonly X509Certificate[]> | undefined;
+  /** For the trusted CAs that another CA has certified. The other side need not send their certificates. */
+  private readonly bundle: WatchedFiles<LoadedFile> | undefined;
   /** Gets a sentence about a certificate that is accepted here, but that etcd would refuse. */
   private readonly warn: (text: string) => void;
   /** The open connections, each with its chain at the handshake. So a later bundle changes nothing for them. */
@@ -42,19 +44,14 @@ export class Revocations {
     private readonly log: Logger,
   ) {
     this.list = new WatchedFiles([crlFile], ([file]) => serialsIn(file!));
-    this.intermediates =
-      trustedCaFile === ""
-        ? undefined
-        : new WatchedFiles([trustedCaFile], ([file]) =>
-            readCertificates(file!).filter((one) => !one.checkIssued(one)),
-          );
-    this.look = watchTogether([this.list, this.intermediates]);
+    this.bundle = watchBundle(trustedCaFile);
+    this.look = watchTogether([this.list, this.bundle]);
     this.warn = oncePerText((text) => log.warn("server/tls", text, { "crl-file": crlFile }));
   }
 
   /** For the start of a process. Errors: Error that names the file that cannot be used. */
   load(): void {
-    this.intermediates?.load();
+    this.bundle?.load();
     this.list.load();
   }
 
@@ -69,8 +66,8 @@ export class Revocations {
     // The loop also visits the issuers that it adds.
     for (const certificate of all) {
       if (this.isRevoked(certificate, serials)) throw new Error(revokedText(certificate));
-      for (const authority of this.intermediates?.inUse ?? [])
-        if (hasIssued(authority, certificate)) all.add(authority);
+      for (const authority of this.bundle?.inUse?.certificates ?? [])
+        if (!authority.checkIssued(authority) && hasIssued(authority, certificate)) all.add(authority);
     }
     if (!socket.destroyed) this.keep(socket, [...all]);
   }
@@ -140,15 +137,15 @@ export function revocationsForDialing(tls: TlsConfig, log: Logger): () => Promis
   } catch {
     // A member without TLS needs no list. Otherwise its listener or its first connection reports the error.
   }
+  const logged = new LoggedReasons();
   return async () => {
     await revocations.look();
     const { inUse, failure } = revocations.list;
-    if (failure === undefined) return revocations;
-    if (inUse === undefined) throw failure.error;
-    log.warn("server/tls", "failed to read the revocation list", {
-      "crl-file": tls.crlFile,
-      error: failure.error.message,
-    });
+    const error = failure?.error.message;
+    if (failure && inUse === undefined) throw failure.error;
+    if (error === undefined) logged.forget();
+    else if (logged.isNew(error))
+      log.warn("server/tls", "failed to read the revocation list", { "crl-file": tls.crlFile, error });
     return revocations;
   };
 }

@@ -155,14 +155,19 @@ describe("an outgoing connection", () => {
     expect(await send(dialer([root]), member(middle, "02"), decoy, middle)).toBe(refused("07"));
   });
 
-  test("uses the last list while the file cannot be read, and says so", async () => {
+  test("uses the last list while the file cannot be read, and says so once for each time", async () => {
     writeFileSync(crlFile, list(ofRoot, entry("02")));
     const logged: string[] = [];
     const dial = dialer([root], { ...silentLogger, warn: (_, text) => logged.push(text) });
     writeFileSync(crlFile, "");
     expect(await send(dial, member(root, "02"))).toBe(refused("02"));
     expect(await send(dial, member(root, "03"))).toBe("sent");
-    expect(logged).toContain("failed to read the revocation list");
+    expect(logged).toEqual(["failed to read the revocation list"]);
+    for (const content of [list(ofRoot, entry("02")), ""]) {
+      writeFileSync(crlFile, content);
+      await dial("127.0.0.1");
+    }
+    expect(logged).toHaveLength(2);
   });
 
   test("is not made before a list has been read", async () => {
