@@ -1,6 +1,9 @@
 /**
  * Hashes that wait for a thread. The addresses of clients are served round-robin, so that many logins from one do not hold up those from
  * others. Clients that need the same hash share it.
+ *
+ * `FairQueue` serves only the first item of the next client, but here a login must pass those that wait after wrong passwords, of its own
+ * address and of others, and they must keep their positions.
  */
 
 import { nextTurn } from "../../../base/async/next-turn.js";
