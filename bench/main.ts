@@ -63,8 +63,8 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
   const chosen = rows.filter(
     (row) =>
       options.only.test(row.id) &&
-      (!options.moderate || row.kind === "steady") &&
-      (!options.warm || (row.kind === "steady" && row.setup.ageing !== undefined)) &&
+      (options.warm ? row.kind === "sustained" : row.kind !== "sustained") &&
+      (!options.moderate || row.kind === "steady" || row.kind === "sustained") &&
       // A large store takes minutes to write.
       ((row.kind !== "large" && row.kind !== "phase") || options.only.source !== /(?:)/.source) &&
       !(options.quick && row.kind !== "heavy" && "keys" in row && row.keys > 200_000),

@@ -24,7 +24,7 @@ export interface BenchOptions {
   readonly quick: boolean;
   /** Only the rows at a moderate load (suites/steady-suite.ts). */
   readonly moderate: boolean;
-  /** Only those of them that have a load to age with, on clusters that have run for ten minutes. */
+  /** The rows that follow a cluster into its steady state (suites/sustained-suite.ts), in place of all others. */
   readonly warm: boolean;
   /** Selects rows by their ids, or files of bench/micro by their names. */
   readonly only: RegExp;
@@ -42,12 +42,12 @@ export interface BenchOptions {
 export const usage = `npm run bench -- [options]
 
 The table of rows beside an etcd: the one in PATH, or that of the variable QUORATE_COMPAT_ETCD.
-  --runs N           interleaved runs of each row (5; 1 with --quick); at a moderate load, a run is ten turns of half a second
+  --runs N           interleaved runs of each row (5; 1 with --quick or --warm); at a moderate load, a run is ten turns of half a second
   --quick            short runs, nothing with a million keys
   --only PATTERN     rows whose id matches (a regular expression); --list shows the ids; also with --published
-  --published        the rows of docs/reference/performance.md, in about 25 minutes with --runs 3
+  --published        the rows of docs/reference/performance.md but those of --warm, in about 25 minutes with --runs 3
   --moderate         only the rows at a moderate load, in which the servers take turns; also with --published
-  --warm             only the first rows, on clusters that have run for ten minutes; about 20 minutes with --runs 3
+  --warm             in place of the other rows: the first minutes, the steady state and lists under Kubernetes' load; 17 minutes a run
   --client NAME      grpc-go, or lean (HTTP/2 with nothing around it)
   --dir DIRECTORY    where the servers keep their data while they run (the system's temporary directory)
   --server FILE      our server, where it is not bin/etcd of this tree
@@ -115,7 +115,9 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
   });
   if (positionals.length > 0 && !values.micro) throw new Error(`not understood: ${positionals.join(" ")}`);
   if (values.client !== "grpc-go" && values.client !== "lean") throw new Error(`no client ${values.client}`);
-  const runs = Number(values.runs ?? (values.quick ? 1 : values.gate ? gateRuns : runsDefault));
+  const runs = Number(
+    values.runs ?? (values.quick || values.warm ? 1 : values.gate ? gateRuns : runsDefault),
+  );
   if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs} is not a count`);
   if (values.against !== undefined && values["write-docs"])
     throw new Error("the docs have figures beside etcd, not beside a commit");

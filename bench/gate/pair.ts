@@ -2,7 +2,6 @@
  * Measures a series of rows on a new pair of clusters: one of this tree, and one of the other build. Both are started, filled and warmed
  * at the same time. One after the other, the first would rest meanwhile, and only the second would collect its garbage during the turns.
  */
-import { setTimeout as delay } from "node:timers/promises";
 import type { Missing } from "../../test/support/processes/server-binary.js";
 import { startTurns } from "../harness/generator.js";
 import { type Bench, fill, loadOf, measureLoad } from "../harness/measure.js";
@@ -13,10 +12,8 @@ import {
   roomyQuota,
   startBenchCluster,
 } from "../harness/servers.js";
-import { mountSlowDisk } from "../harness/slow-disk.js";
-import { inRandomOrder, settle, startAll, type TurnFigures, takeTurns, turnMs } from "../harness/turns.js";
-import type { SteadyRow } from "../suites/steady-rows.js";
-import { atRest, startMs, startWork } from "../suites/steady-suite.js";
+import { inRandomOrder, startAll, type TurnFigures, takeTurns } from "../harness/turns.js";
+import { diskFor, measureSteady, type Pace } from "../suites/steady-suite.js";
 import { smallBatches } from "../suites/suites.js";
 import type { FloodRow, GateRow, Series } from "./rows.js";
 import type { Pair } from "./verdict.js";
@@ -24,11 +21,14 @@ import type { Pair } from "./verdict.js";
 /** A flood has thousands of calls in a turn, so its turns can be shorter than those of a moderate load. */
 const floodTurnMs = 200;
 /** `leadIn` rounds are not counted: V8 compiles the code for the load in them. */
-const rounds = { flood: { leadIn: 3, counted: 15 }, steady: { leadIn: 1, counted: 10 } } as const;
-/** A third of the table's. Each pair needs its own, and further pairs narrow an interval more than longer warm-ups do. */
-const warmUpRequests = 2_000;
-
-type Figures = readonly Partial<TurnFigures>[];
+const floodRounds = { leadIn: 3, counted: 15 } as const;
+/** The burst is a third of the table's. Each pair needs its own, and further pairs narrow an interval more than longer bursts do. */
+const pace: Pace = {
+  burst: { requests: 2_000, msMin: 0 },
+  isConcurrent: true,
+  leadInRounds: 1,
+  runMs: 5_000,
+};
 
 /** Calls `measured` after each row. Returns what the host lacks for the series. */
 export async function measureSeries(
@@ -38,9 +38,8 @@ export async function measureSeries(
   measured: (row: GateRow, pair: Pair) => void,
 ): Promise<Missing | undefined> {
   const { setup } = series[0]!;
-  const { generator, options } = bench;
-  const mounted =
-    setup.syncMs === undefined ? undefined : await mountSlowDisk(generator, options.directory, setup.syncMs);
+  const { options } = bench;
+  const mounted = await diskFor(bench, setup);
   if (mounted !== undefined && "missing" in mounted) return mounted;
   await using disk = mounted;
   const settings = { ...setup, disk, extraArgs: roomyQuota, under: options.directory };
@@ -54,35 +53,17 @@ export async function measureSeries(
     for (const plan of row.store) await inBoth((cluster) => fill(bench, cluster, plan));
     const figures = await (row.kind === "flood"
       ? measureFlood(bench, clusters, row)
-      : measureSteady(bench, clusters, row));
+      : measureSteady(bench, clusters, row, 1, pace));
     measured(row, { ours: figures[sides.indexOf("ours")]!, theirs: figures[sides.indexOf("etcd")]! });
   }
   return undefined;
-}
-
-async function measureSteady(
-  bench: Bench,
-  clusters: readonly BenchCluster[],
-  row: SteadyRow,
-): Promise<Figures> {
-  const { state, loads } = row;
-  if (loads.length === 0) return atRest(bench, clusters, 1);
-  const warmUpMs = state === "warm" ? Math.round((1_000 * warmUpRequests) / loads[0]!.rate) : 0;
-  await using works = await startAll(clusters, (cluster) => startWork(bench, cluster, row, warmUpMs));
-  if (typeof state !== "string") {
-    await delay(startMs);
-    return await takeTurns(works, state.firstMs / turnMs);
-  }
-  if (!(await settle(works))) bench.say(`${row.id}: a cluster is still busy with its setup`);
-  await takeTurns(works, rounds.steady.leadIn);
-  return await takeTurns(works, rounds.steady.counted);
 }
 
 async function measureFlood(
   bench: Bench,
   clusters: readonly BenchCluster[],
   row: FloodRow,
-): Promise<Figures> {
+): Promise<readonly TurnFigures[]> {
   const load = loadOf(bench.options, { ...row.load, client: "grpc-go" });
   await using floods = await startAll(clusters, async (cluster) => {
     const flood = await startTurns(bench.generator, cluster.endpoints, load, { turnMs: floodTurnMs });
@@ -90,8 +71,8 @@ async function measureFlood(
   });
   try {
     for (const cluster of clusters) signalLoneMember(cluster, "SIGSTOP");
-    if (row.state === "warm") await takeTurns(floods, rounds.flood.leadIn);
-    return await takeTurns(floods, rounds.flood.counted);
+    if (row.state === "warm") await takeTurns(floods, floodRounds.leadIn);
+    return await takeTurns(floods, floodRounds.counted);
   } finally {
     for (const cluster of clusters) signalLoneMember(cluster, "SIGCONT");
   }

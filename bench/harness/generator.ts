@@ -166,6 +166,11 @@ export async function startHolding(
   return { stop };
 }
 
+export interface TurnTiming {
+  readonly turnMs: number;
+  readonly warmUpMs?: number;
+}
+
 export interface LoadInTurns extends OpenLoad {
   turn(): Promise<Turn>;
 }
@@ -175,7 +180,7 @@ export async function startTurns(
   binary: string,
   endpoints: readonly string[],
   load: Load,
-  { turnMs, warmUpMs = 0 }: { readonly turnMs: number; readonly warmUpMs?: number },
+  { turnMs, warmUpMs = 0 }: TurnTiming,
 ): Promise<LoadInTurns> {
   const args = [...argsOf(endpoints, load), "-turn", `${turnMs}ms`, "-warm-up", `${warmUpMs}ms`];
   const { started, line, stop } = spawnGenerator(binary, args);

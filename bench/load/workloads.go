@@ -160,7 +160,7 @@ func (s *span) checkEnd(client int) error {
 	return nil
 }
 
-// walk lists all keys page by page. Pages after the first are read at the revision of the first one. Each client starts at
+// walk lists the first -keys keys by pages. Pages after the first are read at the revision of the first one. Each client starts at
 // another key, so that the requests cover the whole range.
 type walk struct {
 	base
@@ -171,7 +171,7 @@ type walk struct {
 
 func (w *walk) next(client int, buffer []byte) []byte {
 	return appendRange(buffer, rangeRequest{
-		key: w.from[client], end: prefix[:len(prefix)-1] + "0", limit: w.limit, revision: w.revision[client],
+		key: w.from[client], end: keyOf(w.keys), limit: w.limit, revision: w.revision[client],
 	})
 }
 

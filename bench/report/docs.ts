@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { repositoryRoot } from "../../test/support/processes/server-binary.js";
 import { rows } from "../suites/rows.js";
 import { type Metric, metrics } from "./metrics.js";
-import { type PublishedFigure, published } from "./published.js";
+import { hasEnoughWrites, type PublishedFigure, published, writesOf } from "./published.js";
 import { readmeSections } from "./readme.js";
 import { type RowResult, readResult, resultsDirectory, type TableResult } from "./results.js";
 import { type Cell, figure, floorCell, formatFigure, machineLine, markdownTable, rowRatio } from "./table.js";
@@ -25,12 +25,23 @@ const titled: ReadonlyMap<Metric, string> = new Map([
   ["cpu", "CPU time"],
   ["p50", "p50"],
   ["p99", "p99"],
+  ["duration", "time of a list"],
 ]);
 
-function cellsOf(row: RowResult, { id, metric, limit }: PublishedFigure): readonly Cell[] {
-  const title = rows.find((one) => one.id === id)?.title ?? row.title;
-  const name = titled.has(metric) ? `${title} (${titled.get(metric)})` : title;
-  if (row.leftOut !== undefined) return [name, "", "", "", "", `left out: ${row.leftOut}`];
+const stateNames = { cold: "first two minutes", burst: "after a burst" } as const;
+
+/** A row that is measured in turns gets the name of its state. */
+function titleOf({ id, title }: RowResult): string {
+  const row = rows.find((one) => one.id === id);
+  if (row?.kind !== "steady" || typeof row.state !== "string") return row?.title ?? title;
+  return `${row.title}, ${stateNames[row.state]}`;
+}
+
+function cellsOf(row: RowResult, { metric, limit }: PublishedFigure): readonly Cell[] {
+  const count = metric === "p99" ? ` of ${formatFigure(writesOf(row))} writes` : "";
+  const name = titled.has(metric) ? `${titleOf(row)} (${titled.get(metric)}${count})` : titleOf(row);
+  const leftOut = row.leftOut ?? (hasEnoughWrites(row, metric) ? undefined : "too few writes");
+  if (leftOut !== undefined) return [name, "", "", "", "", `left out: ${leftOut}`];
   const { unit } = metrics[metric];
   const cell = (value: number | undefined): Cell => `${formatFigure(value)} ${unit}`;
   return [
@@ -69,9 +80,9 @@ async function kept(...names: readonly string[]): Promise<readonly TableResult[]
 
 /** The text that each document must have, by its path. */
 export async function currentDocs(): Promise<ReadonlyMap<string, string>> {
-  const [fresh, aged] = [await kept("moderate.json", "table.json"), await kept("warm.json")];
-  const tables = [...fresh.map(tableText), "### After ten minutes", ...aged.map(tableText)].join("\n\n");
-  const { speed, memory } = readmeSections(fresh, aged);
+  const results = await kept("warm.json", "moderate.json", "table.json");
+  const tables = results.map(tableText).join("\n\n");
+  const { speed, memory } = readmeSections(results);
   const reference = join(repositoryRoot, "docs/reference/performance.md");
   const readme = join(repositoryRoot, "README.md");
   return new Map([

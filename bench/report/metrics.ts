@@ -5,13 +5,15 @@ export const metrics = {
   throughput: { unit: "/s", better: "more" },
   p50: { unit: "ms", better: "less" },
   p99: { unit: "ms", better: "less" },
+  /** The number of requests on which p50 and p99 rest. */
+  calls: { unit: "requests", better: "more" },
   /** CPU time of all members for one request, user and kernel. */
   serverCpu: { unit: "µs", better: "less" },
   /** CPU time of the load generator for one request. It shares the machine with the servers. */
   generatorCpu: { unit: "µs", better: "less" },
   restart: { unit: "ms", better: "less" },
   resident: { unit: "MB", better: "less" },
-  /** Of a command of the operator. */
+  /** Of a command of the operator, or of a list. */
   duration: { unit: "ms", better: "less" },
   /** Highest resident memory during a command: that of the command, and of the member if it takes part. */
   peak: { unit: "MB", better: "less" },

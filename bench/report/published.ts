@@ -1,5 +1,6 @@
 /** The figures that docs/reference/performance.md shows. */
 import type { Metric } from "./metrics.js";
+import type { RowResult } from "./results.js";
 
 /** The bottleneck of a row. The document explains each word. */
 type Limit =
@@ -26,20 +27,31 @@ function figuresOf(id: string, limit: Limit, ...metrics: readonly Metric[]): rea
   return metrics.map((metric) => ({ id, metric, limit }));
 }
 
-/**
- * The figures of the document, in its order. Their run (`--published`) must be short enough to repeat for each release. A second
- * run (`--warm`) repeats the first rows.
- */
+/** With fewer writes, a p99 is that of less than ten slow ones, and is not published. */
+const p99WritesMin = 1_000;
+
+/** The fewest writes on which a p99 of the row rests. 0 if they were not counted. */
+export function writesOf({ samples }: RowResult): number {
+  return Math.min(...(samples.ours?.calls ?? [0]), ...(samples.etcd?.calls ?? []));
+}
+
+export function hasEnoughWrites(row: RowResult, metric: Metric): boolean {
+  return metric !== "p99" || writesOf(row) >= p99WritesMin;
+}
+
+/** The figures of the document, in its order. Their two runs, `--warm` and `--published`, must be short enough to repeat for each release. */
 export const published: readonly PublishedFigure[] = [
-  ...figuresOf("kubernetes-500n", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("kubernetes-500n-first", "warm-up", "cpu", "p50", "p99"),
+  ...figuresOf("kubernetes-500n-steady", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("kubernetes-500n-lists", "cores", "p50", "p99", "duration"),
   ...figuresOf("kubernetes-5000n", "cores", "cpu", "p50", "p99"),
-  ...figuresOf("hosts-1000", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("hosts-1000", "wake-ups", "cpu", "p50"),
   { id: "rest-3m", metric: "cpu", limit: "heartbeats" },
-  ...figuresOf("commit-tls-3m", "wake-ups", "cpu", "p50", "p99"),
+  ...figuresOf("commit-tls-3m", "wake-ups", "cpu", "p50"),
   ...figuresOf("commit-tls-3m-first", "warm-up", "cpu", "p50"),
   ...figuresOf("commit-kubernetes", "wake-ups", "cpu", "p50"),
   ...figuresOf("commit-cloud", "network", "cpu", "p50"),
-  ...figuresOf("commit-tls-5m", "wake-ups", "p50", "p99"),
+  { id: "commit-tls-5m", metric: "p50", limit: "wake-ups" },
   { id: "put-tls-3m-100c", metric: "throughput", limit: "cores" },
   { id: "get-tls-3m-100c", metric: "throughput", limit: "cores" },
   { id: "put-1m-1c", metric: "p50", limit: "disk" },

@@ -37,6 +37,7 @@ export const metricNames: Readonly<Record<Metric, string>> = {
   throughput: "throughput",
   p50: "latency",
   p99: "p99",
+  calls: "count",
   serverCpu: "server CPU",
   generatorCpu: "generator CPU",
   restart: "time",

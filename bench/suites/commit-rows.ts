@@ -12,7 +12,7 @@ const distances = [
 
 export const commitRows: readonly SteadyRow[] = distances.flatMap(({ apartMs, rate, followerBound }) => {
   const row = (id: string, title: string, bound: number, load: Partial<Load>): SteadyRow => ({
-    ...{ kind: "steady", state: "warm", store: [], targets: atMost(bound, "p50") },
+    ...{ kind: "steady", state: "burst", store: [], targets: atMost(bound, "p50") },
     setup: { members: 3, ...(apartMs === 0 ? {} : { linkDelayMs: apartMs / 2 }) },
     loads: [{ workload: "put", rate, clients: 1 + apartMs, ...load }],
     id: `commit-${apartMs}ms-${id}`,

@@ -2,7 +2,7 @@
 
 import { atMost, type SteadyRow } from "./steady-rows.js";
 
-const warm = { kind: "steady", state: "warm", setup: { members: 1 } } as const;
+const afterBurst = { kind: "steady", state: "burst", setup: { members: 1 } } as const;
 const plain = { keys: 10_000 } as const;
 /** So few that writing them does not warm a member. */
 const few = { keys: 50 } as const;
@@ -10,7 +10,7 @@ const few = { keys: 50 } as const;
 const usual = { store: [plain], targets: [...atMost(0.9, "p50"), ...atMost(1, "p99")] };
 const states = [
   { id: "new", title: "first 15 s", state: { firstMs: 15_000 }, store: [few], targets: atMost(1.2, "p50") },
-  { id: "warm", title: "warm", ...usual },
+  { id: "burst", title: "after a burst", ...usual },
   { id: "busy", title: "on a busy machine", busyLoops: 8, ...usual },
 ];
 
@@ -19,7 +19,12 @@ const singleRows = [1, 3].flatMap((members) =>
   states.flatMap((state) =>
     ["put", "get"].map(
       (workload): SteadyRow => ({
-        ...{ ...warm, ...state, setup: { members }, loads: [{ workload, rate: 80, ...state.store[0] }] },
+        ...{
+          ...afterBurst,
+          ...state,
+          setup: { members },
+          loads: [{ workload, rate: 80, ...state.store[0] }],
+        },
         id: `${workload}-ordinary-${members}m-${state.id}`,
         title: `${workload}, 80 a second, ${members} member${members === 1 ? "" : "s"}, ${state.title}`,
       }),
@@ -29,7 +34,7 @@ const singleRows = [1, 3].flatMap((members) =>
 
 const connectRows = (["tls", "mutual-tls"] as const).map(
   (security): SteadyRow => ({
-    ...{ ...warm, setup: { members: 1, security }, store: [plain], targets: atMost(1, "p50", "p99") },
+    ...{ ...afterBurst, setup: { members: 1, security }, store: [plain], targets: atMost(1, "p50", "p99") },
     loads: [{ workload: "get", rate: 1_000, clients: 4, reconnect: true }],
     id: `connect-${security}`,
     title: `get on a new connection with ${security === "tls" ? "TLS" : "mutual TLS"}, 1,000 a second`,
@@ -43,7 +48,7 @@ const list = { ...objects, workload: "page", connections: 2, limit: 500 } as con
 const mixRows: readonly SteadyRow[] = [
   {
     // A control plane with 200 nodes: three API servers, and most requests renew a lease of a node or change a pod.
-    ...{ ...warm, setup: { members: 3 }, store: [objects], watchers: 3, targets: atMost(0.5, "cpu") },
+    ...{ ...afterBurst, setup: { members: 3 }, store: [objects], watchers: 3, targets: atMost(0.5, "cpu") },
     loads: [
       { ...objects, workload: "compare-and-put", connections: 3, rate: 180 },
       { ...objects, workload: "get", connections: 3, rate: 100 },
@@ -55,7 +60,7 @@ const mixRows: readonly SteadyRow[] = [
       "300 requests a second: compare-and-put of 2 KB objects, lists, gets, watches and leases, 3 members",
   },
   {
-    ...{ ...warm, store: [objects], targets: atMost(1, "p50", "p99") },
+    ...{ ...afterBurst, store: [objects], targets: atMost(1, "p50", "p99") },
     loads: [
       { ...objects, workload: "get", connections: 5, rate: 2_000 },
       { ...list, rate: 50 },
@@ -71,14 +76,14 @@ const events = { streams: 10, watches: 10, connections: 14, clients: 4 } as cons
 const eventRows: readonly SteadyRow[] = [
   ...[500, 2_000, 5_000].map(
     (rate): SteadyRow => ({
-      ...{ ...warm, store: [], loads: [{ ...events, workload: "watch-latency", rate }] },
+      ...{ ...afterBurst, store: [], loads: [{ ...events, workload: "watch-latency", rate }] },
       id: `watch-latency-${rate}`,
       title: `put to event, ${rate.toLocaleString("en")} puts a second`,
       targets: atMost(0.7, "p50", "p99"),
     }),
   ),
   {
-    ...{ ...warm, store: [], loads: [{ ...events, workload: "watch-bursts", rate: 500 }], targets: [] },
+    ...{ ...afterBurst, store: [], loads: [{ ...events, workload: "watch-bursts", rate: 500 }], targets: [] },
     id: "watch-bursts",
     title: "put to event, 500 puts a second in bursts of four",
   },

@@ -9,6 +9,7 @@ import { type ProductionRow, productionLoadRows, productionRows } from "./produc
 import type { LoadRow, RowBase } from "./row.js";
 import { restRow, type SteadyRow, steadyRows } from "./steady-rows.js";
 import { type HoldRow, holdRows, type StreamRow, streamRows } from "./stream-rows.js";
+import { type SustainedRow, sustainedRows } from "./sustained-rows.js";
 
 /** A measurement of one member that stores many keys. */
 export interface StoreRow extends RowBase {
@@ -39,6 +40,7 @@ export interface OperationRow extends RowBase {
 }
 
 export type Row =
+  | SustainedRow
   | SteadyRow
   | LoadRow
   | TokenRow
@@ -254,6 +256,7 @@ const operationRows: readonly OperationRow[] = [
 ];
 
 export const rows: readonly Row[] = [
+  ...sustainedRows,
   ...steadyRows,
   restRow(1),
   ...commitRows,

@@ -27,9 +27,10 @@ import type { ProductionRow } from "./production-rows.js";
 import { measureProductionRow } from "./production-suites.js";
 import type { LoadRow } from "./row.js";
 import type { OperationRow, Row, StoreRow, TokenRow } from "./rows.js";
-import { measureAgedRows, measureSteadyRows } from "./steady-suite.js";
+import { measureSteadyRows } from "./steady-suite.js";
 import type { StreamRow } from "./stream-rows.js";
 import { measureHoldRow, measureStreamRow } from "./stream-suites.js";
+import { measureSustainedRows } from "./sustained-suite.js";
 import { measureTokens } from "./token-suite.js";
 
 /** Wait after writes: the server finishes background work and returns free memory. */
@@ -57,8 +58,10 @@ export async function measureRows(
   rows: readonly Row[],
   finished: (row: RowResult) => void,
 ): Promise<void> {
+  const sustained = rows.filter((row) => row.kind === "sustained");
+  if (sustained.length > 0) await measureSustainedRows(bench, launches, sustained, finished);
   const steady = rows.filter((row) => row.kind === "steady");
-  await (bench.options.warm ? measureAgedRows : measureSteadyRows)(bench, launches, steady, finished);
+  await measureSteadyRows(bench, launches, steady, finished);
   // Rows that need the same store share it.
   const groups = new Map<string, LoadRow[]>();
   for (const row of rows) {

@@ -45,10 +45,9 @@ describe("its rows", () => {
   });
 
   test("those that share a cluster need the same one, and none gets it warmer than it asks", () => {
-    const ageOf = ({ state }: GateRow) => ["cold", "warm"].indexOf(state as string);
-    const needsOf = ({ setup: { ageing: _, ...needs } }: GateRow) => needs;
+    const ageOf = ({ state }: GateRow) => ["cold", "burst", "warm"].indexOf(state as string);
     for (const series of all) {
-      for (const row of series) expect(needsOf(row), row.id).toEqual(needsOf(series[0]!));
+      for (const row of series) expect(row.setup, row.id).toEqual(series[0]!.setup);
       expect(series.map(ageOf)).toEqual(series.map(ageOf).sort((one, other) => one - other));
       expect(series.slice(1).map(ageOf)).not.toContain(-1);
     }

@@ -43,6 +43,7 @@ describe("options", () => {
       writeDocs: false,
     });
     expect(parseOptions(["--quick"], "/tmp").runs).toBe(1);
+    expect(parseOptions(["--warm"], "/tmp").runs).toBe(1);
     expect(parseOptions(["--quick", "--runs", "3"], "/tmp").runs).toBe(3);
   });
 

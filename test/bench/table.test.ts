@@ -206,6 +206,8 @@ describe("the document", () => {
         expect(row!.operation === "defrag" ? ["longest"] : ["duration", "peak"]).toContain(metric);
       else if (row!.kind === "steady")
         expect(row!.loads.length === 0 ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
+      else if (row!.kind === "sustained")
+        expect([row!.pageKeys === undefined ? "cpu" : "duration", "p50", "p99"]).toContain(metric);
       else if (only === undefined) expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);
       else expect(metric).toBe(only);
     }
@@ -244,16 +246,24 @@ describe("the document", () => {
     expect(idsAfter("2026-01-01")).toEqual([[commit.id, put.id]]);
   });
 
-  test("the README states the cost of a commit when its three rows are measured", () => {
-    const more = (id: string, p50: number, cpu: number): RowResult => ({
-      ...{ ...commit, id },
-      samples: { ...commit.samples, ours: { p50: [p50], cpu: [cpu] } },
-    });
-    const three = [commit, more("commit-tls-3m-first", 4, 17), more("commit-kubernetes", 2.2, 12)];
-    const ratios = (found: RowResult[]) =>
-      readmeSections([{ ...measured, rows: found }], []).speed.match(/\b\d\.\d\d\b/g);
-    expect(ratios(three)).toEqual(["1.50", "0.90", "2.00", "1.70", "1.10", "1.20"]);
-    expect(ratios(three.slice(1))).toBeNull();
+  test("says in which state a row at a moderate load was measured", () => {
+    const text = tableText({ ...measured, rows: [commit, { ...commit, id: "hosts-1000" }] });
+    expect(text).toContain("50 puts/s, 3 members with TLS, after a burst (p50)");
+    expect(text).toContain("leases, 3 members with TLS, first two minutes (p50)");
+  });
+
+  test.for([
+    [[1_000], [1_200], "(p99 of 1,000 writes) | 7 ms | 5 ms | 1.4 |", "7 ms"],
+    [[1_200, 999], [1_200], "(p99 of 999 writes) |  |  |  |  | left out: too few writes |", "– ms"],
+    [[1_200], [999], "(p99 of 999 writes) |  |  |  |  | left out: too few writes |", "– ms"],
+  ] as const)("a p99 needs 1,000 writes in each run: %j beside %j", ([ours, etcd, inManual, inReadme]) => {
+    const samples = {
+      ours: { cpu: [40], p50: [3], p99: [7], calls: [...ours] },
+      etcd: { p99: [5], calls: [...etcd] },
+    };
+    const result = { ...measured, rows: [{ ...commit, id: "kubernetes-500n-steady", samples }] };
+    expect(tableText(result)).toContain(inManual);
+    expect(readmeSections([result]).speed).toContain(`steady state | 40 %; 3 ms; ${inReadme} |`);
   });
 
   test("and the README have the figures of bench/results: npm run bench -- --write-docs", async () => {
@@ -301,6 +311,7 @@ describe("rows", () => {
         else if (row.kind === "leaderless") expect(metric).toBe("leaderless");
         else if (row.kind === "steady")
           expect(row.loads.length === 0 ? ["cpu"] : ["cpu", "p50", "p99"]).toContain(metric);
+        else if (row.kind === "sustained") expect(["cpu", "p50", "p99"]).toContain(metric);
         else if (row.kind === "heavy") expect(["longestGet", "longestKeepAlive"]).toContain(metric);
         else if (metric === "written") expect(row).toMatchObject({ kind: "load", workload: "put" });
         else expect(["throughput", "p50", "p99", "serverCpu"]).toContain(metric);

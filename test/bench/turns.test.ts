@@ -9,6 +9,8 @@ import { type Contender, settle, takeTurns } from "../../bench/harness/turns.js"
 import { parseOptions } from "../../bench/options.js";
 import { rows } from "../../bench/suites/rows.js";
 import { hasFloor } from "../../bench/suites/steady-suite.js";
+import { sustainedRows } from "../../bench/suites/sustained-rows.js";
+import { followMinutes, turnsPerMinute } from "../../bench/suites/sustained-suite.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
 import { countOf } from "../support/statistics.js";
 import { makeTempDir } from "../support/temp-dir.js";
@@ -79,11 +81,35 @@ describe("turns", () => {
   });
 });
 
+test.for([
+  [/./, { first: [1, 2], steady: [4, 5, 6], lists: [7, 8] }],
+  [/steady/, { steady: [4, 5, 6] }],
+] as const)(
+  "with --warm --only %s, a row counts the minutes that the manual names",
+  async ([only, expected]) => {
+    const minutes: number[] = [];
+    const work: Contender = {
+      cpuSeconds: () => 0,
+      async turn() {
+        minutes.push(1 + Math.floor(minutes.length / turnsPerMinute));
+        return { seconds: 1, latencies: [[1, 1]] };
+      },
+    };
+    const counted: Record<string, number[]> = {};
+    const chosen = sustainedRows.filter(({ id }) => only.test(id));
+    await followMinutes(work, chosen, async ({ id }, measure) => {
+      const { calls } = await measure();
+      counted[id.split("-").at(-1)!] = [...new Set(minutes.slice(-calls))];
+    });
+    expect(counted).toEqual(expected);
+  },
+);
+
 describe("the floor", () => {
   test("stands in the rows of replicated puts", () => {
     const ids = rows.filter((row) => row.kind === "steady" && hasFloor(row)).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining(["commit-tls-3m", "commit-tls-3m-first", "commit-cloud"]));
-    for (const id of ["commit-kubernetes", "commit-2ms-event", "get-ordinary-3m-warm", "rest-3m"])
+    for (const id of ["commit-kubernetes", "commit-2ms-event", "get-ordinary-3m-burst", "rest-3m"])
       expect(ids).not.toContain(id);
   });
 
