@@ -249,15 +249,32 @@ describe("layers", () => {
     expect(sources.filter((file) => reads.test(code(file)))).toEqual(["src/loop/process-loop.ts"]);
   });
 
-  test("long work for a client pauses through the owner of the event loop", () => {
-    const pausing = sources.filter(
-      (file) =>
-        /^src\/(?:net\/api|extensions)\//.test(file) &&
-        /\b(?:nextTurn|inSteps|inParts|setImmediate)\(/.test(code(file)),
+  test("all long work pauses through the owner of the event loop", () => {
+    const using = (pattern: RegExp): string[] =>
+      sources.filter((file) => !file.startsWith("src/loop/") && pattern.test(code(file)));
+    expect(using(/\bnextTurn\b|\bscheduler\.(?:yield|wait)\b/)).toEqual(["src/base/async/next-turn.ts"]);
+    // Each of these defers one action to the end of a turn, or counts turns. None divides work.
+    expect(using(/\bsetImmediate\b/)).toEqual(
+      [
+        "base/async/next-turn.ts",
+        "client/etcd3/watch.ts",
+        "embedded/cluster-time.ts",
+        "http2/connection/connection.ts",
+        "http2/connection/read-turns.ts",
+        "http2/fair-timer.ts",
+        "http2/grpc/grpc-unary-call.ts",
+        "http2/http/http1-requests.ts",
+        "http2/tls/last-flight.ts",
+        "member/driver.ts",
+        "member/leases/renewal-batches.ts",
+        "member/raft-output.ts",
+        "member/watches.ts",
+        "net/api/auth/hash-queue.ts",
+        "server/log/log-writer.ts",
+        "storage/leveldb/reads/file-reads.ts",
+        "storage/leveldb/reads/replaced-pairs.ts",
+      ].map((file) => `src/${file}`),
     );
-    // The first waits for threads, and the second asks the loop. The steps of a watch stream are its upkeep.
-    const own = ["auth/hash-queue.ts", "long-work.ts", "watch/watch.ts"].map((file) => `src/net/api/${file}`);
-    expect(pausing.filter((file) => !own.includes(file))).toEqual([]);
   });
 
   test("only the table of known clients tells clients apart", () => {

@@ -6,7 +6,7 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate as yieldTurn } from "node:timers/promises";
+import { setImmediate as nextStep } from "node:timers/promises";
 import { silentLogger } from "../../src/base/logger.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
@@ -19,8 +19,8 @@ import { type Figure, type Timing, time, timeAsync } from "../harness/timing.js"
 const valueBytes = 300;
 const deps = {
   logger: silentLogger,
-  yieldTurn,
-  restAfter: () => yieldTurn(),
+  nextStep,
+  restAfter: () => nextStep(),
   headroom: ampleRoom,
   clock: { monotonicMs: () => performance.now() },
   memory: testMemory,

@@ -277,8 +277,6 @@ export const limits = {
   jsonChunkCharacters: 64 * kib,
   /** A longer answer of a JSON stream, in characters, is sent in chunks, which some clients cannot join. */
   jsonHeldCharactersMax: 32 * mib,
-  /** Time for the JSON of one call in one turn of the event loop, ms. */
-  jsonTurnMs: 2,
 
   /** A configuration file. One with every setting and its comment has 20 KB; a larger one is another file, given by mistake. */
   configFileBytesMax: 4 * mib,

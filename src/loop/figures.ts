@@ -1,7 +1,14 @@
 /** The figures by which the event loop is shared, each with its reason. */
 export const loopFigures = {
-  /** No step of long work takes longer. Requests that may take a step share so much of a turn. */
+  /**
+   * Long work runs for so long, and then other events are handled. A commit needs about four turns of a member, and may wait for a slice
+   * in each. A turn without events takes a hundredth of this. Seastar's task quota is the same.
+   */
+  sliceMs: 0.5,
+  /** No step of long work takes longer. Requests that may take a step share so much of a turn, and slices at most so much. */
   stepMs: 10,
+  /** Work that waited costs at least this, so that clients alternate also where the clock is too coarse for it. */
+  costMsMin: 0.001,
   /** Those that wait get more in a turn whose other work takes longer, up to the default interval of heartbeats. */
   waitingMsMax: 100,
   /** The loop counts as overloaded for so long after a turn has left work waiting. */

@@ -15,6 +15,8 @@ export interface LoopReadings {
 
 /** Node.js is one source (process-loop.ts), and the simulator another. */
 export interface LoopSource extends LoopReadings {
+  /** As `loopFigures.sliceMs`. It is 0 where code takes no time, so that events can come between any two steps. */
+  readonly sliceMs: number;
   /** Monotonic, and includes the time that the running code has taken. */
   nowMs(): number;
   /** Resolves after the events that are ready now. */
@@ -25,8 +27,11 @@ export interface LoopSource extends LoopReadings {
 
 export interface LoopPort {
   readonly readings: LoopReadings;
-  /** Long work awaits this between its steps. In each turn one step runs, however many clients have such work. */
-  nextStep(origin: Origin | undefined): Promise<void>;
+  /**
+   * All long work awaits this after each step, however short. It resolves at once until the slice of that work is used up, and then in
+   * a later turn, in the order of the clients. Work of the member itself has no `origin`.
+   */
+  readonly nextStep: (origin?: Origin) => Promise<void>;
   /** A stream awaits this after many keep-alives, and a connection after sending much. They share the time of a turn with lists. */
   nextShare(origin: Origin | undefined): Promise<void>;
   /** True while clients ask for more than the turns have time for. */

@@ -1,12 +1,16 @@
 /** The event loop of this thread. All members, servers and connections on it share this object. */
 import { openSync, readSync } from "node:fs";
 import * as perfHooks from "node:perf_hooks";
-import { nextTurn } from "../base/async/next-turn.js";
+import { loopFigures } from "./figures.js";
 import { Loop } from "./loop.js";
 
+/** Taken before a test can replace it: a fake timer that never fires would stop all long work of the process, also after that test. */
+const { setImmediate } = globalThis;
+
 export const processLoop = new Loop({
+  sliceMs: loopFigures.sliceMs,
   nowMs: () => performance.now(),
-  nextTurn,
+  nextTurn: () => new Promise((resolve) => setImmediate(resolve)),
   settled: () => new Promise((resolve) => process.nextTick(resolve)),
   cpuMs: () => {
     const { user, system } = process.cpuUsage();

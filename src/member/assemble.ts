@@ -74,7 +74,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   options: AssembleOptions,
   ports: MemberPorts<Peers>,
 ): Promise<RunningMember<Peers>> {
-  const { clock, observer, memory, fail } = ports;
+  const { clock, observer, fail } = ports;
   const sessions = new SessionTable({ ttlMs: options.sessionTtlMs, nowMs: clock.monotonicMs() });
   const rebuild = stateBuilder(options, ports, sessions);
   const loaded = await load(options, ports, rebuild);
@@ -173,7 +173,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   observer.assembled(parts);
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
-  return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, memory, fail });
+  return new RunningMember(ids, { ...context, parts, access, upkeep, publisher, stopTimers });
 }
 
 /** Returns the function that builds the state in memory over a store: at the start, and over each snapshot. */

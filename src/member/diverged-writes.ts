@@ -12,7 +12,7 @@
  * also names the users and roles that the other cluster lacks or has in another form, whichever of the two changed them.
  */
 
-import { inParts, nextTurn } from "../base/async/next-turn.js";
+import { inParts } from "../base/async/next-turn.js";
 import type { EpochMs, Revision } from "../base/brand.js";
 import { base64Text, bytesToLatin1, equalBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
@@ -34,7 +34,7 @@ export interface DivergedSpan {
 interface DivergedWritesDeps {
   /** The index over `own`. It accepts no writes meanwhile. */
   readonly mvcc: Pick<MvccStore, "index" | "compactedRevision">;
-  readonly own: Pick<RevisionStore, "walk" | "listState">;
+  readonly own: Pick<RevisionStore, "walk" | "listState" | "nextStep">;
   /** The store of the other cluster. */
   readonly next: Pick<RevisionStore, "heads" | "listState">;
 }
@@ -51,8 +51,9 @@ export class DivergedWrites {
   /** Can be read once. Errors: DamageError. */
   async *lines(): AsyncGenerator<Uint8Array> {
     const { common, last } = this.span;
+    const { nextStep } = this.deps.own;
     yield utf8Bytes(lineOf(this.head()));
-    for await (const keys of inParts(await this.compactedDeletes())) {
+    for await (const keys of inParts(await this.compactedDeletes(), nextStep)) {
       this.count += keys.length;
       const deletes = keys.map((key) => ({
         revision: null,
@@ -65,7 +66,7 @@ export class DivergedWrites {
       const { text, next } = this.linesFrom(from);
       if (text !== "") yield utf8Bytes(text);
       from = next;
-      await nextTurn();
+      await nextStep();
     }
   }
 
@@ -115,7 +116,6 @@ export class DivergedWrites {
             keys.add(head.key);
         }
       }
-      await nextTurn();
     }
     return [...keys].sort();
   }

@@ -1,6 +1,5 @@
 /** One running member: the groups of calls that the services use (contract.ts), and its start and stop. */
 
-import { nextTurn } from "../base/async/next-turn.js";
 import type { ClusterId, MemberId, Revision } from "../base/brand.js";
 import { isStoreError, StoreError } from "../base/etcd/errors.js";
 import { ownServer } from "../core/auth/caller.js";
@@ -9,6 +8,7 @@ import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
+import type { LoopPort } from "../loop/port.js";
 import type { MemoryPort } from "../memory/port.js";
 import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
@@ -107,6 +107,7 @@ export interface RunningMemberDeps<Peers extends MemberPeers> {
   readonly access: Access;
   readonly publisher: Publisher;
   readonly log: DurableLog;
+  readonly loop: LoopPort;
   /** Stops the tasks that repeat by the clock. */
   readonly stopTimers: () => void;
   readonly fail: (error: unknown) => void;
@@ -193,7 +194,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
         if (!(error instanceof StoreError) || isStoreError(error, "Stopped")) throw error;
         // If too many requests wait, the next attempt fails at once. Without a pause, this loop would block the
         // process.
-        await nextTurn();
+        await this.deps.loop.nextStep();
       }
     }
   }

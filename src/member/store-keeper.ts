@@ -351,6 +351,7 @@ function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): 
   return {
     applied: snapshot.applied,
     memory: snapshot.memory,
+    nextStep: snapshot.nextStep,
     compactedRevision: snapshot.compactedRevision,
     get sizeBytes() {
       return snapshot.sizeBytes;

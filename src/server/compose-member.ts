@@ -1,8 +1,8 @@
-import { nextTurn } from "../base/async/next-turn.js";
 import { clusterVersion } from "../base/etcd/version.js";
 import type { Logger } from "../base/logger.js";
 import type { SelfManagedPort } from "../core/ports/self-managed.js";
 import type { Start } from "../core/start/next-step.js";
+import { processLoop } from "../loop/process-loop.js";
 import { assembleMember } from "../member/assemble.js";
 import type { RunningMember } from "../member/member.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
@@ -47,7 +47,15 @@ export async function openMember(config: ServerConfig, start: Start, deps: Commo
   const headroom = openHeadroom(config, logger);
   const restAfter = compactionRest(config.compactionPace, clock);
   const observed = storeObserver(registry, clock);
-  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom, memory };
+  const storeDeps = {
+    logger,
+    clock,
+    observer: observed,
+    nextStep: processLoop.nextStep,
+    restAfter,
+    headroom,
+    memory,
+  };
   const { identity, isForced: forceNewCluster = false, forcedPeerUrls } = start;
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
   const lineage = new LineageFile(config.dataDir, logger);

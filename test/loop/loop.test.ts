@@ -56,6 +56,49 @@ test.each([
   expect(order.lastIndexOf("light")).toBeLessThan(120);
 });
 
+/** Long work of 1,000 steps, each of which takes 1/16 ms. Returns the time that each origin's work has had by the end of each turn. */
+async function sliced(origins: readonly (Origin | undefined)[], othersMs: number): Promise<number[][]> {
+  let nowMs = 0;
+  const loop = testLoop({ nowMs: () => nowMs, sliceMs: loopFigures.sliceMs });
+  const usedMs = origins.map(() => 0);
+  const work = origins.map(async (origin, at) => {
+    for (let step = 0; step < 1_000; step++) {
+      await loop.nextStep(origin);
+      nowMs += 1 / 16;
+      usedMs[at]! += 1 / 16;
+    }
+  });
+  const turns: number[][] = [];
+  await during(work, () => {
+    turns.push([...usedMs]);
+    nowMs += othersMs;
+  });
+  return turns;
+}
+
+test.each([
+  [0, loopFigures.sliceMs],
+  [4, 4],
+  [5_000, loopFigures.stepMs],
+])("beside other work of %i ms in each turn, all long work together gets %d ms", async (othersMs, ownMs) => {
+  const turns = await sliced([undefined, undefined, connection("a"), connection("b")], othersMs);
+  const totals = turns.map((usedMs) => usedMs.reduce((sum, ms) => sum + ms));
+  expect(totals[5]! - totals[4]!).toBe(ownMs);
+});
+
+test("the member's own work gets half of the time beside that of any number of hosts", async () => {
+  const turns = await sliced([undefined, ...times(20, (at) => connection(`host${at}`))], 0);
+  const [ownMs, ...others] = turns[80]!;
+  expect(ownMs! / others.reduce((sum, ms) => sum + ms)).toBeCloseTo(1, 1);
+});
+
+test("long work is no overload", async () => {
+  let nowMs = 0;
+  const loop = testLoop({ nowMs: () => nowMs });
+  await Promise.all(times(50, () => loop.nextStep().then(() => (nowMs += loopFigures.stepMs))));
+  expect(loop.isOverloaded).toBe(false);
+});
+
 /** Requests of 2 ms each. */
 function timedLoop() {
   const time = { nowMs: 0 };

@@ -90,6 +90,7 @@ function compactorOf(
   const store = {
     compactedRevision: -1,
     reclaim: vi.fn<RevisionStore["reclaim"]>(),
+    nextStep: nextTurn,
     async compact(upTo: Revision) {
       await compact(upTo);
       this.compactedRevision = upTo;

@@ -35,6 +35,7 @@ function memberWithKeys(...values: readonly string[]): HashedMember {
         parts.passes++;
         yield sliceOf(log.records);
       },
+      nextStep: nextTurn,
     },
   };
   const core = { applied: 1, state: { mvcc, records } };

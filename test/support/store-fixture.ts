@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate as yieldTurn } from "node:timers/promises";
+import { setImmediate as nextStep } from "node:timers/promises";
 import { silentLogger } from "../../src/base/logger.js";
 import { bytesFieldSize, ProtoWriter } from "../../src/base/protobuf/protowire.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
@@ -13,8 +13,8 @@ import { testMemory } from "./fakes/test-memory.js";
 
 export const deps = {
   logger: silentLogger,
-  yieldTurn,
-  restAfter: () => yieldTurn(),
+  nextStep,
+  restAfter: () => nextStep(),
   clock: { monotonicMs: () => performance.now() },
   memory: testMemory,
   observer: silentStoreObserver,

@@ -1,10 +1,9 @@
 import { limits } from "../limits.js";
-import type { Steps, Wait } from "./steps.js";
+import type { NextStep, Steps, Wait } from "./steps.js";
 
 /**
- * Resolves in the next turn of the event loop. Long work awaits this between its slices, so that other events are
- * handled. The pure layers must not use it, as they have no promises. `setImmediate` is looked up at each call, because
- * the simulator replaces it.
+ * Resolves in the next turn of the event loop. Long work awaits `LoopPort.nextStep` instead. `setImmediate` is looked up at each call,
+ * because the simulator replaces it.
  */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
@@ -22,23 +21,22 @@ export function waitOver(wait: Wait): Promise<void> {
   return new Promise((resolve) => wait.whenOver(resolve));
 }
 
-/** Runs work in steps, with `pause` between them. Work for a client pauses with `LoopPort.nextStep`. */
-export async function inSteps<Result>(steps: Steps<Result>, pause = nextTurn): Promise<Result> {
+export async function inSteps<Result>(steps: Steps<Result>, nextStep: NextStep): Promise<Result> {
   let step = steps.next();
-  for (; step.done !== true; step = steps.next()) await pause();
+  for (; step.done !== true; step = steps.next()) await nextStep();
   return step.value;
 }
 
-/** The items of a long list in parts of limits.sliceKeysMax, with `pause` between them. */
+/** The items of a long list in parts of limits.sliceKeysMax, each of which is a step. */
 export async function* inParts<Part>(
   items: {
     readonly length: number;
     slice(from: number, to: number): Part;
   },
-  pause = nextTurn,
+  nextStep: NextStep,
 ): AsyncGenerator<Part> {
   for (let from = 0; from < items.length; from += limits.sliceKeysMax) {
-    if (from > 0) await pause();
+    if (from > 0) await nextStep();
     yield items.slice(from, from + limits.sliceKeysMax);
   }
 }

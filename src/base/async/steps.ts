@@ -1,5 +1,5 @@
 /**
- * Long work in steps of some milliseconds: the generator yields after each step, and its owner decides when to continue.
+ * Long work in short steps: the generator yields after each step, and its owner decides when to continue.
  * Short work ends in its first step.
  *
  * A transaction yields "complete" before its last step, which makes its writes visible and takes no time. A step that
@@ -13,6 +13,9 @@ export interface Wait {
   /** Starts the reads if they have not started. Calls `listener` when they have ended, at once if they have. */
   whenOver(listener: () => void): void;
 }
+
+/** `LoopPort.nextStep`, with the client of the work if it has one. */
+export type NextStep = () => Promise<unknown>;
 
 /** What a step has yielded, if it is a wait. */
 export function waitIn(yielded: undefined | "complete" | Wait): Wait | undefined {

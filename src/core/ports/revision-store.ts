@@ -2,6 +2,7 @@
  * The durable store of a member. It holds revisions and small state records (leases, members, users, the applied
  * index), and writes both in the same atomic batches. The index over them is in memory (mvcc).
  */
+import type { NextStep } from "../../base/async/steps.js";
 import type { Index, Revision, Term } from "../../base/brand.js";
 import type { MemoryPort } from "../../memory/port.js";
 import type { LiveRun } from "../mvcc/compaction-hash.js";
@@ -20,6 +21,7 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 export interface StoreView {
   /** That of its store. */
   readonly memory: MemoryPort;
+  readonly nextStep: NextStep;
   readonly applied: AppliedPosition;
   /** As that of the store. */
   readonly compactedRevision: Revision;
@@ -59,6 +61,7 @@ export interface BlockTaker {
 export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** What it was opened with. Whatever fills the store, or is built over it, works within the same. */
   readonly memory: MemoryPort;
+  readonly nextStep: NextStep;
   /** The applied position in the newest durable batch; index 0 for a new store. */
   readonly durableApplied: AppliedPosition;
   /** Bytes appended or set that are not durable yet. Above shares.pendingRevisionBytesMax the driver stops applying. */

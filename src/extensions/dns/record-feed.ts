@@ -74,7 +74,7 @@ export class RecordFeed {
       done = cursor.nextInto({ take: (pair) => void changes.push(putChange(decodeKeyValue(pair))) });
       await send({ kind: "changes", changes });
       if (cursor.waitsFor !== undefined) await waitOver(cursor.waitsFor);
-      if (!done) await processLoop.nextStep(undefined);
+      if (!done) await processLoop.nextStep();
     }
     if (!this.stopped) await send({ kind: "loaded" });
     return cursor.revision;

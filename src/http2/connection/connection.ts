@@ -2,8 +2,10 @@
  * One HTTP/2 connection (RFC 9113) of a server or a client: its streams, its flow-control windows and its shutdown.
  * Received frames are handled by inbound.ts; sender.ts sends.
  */
+
 import type { Socket } from "node:net";
 import { assert } from "../../base/assert.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { MemoryAccount } from "../../memory/budget.js";
 import type { BufferPool } from "../../memory/port.js";
 import { lingerThenDestroy } from "../fair-timer.js";
@@ -287,7 +289,7 @@ export class Connection implements ReceivingEnd {
       this.removeStream(stream);
       handler?.closed(undefined);
     }
-    if (to < streams.length) setImmediate(() => this.cancelStreams(streams, to));
+    if (to < streams.length) void processLoop.nextStep().then(() => this.cancelStreams(streams, to));
   }
 
   requestFlush(): void {

@@ -165,7 +165,7 @@ export class GrpcServer {
   /** In steps, because open calls and a leadership transfer must not wait for thousands of connections. */
   private drainSessions(sessions: ServerSession[]): void {
     for (const session of sessions.splice(0, http2Limits.connectionsDrainedAtOnce)) session.drain();
-    if (sessions.length > 0) setImmediate(() => this.drainSessions(sessions));
+    if (sessions.length > 0) void processLoop.nextStep().then(() => this.drainSessions(sessions));
   }
 
   private noteAnswer(response: ServerResponse): void {

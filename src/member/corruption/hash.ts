@@ -1,13 +1,12 @@
 /** The hashes that members compare, computed in slices, so that other requests continue. */
 
 import { InOrder } from "../../base/async/in-order.js";
-import { inParts, inSteps, nextTurn } from "../../base/async/next-turn.js";
+import { inParts, inSteps } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { latin1ToBytes, utf8Bytes } from "../../base/bytes.js";
 import { sortInSteps } from "../../base/collections/step-sort.js";
 import { crc32c } from "../../base/crc32c.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
-import { limits } from "../../base/limits.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
 import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
@@ -113,9 +112,13 @@ async function hashStore(
     const keys = await tryHashKv(0, deps, isWanted);
     if (keys === undefined) continue;
     let { hash } = keys;
+    const { nextStep } = deps.keeper.store;
     // There is a record for each lease.
-    const sorted = await inSteps(sortInSteps(records, ([a], [b]) => (a < b ? -1 : 1)));
-    for await (const part of inParts(sorted)) {
+    const sorted = await inSteps(
+      sortInSteps(records, ([a], [b]) => (a < b ? -1 : 1)),
+      nextStep,
+    );
+    for await (const part of inParts(sorted, nextStep)) {
       for (const [key, value] of part) {
         // Leave out what only says how far a compaction is, because members free its space at different times.
         if (key !== finishedCompactionKey) hash = crc32c(latin1ToBytes(value), crc32c(utf8Bytes(key), hash));
@@ -145,14 +148,11 @@ async function tryHashKv(
   await keeper.flushTo(core.applied);
   if (mvcc.compactedRevision !== compactedRevision) return undefined;
   const hash = mvcc.openHash(at);
-  let looked = 0;
   for await (const slice of keeper.store.heads()) {
     if (mvcc.compactedRevision !== compactedRevision) return undefined;
     if (!isWanted()) throw storeError("Canceled");
     if (slice.mainAt(0) > at) break;
     hash.feed(slice.records());
-    looked += slice.count;
-    if (looked % limits.sliceKeysMax < slice.count) await nextTurn();
   }
   const unchanged = core.state.mvcc === mvcc && mvcc.compactedRevision === compactedRevision;
   return unchanged ? hash.result() : undefined;

@@ -161,7 +161,9 @@ export class LeaseRouter implements Leases {
     const lease = leases.find(id);
     if (lease === undefined) return "gone";
     const remainingSeconds = this.secondsLeft(lease);
-    const keys = options.keys ? await inSteps(encodeKeys(mvcc.keysOf(id))).finally(this.holdKeys()) : [];
+    const keys = options.keys
+      ? await this.listFor(caller, lease.keyCount, encodeKeys(mvcc.keysOf(id))).finally(this.holdKeys())
+      : [];
     return { remainingSeconds, grantedSeconds: lease.ttlSeconds, keys };
   }
 

@@ -45,11 +45,11 @@ export class MemberRequests implements Requests {
       "memberId" | "requestBytesMax" | "requestTimeoutMs" | "admissionControl"
     > &
       Timers,
-    private readonly deps: PartContext<"peers"> & Omit<WaitingWritesDeps, "overload">,
+    private readonly deps: PartContext<"peers" | "loop"> & Omit<WaitingWritesDeps, "overload">,
   ) {
     this.writes = new WaitingWrites(options, { ...deps, overload: this.overload });
     this.reads = new WaitingReads(options, { ...deps, overload: this.overload });
-    this.lists = new RunningLists(options, { clock: deps.clock, overload: this.overload });
+    this.lists = new RunningLists(options, { ...deps, overload: this.overload });
     deps.driver.on("answers", News.Turn, (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }

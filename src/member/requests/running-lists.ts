@@ -3,7 +3,6 @@
  * So each client runs a few at a time, and its further lists wait. Its reads of a few keys pass them.
  */
 
-import { nextTurn } from "../../base/async/next-turn.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { admissionFigures } from "../../core/admission/figures.js";
 import { AdmissionQueue, type Capacity, type QueuedCall } from "../../core/admission/queue.js";
@@ -13,7 +12,7 @@ import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 import type { OverloadReport } from "./overload-report.js";
 
-type ListsDeps = PartContext<"clock"> & { readonly overload: OverloadReport };
+type ListsDeps = PartContext<"clock" | "loop"> & { readonly overload: OverloadReport };
 
 export class RunningLists {
   /** Only those with a list that runs. */
@@ -76,10 +75,10 @@ class ClientLists implements Capacity<List> {
     });
   }
 
-  /** In the next turn, because thousands of short lists may have gathered behind the long ones. */
+  /** As a step, because thousands of short lists may have gathered behind the long ones. */
   start({ caller, read, resolve, reject }: List): number {
     if (isCancelled(caller)) reject(storeError("Canceled"));
-    else this.follow(nextTurn().then(read).then(resolve, reject));
+    else this.follow(this.deps.loop.nextStep(caller.call).then(read).then(resolve, reject));
     return 1;
   }
 

@@ -1,6 +1,6 @@
 /** Builds the state in memory over a store, in one pass over its revisions. Logs the progress. */
 
-import { inSteps, nextTurn } from "../../base/async/next-turn.js";
+import { inSteps } from "../../base/async/next-turn.js";
 import type { AppliedFlags } from "../../core/apply/applied-flags.js";
 import { AuthStore } from "../../core/auth/auth-store.js";
 import type { Sessions } from "../../core/auth/sessions.js";
@@ -19,9 +19,6 @@ import type { PartContext } from "../context.js";
 
 const caller = "member/restore";
 const progressIntervalMs = 1_000;
-
-/** About 4 ms. */
-const revisionsPerTurn = 4_096;
 
 /** Errors: DamageError where a block of the store is damaged. */
 export async function restoreState(
@@ -50,8 +47,6 @@ export async function restoreKeys(
   for await (const slice of store.heads()) {
     mvcc.restoreSlice(slice, isFinished ? undefined : compactedRevision);
     count += slice.count;
-    // The next slices may be there already.
-    if (count % revisionsPerTurn < slice.count) await nextTurn();
     const nowMs = clock.monotonicMs();
     if (nowMs - saidMs < progressIntervalMs) continue;
     saidMs = nowMs;
@@ -63,6 +58,7 @@ export async function restoreKeys(
       revision: decodeNumber(store.getState(revisionKey), 1),
       compactedRevision,
     }),
+    store.nextStep,
   );
   await store.restoreMarks(compactedRevision, (record) => mvcc.isAlive(record, compactedRevision));
   logger.info(caller, "restored the key index", {

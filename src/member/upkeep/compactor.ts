@@ -7,7 +7,6 @@
  * revisions must stay: after a crash they can be read again.
  */
 
-import { nextTurn } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
@@ -89,7 +88,7 @@ export class Compactor {
         const step = keeper.store.reclaim();
         if (step === undefined) return;
         const { restMs } = await step;
-        await (restMs > 0 ? pause(clock, restMs) : nextTurn());
+        await (restMs > 0 ? pause(clock, restMs) : keeper.store.nextStep());
       }
     } catch (error) {
       this.failed(error);
@@ -130,7 +129,7 @@ export class Compactor {
     await keeper.flushTo(this.deps.core.applied);
     await sleepAt("compactAfterCommitScheduledCompact");
     await this.answersSent(state.mvcc.held, revision);
-    while (!this.stopped && state.mvcc.pruneSlice(revision)) await nextTurn();
+    while (!this.stopped && state.mvcc.pruneSlice(revision)) await keeper.store.nextStep();
     const { store } = keeper;
     if (this.stopped || state !== this.deps.core.state) return;
     await store.compact(

@@ -8,6 +8,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/async/at-most.js";
+import type { NextStep } from "../../base/async/steps.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -63,6 +64,7 @@ export interface BackupsDeps extends ClusterBackupsDeps, Pick<HashScheduleDeps, 
   readonly stalledMs: () => number;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   readonly timers: Timers;
+  readonly nextStep: NextStep;
 }
 
 /** Another member takes over once the saver has been silent at such a look, and again `answerMsMax` later. */
@@ -105,9 +107,9 @@ export class Backups implements MemberBackups {
     private readonly options: BackupOptions,
     private readonly deps: BackupsDeps,
   ) {
-    const { log, clock, writer } = deps;
+    const { log, clock, writer, nextStep } = deps;
     const failed = (error: unknown): void => this.fail(error);
-    this.archiver = new LogArchiver({ log, clock, writer, failed });
+    this.archiver = new LogArchiver({ log, clock, writer, nextStep, failed });
     this.hashes = new HashSchedule(this.archiver, deps);
     this.attempts = new SnapshotAttempts(writer.pace.retryMs, clock);
     this.archivedMs = clock.monotonicMs();

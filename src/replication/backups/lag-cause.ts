@@ -23,8 +23,8 @@ export class LagCause {
       : `: waiting for the backup disk or bucket took ${percent(storeMs)}`;
   }
 
-  /** Counts the turn between two steps of encoding. It is long if requests keep the event loop busy. */
-  async encoding(pause: Promise<void>): Promise<void> {
+  /** Counts the pause between two steps of encoding. It is long if requests keep the event loop busy. */
+  async encoding(pause: Promise<unknown>): Promise<void> {
     const startedMs = this.clock.monotonicMs();
     await pause;
     this.encodingMs += this.clock.monotonicMs() - startedMs;

@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/async/at-most.js";
-import { nextTurn } from "../../base/async/next-turn.js";
+import type { NextStep } from "../../base/async/steps.js";
 import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -33,6 +33,7 @@ export interface LogArchiverDeps {
   readonly log: ArchivedLog;
   readonly writer: ArchiveWriter;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
+  readonly nextStep: NextStep;
   /** The archive has stopped. It can begin again. */
   readonly failed: (error: unknown) => void;
 }
@@ -48,8 +49,6 @@ interface Position {
   last: EntryId;
   /** When the last write began, on the monotonic clock. */
   writtenMs: number;
-  /** After the last write, as many entries were waiting as it had. */
-  isBehind?: boolean;
   /** Undefined while it is being opened. */
   output?: LogWriter;
 }
@@ -264,13 +263,9 @@ export class LogArchiver {
   private async encode(position: Position, last: Index): Promise<void> {
     const { pending } = this;
     while (pending.hasMore(last)) {
-      pending.encodeMore(
-        position.last,
-        last,
-        position.isBehind ? archiveLimits.catchUpChunkBytes : archiveLimits.chunkBytes,
-      );
+      pending.encodeMore(position.last, last, archiveLimits.chunkBytes);
       if ((pending.chunk?.sizeBytes ?? 0) >= this.deps.writer.pace.writeBytes) await this.store(position);
-      else if (pending.hasMore(last)) await this.lagCause.encoding(nextTurn());
+      else if (pending.hasMore(last)) await this.lagCause.encoding(this.deps.nextStep());
     }
   }
 
@@ -281,8 +276,7 @@ export class LogArchiver {
       const entryCount = chunk.last.index - position.last.index;
       const isBehind = (): boolean => this.deps.log.applied - chunk.last.index >= Math.max(1, entryCount);
       await this.lagCause.writing(() => position.output!.write(chunk, { isBehind: isBehind() }));
-      position.isBehind = isBehind();
-      if (!position.isBehind) this.lagCause.keptUp();
+      if (!isBehind()) this.lagCause.keptUp();
       position.last = chunk.last;
       this.archivedUntilMs = chunk.timeMs || this.archivedUntilMs;
     }

@@ -32,6 +32,7 @@ export function openBackups(
     ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random },
     writer: writerOf(archive, clock),
     hashKeys: () => member.hashes.keysAt(0),
+    nextStep: member.keeper.store.nextStep,
     dataId: knownPeers.dataId,
     nameTimeline: () => timelines.tryToName(),
   });

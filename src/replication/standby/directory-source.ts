@@ -13,6 +13,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { pause } from "../../member/pause.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, hasObjects } from "../../storage/backups/backup-files.js";
@@ -252,7 +253,7 @@ export class DirectorySource implements Source {
       append: () => {},
       setState: (key, value) => records.push({ key, value: value! }),
     });
-    const compactRevision = BigInt((await inSteps(found)).scheduledCompaction);
+    const compactRevision = BigInt((await inSteps(found, processLoop.nextStep)).scheduledCompaction);
     records.sort((a, b) => (a.key < b.key ? -1 : 1));
     const nothing = { head: undefined, records: [], revisions: [], isLast: false };
     yield { ...nothing, head: { ...head, compactRevision } };

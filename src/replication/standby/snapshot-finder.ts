@@ -7,6 +7,7 @@ import { inSteps } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
@@ -83,7 +84,7 @@ export class SnapshotFinder {
 
 async function isWhole(file: EtcdFile): Promise<boolean> {
   try {
-    await inSteps(file.sha256Check());
+    await inSteps(file.sha256Check(), processLoop.nextStep);
     return true;
   } catch (error) {
     if (error instanceof SnapshotError) return false;

@@ -1,6 +1,5 @@
 /** The store of a member that is not running. */
 
-import { nextTurn } from "../../base/async/next-turn.js";
 import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { type Logger, silentLogger } from "../../base/logger.js";
@@ -8,6 +7,7 @@ import { leaseMetrics } from "../../core/lease/lease-metrics.js";
 import { LeaseTable } from "../../core/lease/lease-table.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { restoreKeys } from "../../member/start/restore-state.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
@@ -28,8 +28,8 @@ export async function withClosedStore<Result>(
       logger,
       clock: nodeClock,
       observer: silentStoreObserver,
-      yieldTurn: nextTurn,
-      restAfter: nextTurn,
+      nextStep: processLoop.nextStep,
+      restAfter: () => processLoop.nextStep(),
       headroom: ampleRoom,
       memory,
     },

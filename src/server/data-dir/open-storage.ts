@@ -1,13 +1,13 @@
 /** Opens the store and the Raft log of a data directory, or creates them. */
 
 import { join } from "node:path";
-import { nextTurn } from "../../base/async/next-turn.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { Start } from "../../core/start/next-step.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { pause } from "../../member/pause.js";
 import type { OpenedLog } from "../../member/ports.js";
 import { decodeIdentity, encodeIdentity } from "../../member/start/log-identity.js";
@@ -132,7 +132,7 @@ export function compactionRest(
 ): RevisionStoreDeps["restAfter"] {
   const batchesIn = (revisions: number): number => Math.floor(revisions / pace.revisions);
   return async ({ revisions, before }, isStopped) => {
-    await nextTurn();
+    await processLoop.nextStep();
     let leftMs = (batchesIn(revisions) - batchesIn(before)) * pace.sleepMs;
     while (leftMs > 0 && !isStopped()) {
       const pauseMs = Math.min(leftMs, limits.compactionPauseMsMax);

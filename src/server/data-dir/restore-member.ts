@@ -13,6 +13,7 @@ import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { decodeReplicationRecord, replicationKey } from "../../core/replication/record.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
@@ -108,7 +109,7 @@ async function withFetched<Result>(
 ): Promise<Result> {
   try {
     // A server that restores answers its probes meanwhile.
-    if (!flags.skipHashCheck) await inSteps(file.sha256Check());
+    if (!flags.skipHashCheck) await inSteps(file.sha256Check(), processLoop.nextStep);
     return await use(file);
   } finally {
     file.close();

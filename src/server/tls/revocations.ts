@@ -14,6 +14,7 @@ import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { oncePerText } from "../../http2/tls/client-tls.js";
+import { processLoop } from "../../loop/process-loop.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { type LoadedFile, watchBundle } from "./certificate-files.js";
 import { WatchedFiles, watchTogether } from "./file-watch.js";
@@ -21,8 +22,6 @@ import { parseRevocationLists, type RevokedSerials, revokedBy } from "./revocati
 
 /** While connections are open, the file is looked at this often. An idle connection causes no other look. */
 const lookMs = 1_000;
-/** A few milliseconds, with a line in the log for each. */
-const connectionsPerStep = 64;
 
 export class Revocations {
   /** Never rejects. */
@@ -82,7 +81,7 @@ export class Revocations {
     this.chains.set(socket, chain);
     this.stopLooking ??= sharedInterval(
       lookMs,
-      () => void this.look().then(() => inSteps(this.closeRevoked())),
+      () => void this.look().then(() => inSteps(this.closeRevoked(), processLoop.nextStep)),
     );
     socket.once("close", () => {
       this.chains.delete(socket);
@@ -96,7 +95,6 @@ export class Revocations {
   private *closeRevoked(): Steps<void> {
     if (this.list.inUse === this.compared) return;
     this.compared = this.list.inUse;
-    let looked = 0;
     for (const [socket, chain] of this.chains) {
       const revoked = chain.find((certificate) => this.isRevoked(certificate, this.list.inUse!));
       if (revoked !== undefined) {
@@ -104,7 +102,7 @@ export class Revocations {
         this.log.warn("server/tls", "closed a connection because its certificate is revoked", fields);
         socket.destroy();
       }
-      if (++looked % connectionsPerStep === 0) yield;
+      yield;
     }
   }
 }

@@ -2,6 +2,7 @@
  * Reads and deletes the backups at one location. A bucket has immutable objects (object-names.ts). A directory has such objects if they are
  * encrypted, plain files (backup-files.ts) otherwise, and both for a while after a change. All methods fail with the errors of the store.
  */
+
 import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { assert } from "../../base/assert.js";
@@ -9,6 +10,7 @@ import { inParts } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import { concatBytes } from "../../base/bytes.js";
 import { DamageError } from "../../base/etcd/errors.js";
+import { processLoop } from "../../loop/process-loop.js";
 import { EtcdFile } from "../etcd/etcd-file.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
 import { positionOf, type SnapshotPosition } from "../etcd/snapshot-position.js";
@@ -80,7 +82,8 @@ export class Archive implements Disposable {
     if (!hasObjects(files)) return [];
     const from = after && { after: basename(after.path) };
     const objects: SegmentObject[] = [];
-    for await (const part of inParts(await this.store.list({ prefix: logPrefix(files.name), ...from }))) {
+    const listed = await this.store.list({ prefix: logPrefix(files.name), ...from });
+    for await (const part of inParts(listed, processLoop.nextStep)) {
       for (const { name } of part) {
         const parsed = parseObjectName(name);
         if (parsed?.kind === "segment" && parsed.backup === files.name)

@@ -1,6 +1,5 @@
 /** Moves the content of etcd's file into an empty store, with little memory and in short steps. */
 
-import { nextTurn } from "../../base/async/next-turn.js";
 import {
   encodeNumber,
   finishedCompactionKey,
@@ -25,7 +24,7 @@ export async function fillStore(
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {
     if (store.pendingBytes > store.memory.shares.storeBatchBytesMax) await flushStore(store, applied);
-    else await nextTurn();
+    else await store.nextStep();
   }
   setRevisions(store, step.value);
   return step.value;

@@ -5,7 +5,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import { inSteps, nextTurn } from "../../base/async/next-turn.js";
+import { inSteps } from "../../base/async/next-turn.js";
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
@@ -57,7 +57,7 @@ const firstStorageVersion = "3.6.0";
 export async function openSnapshot(view: StoreView, versionIfNone = storageVersion): Promise<Snapshot> {
   const counting = fill(new DatabaseWriter(), view, view.heads(), versionIfNone);
   let step = await counting.next();
-  for (; step.done !== true; step = await counting.next()) noteStep(view);
+  for (; step.done !== true; step = await counting.next()) view.memory.noteGarbage(step.value);
   const layout = step.value;
   const pages = () => pagesOf(view, layout, versionIfNone);
   return {
@@ -76,25 +76,23 @@ async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string):
   const filling = fill(database, view, view.revisions({ borrows: true }), versionIfNone);
   let step = await filling.next();
   for (; step.done !== true; step = await filling.next()) {
-    noteStep(view);
+    view.memory.noteGarbage(step.value);
     yield* chunks.takeFull();
   }
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
   yield* chunks.takeAll();
 }
 
-/** What a step has read is garbage now, also while nothing is sent. */
-function noteStep({ memory }: StoreView): void {
-  memory.noteGarbage(limits.answerStepBytes);
-}
-
-/** Fills all buckets, and yields after some slices of the view. Heads are enough for a database that is not written. */
+/**
+ * Fills all buckets. After each step it yields about the bytes that it has read, which are garbage then. Heads are enough for a database
+ * that is not written.
+ */
 async function* fill(
   database: DatabaseWriter,
   view: StoreView,
   revisions: AsyncIterable<RevisionSlice>,
   versionIfNone: string,
-): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes" | "revision">> {
+): AsyncGenerator<number, Layout & Pick<Snapshot, "sortedBytes" | "revision">> {
   for (const name of etcdBuckets) database.bucket(name);
   const rest = new WaitingPairs(view.memory.shares.snapshotRecordBytesMax);
   rest.add(metaPair(metaKeys.index, encodeUint64(view.applied.index)));
@@ -114,8 +112,7 @@ async function* fill(
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
       else if (pair !== undefined) rest.add(pair, pair.value === value ? key : undefined);
     }
-    yield;
-    await nextTurn();
+    yield limits.answerStepBytes;
   }
   if (finished >= 0) rest.add(compactionPair(metaKeys.finishedCompaction, finished));
   for (const pair of missingPairs(settings, versionIfNone)) rest.add(pair);
@@ -129,17 +126,13 @@ async function* fillSorted(
   database: DatabaseWriter,
   view: StoreView,
   pairs: WaitingPairs,
-): AsyncGenerator<void> {
-  await inSteps(pairs.sort());
-  let bytes = 0;
+): AsyncGenerator<number> {
+  await inSteps(pairs.sort(), view.nextStep);
   for (const pair of pairs.take()) {
     const value = pair.recordKey === undefined ? pair.value : await view.stateAgain(pair.recordKey);
     database.bucket(pair.bucket).add(pair.key, value);
-    bytes += value.length;
-    if (bytes < limits.answerStepBytes) continue;
-    bytes = 0;
-    yield;
-    await nextTurn();
+    yield value.length;
+    await view.nextStep();
   }
 }
 
@@ -172,13 +165,11 @@ function addEmptyRecord(database: DatabaseWriter, revision: Revision): void {
 async function* fillKeys(
   database: DatabaseWriter,
   revisions: AsyncIterable<RevisionSlice>,
-): AsyncGenerator<void, Revision> {
+): AsyncGenerator<number, Revision> {
   let newest = 1;
   const keys = database.bucket("key");
   const tombstoneKey = revisionKeyMemory();
   const key = tombstoneKey.subarray(0, revisionKeyBytes);
-  let bytes = 0;
-  let count = 0;
   for await (const slice of revisions) {
     let start = slice.valueStart(0);
     for (let position = 0; position < slice.count; position++) {
@@ -189,12 +180,7 @@ async function* fillKeys(
       keys.addPart(slice.isTombstone(position) ? tombstoneKey : key, slice.bytes, start, end);
       start = next;
     }
-    bytes += slice.bytes.length;
-    count += slice.count;
-    if (bytes < limits.answerStepBytes && count < limits.sliceKeysMax) continue;
-    [bytes, count] = [0, 0];
-    yield;
-    await nextTurn();
+    yield slice.bytes.length;
   }
   return newest;
 }

@@ -1,4 +1,4 @@
-/** The durable content at one moment, decoded and without the revisions that were marked as dead then. */
+/** The durable content at one moment, decoded and without the revisions that were marked as dead then. Each block of a pass is a step. */
 import type { Revision } from "../../base/brand.js";
 import { keyAfter } from "../../base/collections/key-interval.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
@@ -35,6 +35,10 @@ export class ContentView implements StoreView {
     return this.content.memory;
   }
 
+  get nextStep() {
+    return this.content.nextStep;
+  }
+
   get applied() {
     return this.mark.applied;
   }
@@ -59,6 +63,7 @@ export class ContentView implements StoreView {
         if (block.isHead) blocks.noteHeads(key, block);
         if (dead === undefined) yield block;
         else yield* this.livePart(block, dead, pass);
+        await this.nextStep();
       }
     }
     // LevelDB may end an iteration early without an error.
@@ -81,6 +86,7 @@ export class ContentView implements StoreView {
     for await (const slice of stateRecords(location, this.view.entries(allState, { needs: everyBlock }))) {
       seen += slice.length;
       yield slice.map(({ key, value }) => [key, value] as const);
+      await this.nextStep();
     }
     const { stateCount } = this.mark.content;
     if (seen !== stateCount)

@@ -1,6 +1,7 @@
 /** The in-memory view of what the disk holds. All batches of an open store are written here. */
 
 import { assert } from "../../base/assert.js";
+import type { NextStep } from "../../base/async/steps.js";
 import { emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
@@ -22,6 +23,7 @@ import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { StateChanges } from "./pending/pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
+import type { RevisionStoreDeps } from "./store-deps.js";
 import { type Pass, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
@@ -62,18 +64,24 @@ export class DurableContent {
   private isCommitting = false;
   private readonly views = new Set<OrderedView>();
 
+  readonly memory: MemoryPort;
+  readonly nextStep: NextStep;
+
   private constructor(
     readonly ordered: OrderedStore,
     readonly files: BlockFiles,
     readonly blocks: BlockTable,
     readonly state: StateTable,
     private newest: StoreMark,
-    readonly memory: MemoryPort,
-  ) {}
+    deps: Pick<RevisionStoreDeps, "memory" | "nextStep">,
+  ) {
+    this.memory = deps.memory;
+    this.nextStep = deps.nextStep;
+  }
 
   static async open(
     options: { readonly blockCacheBytesMax: number },
-    deps: { readonly ordered: OrderedStore; readonly memory: MemoryPort },
+    deps: { readonly ordered: OrderedStore } & Pick<RevisionStoreDeps, "memory" | "nextStep">,
   ): Promise<DurableContent> {
     const { ordered } = deps;
     const files = await BlockFiles.open(ordered.blockDisk);
@@ -81,7 +89,7 @@ export class DurableContent {
     const state = new StateTable();
     const mark = await loadContent(ordered, { blocks, files, state });
     files.settle();
-    const content = new DurableContent(ordered, files, blocks, state, mark, deps.memory);
+    const content = new DurableContent(ordered, files, blocks, state, mark, deps);
     await content.measure();
     return content;
   }

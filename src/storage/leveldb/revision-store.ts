@@ -16,7 +16,7 @@
 
 import { assert } from "../../base/assert.js";
 import { waitOver } from "../../base/async/next-turn.js";
-import type { Wait } from "../../base/async/steps.js";
+import type { NextStep, Wait } from "../../base/async/steps.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { keptLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
@@ -39,6 +39,7 @@ import type {
   StoreSnapshot,
   StoreView,
 } from "../../core/ports/revision-store.js";
+import type { MemoryPort } from "../../memory/port.js";
 import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./blocks/block-check.js";
@@ -64,6 +65,8 @@ export interface RevisionStoreOptions {
 }
 
 export class LevelRevisionStore implements RevisionStore {
+  readonly memory: MemoryPort;
+  readonly nextStep: NextStep;
   private readonly pending: PendingUnits;
   private readonly writerLock = new WriterLock();
   /** The newest revision; 0.0 for an empty store. */
@@ -80,11 +83,13 @@ export class LevelRevisionStore implements RevisionStore {
     newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {
+    this.memory = deps.memory;
+    this.nextStep = deps.nextStep;
     this.pending = new PendingUnits(deps.memory, ({ main, sub }) => this.read(main, sub));
     this.fetches = new Fetches(content.blocks, content.files, deps.memory, (main, sub) =>
       this.pending.has(main, sub),
     );
-    this.replaced = new ReplacedPairs(content.blocks, deps.yieldTurn);
+    this.replaced = new ReplacedPairs(content.blocks);
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { writerLock } = this;
@@ -102,10 +107,6 @@ export class LevelRevisionStore implements RevisionStore {
   ): Promise<LevelRevisionStore> {
     const content = await DurableContent.open(options, deps);
     return new LevelRevisionStore(content, await content.newestRevision(), deps);
-  }
-
-  get memory() {
-    return this.deps.memory;
   }
 
   get durableApplied(): AppliedPosition {
@@ -382,7 +383,7 @@ export class LevelRevisionStore implements RevisionStore {
         for (const key of await this.content.writeAhead(blocks)) written.push(key);
         bytes = 0;
       }
-      await this.deps.yieldTurn();
+      await this.nextStep();
       if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
     }
     await sleepAt("afterWritebackBuf");

@@ -1,5 +1,6 @@
 /** What the durable store needs around it. */
 
+import type { NextStep } from "../../base/async/steps.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
@@ -18,12 +19,9 @@ export interface RevisionStoreDeps {
   readonly logger: Logger;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly observer: RevisionStoreObserver;
-  /**
-   * Lets other work run between the slices of a long operation (base/async/next-turn.ts). The simulator also lets time pass
-   * here.
-   */
-  readonly yieldTurn: () => Promise<unknown>;
-  /** The same after each slice of a compaction. May rest for long, but must return soon when `isStopped` gives true. */
+  /** The simulator also lets time pass here. */
+  readonly nextStep: NextStep;
+  /** Called after each slice of a compaction. May rest for long, but must return soon when `isStopped` gives true. */
   readonly restAfter: (read: CompactedSoFar, isStopped: () => boolean) => Promise<unknown>;
   readonly headroom: Pick<
     DiskHeadroom,

@@ -1,6 +1,5 @@
 /** Sends a snapshot: the durable store at one moment, in the format of snapshot-format.ts. Blocks go as they are, and the receiver finds their dead revisions as a start does. */
 
-import { nextTurn } from "../../base/async/next-turn.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
@@ -65,9 +64,8 @@ export class LevelSnapshot extends ContentView implements StoreSnapshot {
         chunks.add(key);
         if (!isHeld) chunks.add(value);
         yield* chunks.takeFull();
+        await this.nextStep();
       }
-      // The next slice may be there already.
-      await nextTurn();
     }
     if (!content.equals(this.mark.content)) {
       throw damagedStore(location, `a pass over it found ${content} instead of ${this.mark.content}`);

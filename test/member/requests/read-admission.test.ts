@@ -1,4 +1,5 @@
 /** If these fail, a flood of reads blocks the event loop, or ends with no list answered in time. */
+
 import { expect, test } from "vitest";
 import { storeError, tooManyRequests } from "../../../src/base/etcd/errors.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
@@ -6,6 +7,7 @@ import { OverloadReport } from "../../../src/member/requests/overload-report.js"
 import { RunningLists } from "../../../src/member/requests/running-lists.js";
 import { WaitingReads } from "../../../src/member/requests/waiting-reads.js";
 import { clientAt } from "../../support/fakes/callers.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { fakeDriver, type Parts } from "../fakes.js";
 
 const options = { admissionControl: true, requestTimeoutMs: 7_000 };
@@ -18,7 +20,7 @@ function member() {
     leaders: { timeoutError: () => storeError("Timeout") },
     clock: { monotonicMs: () => time.nowMs },
   } as unknown as Parts;
-  return { time, deps: { ...parts, overload: new OverloadReport() } };
+  return { time, deps: { ...parts, loop: testLoop(), overload: new OverloadReport() } };
 }
 
 test("confirmed reads are answered for a part of each turn, a light client's at once, and the late ones are refused", () => {

@@ -2,6 +2,7 @@
  * What a member repeats until it succeeds, while its clients have sent more requests than it takes. If these fail, the
  * member hangs: it tries again for ever, and handles nothing else.
  */
+
 import { expect, test } from "vitest";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -9,6 +10,7 @@ import type { MemberPeers } from "../../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../../src/member/member.js";
 import { Publisher } from "../../../src/member/start/publisher.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { testLoop } from "../../support/fakes/test-loop.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import type { Parts } from "../fakes.js";
 
@@ -28,7 +30,10 @@ function fullMember() {
 }
 
 test("a member becomes ready when there is room for its read", async () => {
-  const deps = { parts: { requests: fullMember() } } as unknown as RunningMemberDeps<MemberPeers>;
+  const deps = {
+    parts: { requests: fullMember() },
+    loop: testLoop(),
+  } as unknown as RunningMemberDeps<MemberPeers>;
   const member = new RunningMember({ clusterId: 1n, memberId: 2n }, deps);
   await expect(member.ready()).resolves.toBeUndefined();
 });

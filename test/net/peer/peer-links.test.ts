@@ -2,6 +2,7 @@
 
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { freezeMs } from "../../../src/base/async/shared-interval.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
@@ -139,6 +140,7 @@ function storeImage(rest: () => AsyncIterable<never>, closed = (): void => {}): 
       for (let at = 0; at < 40; at++) yield Buffer.alloc(100_000, at);
       yield* rest();
     },
+    nextStep: nextTurn,
     memory: testMemory,
     state: nothing,
     heads: nothing,

@@ -6,6 +6,7 @@ import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { Later } from "../../../src/base/async/later.js";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -51,6 +52,7 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
   const backups = new Backups(
     { ageMsMax: 0, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
+      nextStep: nextTurn,
       dataId: `${log.id} ${id}`,
       nameTimeline: async () => {},
       random,

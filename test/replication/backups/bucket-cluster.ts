@@ -83,6 +83,7 @@ export class BucketCluster {
       { intervalMs: 24 * hourMs, kept: 2, ageMsMax: 0, name: "m1", ...options },
       {
         ...{ log, dataId, clock, random, archive, upkeep: log, writer: writerOf(archive, clock) },
+        nextStep: nextTurn,
         hashKeys: () => {
           const hash = log.hashKeys();
           this.hashed = hash;

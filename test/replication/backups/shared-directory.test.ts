@@ -6,6 +6,7 @@
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { seededRandom } from "../../../src/base/prng.js";
@@ -88,6 +89,7 @@ class Cluster {
       { ageMsMax: 0, intervalMs: hourMs, kept: 2, name: "m1" },
       {
         ...{ log, dataId, clock, random, upkeep: log, archive: log.archive },
+        nextStep: nextTurn,
         writer: writerOf(log.archive, clock),
         hashKeys: () => log.hashKeys(),
         nameTimeline: async () => {},

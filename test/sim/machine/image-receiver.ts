@@ -24,7 +24,8 @@ export async function receiveSnapshot(
   const ordered = incoming.openFor(process.sleep);
   const reader = new SnapshotReader(inOrder(chunks));
   const mark = await writeSnapshot(ordered, reader, testMemory.shares);
-  const content = await DurableContent.open({ blockCacheBytesMax: 0 }, { ordered, memory: testMemory });
+  const opened = { ordered, memory: testMemory, nextStep: () => process.sleep(100) };
+  const content = await DurableContent.open({ blockCacheBytesMax: 0 }, opened);
   if (!content.mark.content.equals(mark.content))
     throw refusedSnapshot("its content on disk differs from the received content");
   return installable(process, incoming, mark.applied, deps);

@@ -141,11 +141,11 @@ export class MemberProcess implements Process {
 
   openStore(store: SimulatedStore): Promise<LevelRevisionStore> {
     const options = { blockCacheBytesMax: testMemory.shares.blockCacheBytesMax };
-    const yieldTurn = (): Promise<void> => this.sleep(100);
+    const nextStep = (): Promise<void> => this.sleep(100);
     return LevelRevisionStore.open(options, {
       logger: silentLogger,
-      yieldTurn,
-      restAfter: yieldTurn,
+      nextStep,
+      restAfter: nextStep,
       clock: this.clock,
       memory: testMemory,
       observer: silentStoreObserver,

@@ -28,9 +28,9 @@ export async function saveSnapshot({ maintenance }: QuorateClient): Promise<File
 
 /** For a program outside of the simulated members. */
 export function openStore(world: World, ordered: OrderedStore): Promise<LevelRevisionStore> {
-  const yieldTurn = (): Promise<void> => world.pause(0);
+  const nextStep = (): Promise<void> => world.pause(0);
   const clock = { monotonicMs: () => 0 };
-  const deps = { ...storeDeps, logger: silentLogger, yieldTurn, restAfter: yieldTurn, clock, ordered };
+  const deps = { ...storeDeps, logger: silentLogger, nextStep, restAfter: nextStep, clock, ordered };
   return LevelRevisionStore.open(storeOptions, deps);
 }
 

@@ -2,7 +2,7 @@
  * Runs random histories of appends, flushes, compactions and restarts, and compares reads, scans and state with a
  * simple model: a sorted list and a map. If this test fails, acknowledged writes are lost or changed.
  */
-import { setImmediate as yieldTurn } from "node:timers/promises";
+import { setImmediate as nextStep } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
@@ -156,7 +156,7 @@ class Run {
     });
     for (let turn = 0; !done; turn++) {
       this.check(alive);
-      await (turn % 8 === 7 ? yieldTurn() : Promise.resolve());
+      await (turn % 8 === 7 ? nextStep() : Promise.resolve());
     }
     await ended;
   }

@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { crc32c } from "../../../src/base/crc32c.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -188,6 +189,7 @@ export class ArchivedMember implements ArchivedLog {
   private newArchiver(): LogArchiver {
     const failed = (error: unknown) => void this.failures.push(error);
     return new LogArchiver({
+      nextStep: nextTurn,
       log: this,
       clock: this.clock,
       writer: writerOf(this.archive, this.clock),

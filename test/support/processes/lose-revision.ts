@@ -18,7 +18,7 @@ export async function loseRevision({ dataDir }: Pick<MemberPlan, "dataDir">, mai
       clock: nodeClock,
       memory: testMemory,
       observer: silentStoreObserver,
-      yieldTurn: nextTurn,
+      nextStep: nextTurn,
       restAfter: nextTurn,
       headroom: ampleRoom,
     },

@@ -2,7 +2,8 @@
  * Reads a range of keys from a snapshot file or from backups, without a member. The state is restored into a temporary directory first,
  * because only a replay knows which keys the archived requests have changed. The key index is in memory, and the values stay on disk.
  */
-import { inSteps, nextTurn, waitOver } from "../../../base/async/next-turn.js";
+
+import { inSteps, waitOver } from "../../../base/async/next-turn.js";
 import type { Revision } from "../../../base/brand.js";
 import type { KeySpan } from "../../../base/collections/key-interval.js";
 import { silentLogger } from "../../../base/logger.js";
@@ -10,6 +11,7 @@ import { decodeKeyValue, type KeyValue } from "../../../core/mvcc/key-value.js";
 import type { RangeCursor } from "../../../core/mvcc/range/range-cursor.js";
 import { wholeRange } from "../../../core/mvcc/requests.js";
 import type { MvccStore } from "../../../core/mvcc/store.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import { offlineState } from "../../../replication/backups/replay-log.js";
 import { findRestore, isBackupLocation } from "../../../replication/backups/restore.js";
 import { withClosedStore } from "../../../server/data-dir/closed-store.js";
@@ -77,7 +79,7 @@ async function restore(
     if (until.kind === "time")
       throw badArguments("--to-time needs the directory of --backup-dir: a snapshot file has no times");
     // The restore would check it in one step, during which Ctrl-C has no effect.
-    if (!skipHashCheck) await inSteps(file.sha256Check());
+    if (!skipHashCheck) await inSteps(file.sha256Check(), processLoop.nextStep);
     await restoreMember(file, { ...member, skipHashCheck: true });
   });
   return true;
@@ -104,7 +106,7 @@ async function* pagesOf(cursor: RangeCursor): AsyncGenerator<readonly StoredPair
       isDone = cursor.nextInto({ take: (pair) => void page.push(decodeKeyValue(pair)) });
       if (page.length > 0) yield page;
       const { waitsFor } = cursor;
-      await (waitsFor === undefined ? nextTurn() : waitOver(waitsFor));
+      await (waitsFor === undefined ? processLoop.nextStep() : waitOver(waitsFor));
     }
   } finally {
     cursor.release();

@@ -92,6 +92,11 @@ export class RangeCursor {
     return this.listing?.waitsFor ?? this.ahead?.waitsFor;
   }
 
+  /** The part of its pairs that it has returned, from 0 to 1. */
+  get readPart(): number {
+    return 1 - this.remaining / (this.more ? this.request.limit : (this.listed?.length ?? this.count));
+  }
+
   /** True if the keys are listed before the first pair is returned. */
   get isListed(): boolean {
     return !this.request.countOnly && !isInIndexOrder(this.request);

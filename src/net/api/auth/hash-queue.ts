@@ -6,7 +6,6 @@
  * address and of others, and they must keep their positions.
  */
 
-import { nextTurn } from "../../../base/async/next-turn.js";
 import { storeError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
@@ -104,12 +103,12 @@ export class HashQueue {
       this.running++;
       job.hasBegun = true;
       job.begin();
-      const end = async (): Promise<void> => {
-        // Let the callers see first if the password was wrong, because that makes the next tries wait.
-        await nextTurn();
-        this.running--;
-        this.startNext();
-      };
+      // Let the callers see first if the password was wrong, because that makes the next tries wait.
+      const end = (): unknown =>
+        setImmediate(() => {
+          this.running--;
+          this.startNext();
+        });
       job.done.then(end, end);
     }
   }

@@ -2,7 +2,7 @@
 
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
-import { limits } from "../../../base/limits.js";
+import { inSteps } from "../../../base/async/next-turn.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
@@ -34,20 +34,14 @@ export async function* readRequests(
     const heldBytes = body.heldBytes + chunk.length;
     const turn = hold(heldBytes);
     if (turn !== undefined) await turn;
-    let untilMs = performance.now() + limits.jsonTurnMs;
+    let count = 0;
     for (const text of body.take(chunk)) {
-      const reading = readMessage(type, text);
-      for (let step = reading.next(); ; step = reading.next()) {
-        if (step.done === true) yield step.value;
-        else account.note(stepTextBytes);
-        if (performance.now() > untilMs) {
-          await processLoop.nextStep(origin);
-          // A request that was yielded may have had its effect.
-          if (step.done !== true) await hold(heldBytes);
-          untilMs = performance.now() + limits.jsonTurnMs;
-        }
-        if (step.done === true) break;
-      }
+      if (count++ > 0) await processLoop.nextStep(origin);
+      yield await inSteps(readMessage(type, text), async () => {
+        account.note(stepTextBytes);
+        await processLoop.nextStep(origin);
+        await hold(heldBytes);
+      });
     }
     await hold(body.heldBytes);
   }

@@ -106,7 +106,7 @@ export class TextSender {
   /** Makes and sends a text, with other work in between, until the client has gone. */
   private async sendChunks(first: string, text: LongText, joinedMax: number): Promise<void> {
     let joined = first;
-    for (let untilMs = 0; !text.isOver; joined += text.next()) {
+    for (; !text.isOver; joined += text.next()) {
       this.joinedCharacters = joined.length;
       this.hold(text.heldBytes);
       if (joined.length > joinedMax || this.account.pressure !== Pressure.None) {
@@ -115,10 +115,7 @@ export class TextSender {
         await this.room();
       }
       if (text.waitsFor !== undefined) await waitOver(text.waitsFor);
-      if (performance.now() > untilMs) {
-        await processLoop.nextStep(this.origin);
-        untilMs = performance.now() + limits.jsonTurnMs;
-      }
+      await processLoop.nextStep(this.origin);
       if (this.response.destroyed) return;
     }
     this.write(joined);

@@ -130,13 +130,14 @@ async function keptParts(
   { call, list }: Reading,
 ): Promise<Encoded | undefined> {
   for (let done = false; !done; ) {
-    if (encoder.bytes > limits.answerKeptBytesMax || call.account.isCongested) {
+    // By its first pairs, because what is read in vain is garbage, for which V8 marks the whole heap.
+    if (encoder.bytes > cursor.readPart * limits.answerKeptBytesMax || call.account.isCongested) {
       encoder.takeParts();
       return undefined;
     }
     list.set(cursor.listBytes + encoder.bytes);
     await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + encoder.bytes);
-    done = cursor.nextInto(encoder);
+    done = cursor.nextInto(encoder, limits.sliceKeysMax, limits.answerStepBytes);
   }
   list.set(cursor.listBytes + encoder.bytes);
   return encoder.finish(cursor);

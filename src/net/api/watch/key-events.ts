@@ -61,7 +61,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
       const [first] = this.waiting;
       if (first !== undefined && "long" in first) {
         if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
-        await processLoop.nextStep(undefined);
+        await processLoop.nextStep();
         const events = decoded(first.long.next());
         const { isDone } = first.long;
         if (isDone) first.long.close();

@@ -5,7 +5,7 @@
  */
 
 import { assert } from "../../../base/assert.js";
-import { inSteps, nextTurn } from "../../../base/async/next-turn.js";
+import { inSteps } from "../../../base/async/next-turn.js";
 import type { Revision } from "../../../base/brand.js";
 import { zeroByte } from "../../../base/bytes.js";
 import type { KeySpan } from "../../../base/collections/key-interval.js";
@@ -30,6 +30,7 @@ import { WatchOption } from "../../../core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchRefusal, WatchStream } from "../../../core/mvcc/watch/watch-stream.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../../http2/rpc.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import type { HeaderFields, Member } from "../../../member/contract.js";
 import { reading } from "../call-row.js";
 import { errorText, goErrorText } from "../error-table.js";
@@ -147,7 +148,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       this.hasEnded = true;
       this.stopNotifying?.();
       this.clearBacklog();
-      await inSteps(this.stream.close());
+      await inSteps(this.stream.close(), this.nextStep);
       this.memory.clear();
     }
   }
@@ -157,10 +158,12 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return handled === undefined ? this.beforeNext() : handled.then(() => this.beforeNext());
   }
 
+  private readonly nextStep = (): Promise<void> => processLoop.nextStep(this.deps.call);
+
   /** What the next request must wait for. */
   private beforeNext(): Promise<void> | undefined {
     if (this.waiting !== undefined) return this.waiting;
-    return ++this.handled % limits.watchRequestsPerTurn === 0 ? nextTurn() : undefined;
+    return ++this.handled % limits.watchRequestsPerTurn === 0 ? this.nextStep() : undefined;
   }
 
   /** A client resumes a watch after its last response, which a compaction may have passed since. */
@@ -358,7 +361,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     const { clock, random } = this.deps;
     const wantedMs = Math.max(this.options.progressNotifyMs, limits.watchProgressMsMin);
     const intervalMs = wantedMs * (1 + random() / 10);
-    this.stopNotifying = clock.every(intervalMs, () => void inSteps(this.stream.notifyIdle()));
+    this.stopNotifying = clock.every(intervalMs, () => void inSteps(this.stream.notifyIdle(), this.nextStep));
   }
 }
 

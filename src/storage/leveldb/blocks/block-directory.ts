@@ -1,12 +1,12 @@
 /** The files of large blocks in a directory: `<database>/blocks/<number>.blocks`. They are created with the first block. */
+
 import { close, constants, fdatasync, ftruncate, open, openSync, readSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { nextTurn } from "../../../base/async/next-turn.js";
 import { allocateBytes, emptyBytes } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
-import { limits } from "../../../base/limits.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import { makeSubdirectory, syncDirectory } from "../../directory.js";
 import { writeParts } from "../../write-parts.js";
 import { type ReleaseReserve, writeWithReserve } from "../../write-with-reserve.js";
@@ -62,7 +62,7 @@ export class BlockDirectory implements BlockDisk {
       // 100,000 files take a second. With a promise for each, they take nine.
       const { size } = this.listMayBlock ? statSync(this.path(file)) : await stat(this.path(file));
       files.push({ file, sizeBytes: size });
-      if (files.length % limits.sliceKeysMax === 0) await nextTurn();
+      await processLoop.nextStep();
     }
     return files;
   }

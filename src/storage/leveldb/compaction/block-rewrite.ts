@@ -58,14 +58,12 @@ export function planStep(content: DurableContent, from: RevisionId, isChosen: Bl
 export async function splicesOf(
   content: DurableContent,
   { runs }: RewriteStep,
-  yieldTurn: () => Promise<unknown>,
 ): Promise<readonly BlockSplice[]> {
-  const { blocks, memory } = content;
+  const { blocks, memory, nextStep } = content;
   const { buffer, blockAt } = await blocks.loadAll(
     runs.flat().flatMap(({ position, isRead }) => (isRead ? position : [])),
     memory.pool,
   );
-  const pace = pacer(yieldTurn);
   const splices: BlockSplice[] = [];
   for (const run of runs) {
     const kept = new KeptRecords();
@@ -75,30 +73,18 @@ export async function splicesOf(
       const block = await blockAt(position);
       if (location === undefined) blocks.pin(position, block);
       kept.take(block, dead, keepsTombstones);
-      await pace(block);
+      await nextStep();
     }
     const packed: Block[] = [];
     for (const block of packBlocks(kept.revisions, memory.pool)) {
       packed.push(block);
-      await pace(block);
+      await nextStep();
     }
     const from = run[0]!.position;
     splices.push({ from, to: from + run.length, blocks: packed, dead: kept.marksOf(packed) });
   }
   memory.pool.giveBack(buffer);
   return splices;
-}
-
-/** Call the result after the work on each block. It yields when the turn has done enough. */
-function pacer(yieldTurn: () => Promise<unknown>): (block: Block) => Promise<unknown> | undefined {
-  let [bytes, records] = [0, 0];
-  return ({ sizeBytes, count }) => {
-    bytes += sizeBytes;
-    records += count;
-    if (bytes < limits.sliceBytesMax && records < limits.sliceKeysMax) return undefined;
-    [bytes, records] = [0, 0];
-    return yieldTurn();
-  };
 }
 
 class KeptRecords {

@@ -25,24 +25,18 @@ export interface CompactionOptions {
   readonly skipped?: ((run: LiveRun) => void) | undefined;
   /** The revisions that `noteDead` has not named are alive. */
   readonly isOnlyNoted?: true;
-  /** See RevisionStoreDeps. */
-  readonly yieldTurn: () => Promise<unknown>;
 }
 
 /** About the size of the head of a pair. */
 const pairHeadBytes = 256;
 /** A pass over LevelDB ends before so many blocks that are skipped. To begin another one costs as much as their keys. */
 const gapBlocksMax = 32;
-/** Each record is decoded, searched for in the key index and hashed, which costs several times as much as a key of a range. */
-const turnRecordsMax = limits.sliceKeysMax / 4;
 
 export class Compaction {
   /** The revisions that it has found alive so far, and those that it has marked. */
   readonly counts = { live: 0, dead: 0 };
   /** The first revision of the next slice. It is the first of a block, unless that block was replaced since the last slice. */
   private from: RevisionId = { main: 0, sub: 0 };
-  /** Records since the last turn. */
-  private looked = 0;
   private readonly index: BlockIndex;
 
   constructor(
@@ -67,7 +61,7 @@ export class Compaction {
         ? [undefined]
         : await readHeads(this.content, at, this.groupEnd(at), (position) => this.isSkipped(position));
       for (const heads of group) {
-        if (this.isTurnOver(heads?.count ?? 1)) await this.options.yieldTurn();
+        await this.content.nextStep();
         if (heads === undefined) this.skip(index.at(at));
         else this.examine(index.at(at), heads);
         bytes += heads?.sizeBytes ?? 0;
@@ -119,12 +113,6 @@ export class Compaction {
 
   private isEnd(position: number): boolean {
     return position === this.index.length || this.index.at(position).main > this.options.upTo;
-  }
-
-  /** A block of short revisions has thousands of them. */
-  private isTurnOver(records: number): boolean {
-    this.looked = (this.looked >= turnRecordsMax ? 0 : this.looked) + records;
-    return this.looked >= turnRecordsMax;
   }
 
   /** The end of the blocks from `first` on whose heads are read in one pass. */

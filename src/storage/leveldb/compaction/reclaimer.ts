@@ -58,9 +58,9 @@ export class Reclaimer {
   /** See the port. */
   async compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
     assert(!this.isCompacting, "one compaction at a time");
-    const { clock, observer, yieldTurn } = this.deps;
+    const { clock, observer } = this.deps;
     const startedMs = clock.monotonicMs();
-    const compaction = new Compaction(this.store.content, { upTo, alive, skipped, yieldTurn });
+    const compaction = new Compaction(this.store.content, { upTo, alive, skipped });
     this.isCompacting = true;
     try {
       while (await this.markAndRest(compaction));
@@ -78,8 +78,7 @@ export class Reclaimer {
   /** See the port. */
   async restoreMarks(upTo: Revision, alive: RevisionAlive): Promise<void> {
     const { content, writerLock } = this.store;
-    const { yieldTurn } = this.deps;
-    const compaction = new Compaction(content, { upTo, alive, isOnlyNoted: true, yieldTurn });
+    const compaction = new Compaction(content, { upTo, alive, isOnlyNoted: true });
     while (await writerLock.run(() => compaction.markSlice()));
     this.hasNewDead = true;
   }
@@ -240,7 +239,7 @@ export class Reclaimer {
     ]) {
       const batches = this.rewrite(rewrite);
       let batch = await batches.next();
-      for (; batch.done !== true; batch = await batches.next()) await this.deps.yieldTurn();
+      for (; batch.done !== true; batch = await batches.next()) await this.deps.nextStep();
       if (!batch.value) failed++;
     }
     return failed;
@@ -267,7 +266,7 @@ export class Reclaimer {
     return writerLock.write(async () => {
       const step = planStep(content, from, isChosen);
       if (step.runs.length === 0) return step;
-      const splices = await splicesOf(content, step, this.deps.yieldTurn);
+      const splices = await splicesOf(content, step);
       const change = { applied: content.mark.applied, splices, state: new Map() };
       await content.commit(change, () => undefined);
       this.hasUnmerged = true;

@@ -10,10 +10,7 @@ import type { BlockTable } from "../blocks/block-table.js";
 export class ReplacedPairs {
   private noted: (readonly [IndexedBlock, CachedPair])[] = [];
 
-  constructor(
-    private readonly blocks: BlockTable,
-    private readonly yieldTurn: () => Promise<unknown>,
-  ) {}
+  constructor(private readonly blocks: BlockTable) {}
 
   note(main: Revision, sub: number): void {
     const indexed = this.blocks.index.holderOf(main, sub);
@@ -27,7 +24,7 @@ export class ReplacedPairs {
     const { noted } = this;
     if (noted.length === 0) return;
     this.noted = [];
-    void this.yieldTurn().then(() => {
+    setImmediate(() => {
       for (const [indexed, pair] of noted) this.blocks.cache.removePair(indexed, pair);
     });
   }
