@@ -165,18 +165,23 @@ export interface KeyNames {
 export interface Keys {
   /** Bytes that live data may still grow by (--quota-backend-bytes); negative above the quota, Infinity without one. */
   readonly spaceLeftBytes: number;
-  /** May block on the disk. Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
+  /** Reads one key or a count, and asserts that. May block on the disk. Errors: Compacted, FutureRev. */
   range(request: RangeRequest, caller: Caller): RangeResult;
-  /** The same for one key or a count. If that needs the disk, it returns what to wait for before `range`. */
+  /** The same, but if that needs the disk, it returns what to wait for before `range`. */
   rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait;
-  /** The same in slices at one revision. */
+  /** Reads any range, in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
-  /** Calls `read`, at once unless the client has many lists running. A list runs until its promise settles. Errors: RequestTooManyRequests. */
+  /**
+   * Calls `read`, at once unless it has many keys and the client has many lists running. A list runs until its promise settles, so it must
+   * wait neither for other members nor for its client. Without `countKeys`, it resumes a list at once. Errors: RequestTooManyRequests.
+   */
   admitList<Result>(
     caller: Caller,
     read: () => Result,
-    countKeys: () => number,
+    countKeys?: () => number,
   ): Result | Promise<Awaited<Result>>;
+  /** For `admitList`: the keys that these ranges and compares would look at in the newest state. */
+  countKeys(reads: readonly (KeySpan & Partial<RangeRequest>)[]): number;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
   sizeOf(key: string): number;
   /** For a look at many keys in steps. */
@@ -198,7 +203,10 @@ export interface Leases {
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
   /** As `LoopPort.nextShare`. */
   nextRenewals(caller: Caller): Promise<void>;
-  /** Latin1, sorted. A linearizable read, with its errors. */
+  /** In the local state: the number of leases, and that of the keys of one. */
+  readonly count: number;
+  countKeys(lease: LeaseId): number;
+  /** Latin1, sorted, from the local state: the leader would have to send them in one message. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;
   /** Call it before `keys`. Compactions then wait for the list as for a range, until the result is called. */
   holdKeys(): () => void;

@@ -2,12 +2,13 @@
 
 import { assert } from "../base/assert.js";
 import type { Steps, Wait } from "../base/async/steps.js";
+import { intervalOf, isSingleKey, type KeySpan } from "../base/collections/key-interval.js";
 import { checkCurrent } from "../core/auth/access.js";
 import type { Caller } from "../core/auth/caller.js";
-import { isTxnReadOnly } from "../core/mvcc/checks.js";
+import { hasRevisionFilters, isDefaultOrdering, isTxnReadOnly } from "../core/mvcc/checks.js";
 import type { RangeCursor } from "../core/mvcc/range/range-cursor.js";
 import type { RangeResult } from "../core/mvcc/range/range-result.js";
-import type { RangeRequest, TxnRequest } from "../core/mvcc/requests.js";
+import { type RangeRequest, SortTarget, type TxnRequest, wholeRange } from "../core/mvcc/requests.js";
 import type { TxnResult } from "../core/mvcc/results.js";
 import type { MvccStore } from "../core/mvcc/store.js";
 import type { TxnReading } from "../core/mvcc/txn-reading.js";
@@ -38,23 +39,30 @@ export class LocalKeys implements Keys {
   }
 
   range(request: RangeRequest, caller: Caller): RangeResult {
-    return this.readableBy(caller).range(request);
+    return this.readableBy(caller).range(short(request));
   }
 
   rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait {
-    return this.readableBy(caller).rangeOrWait(request);
+    return this.readableBy(caller).rangeOrWait(short(request));
   }
 
   openRange(request: RangeRequest, caller: Caller): RangeCursor {
     return this.readableBy(caller).openRange(request);
   }
 
-  admitList<Result>(
-    caller: Caller,
-    read: () => Result,
-    countKeys: () => number,
-  ): Result | Promise<Awaited<Result>> {
+  admitList<Result>(caller: Caller, read: () => Result, countKeys?: () => number) {
     return this.deps.lists.admit(caller, read, countKeys);
+  }
+
+  countKeys(reads: readonly (KeySpan & Partial<RangeRequest>)[]): number {
+    if (this.deps.keeper.busy) return 0;
+    const { index, revision } = this.deps.core.state.mvcc;
+    const keysOf = (read: RangeRequest): number => {
+      const count = read.countOnly ? 0 : index.count(intervalOf(read), revision);
+      const isSorted = read.sortTarget !== SortTarget.Key && !isDefaultOrdering(read);
+      return read.limit <= 0 || isSorted || hasRevisionFilters(read) ? count : Math.min(read.limit, count);
+    };
+    return reads.reduce((sum, read) => sum + keysOf({ ...wholeRange, ...read }), 0);
   }
 
   sizeOf(key: string): number {
@@ -87,4 +95,9 @@ export class LocalKeys implements Keys {
     this.deps.keeper.checkReadable();
     return this.deps.core.state.mvcc;
   }
+}
+
+function short(request: RangeRequest): RangeRequest {
+  assert(request.countOnly || isSingleKey(request), "many keys are read in steps");
+  return request;
 }

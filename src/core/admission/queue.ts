@@ -12,6 +12,8 @@ import { type Deadline, type Misses, verdictOf } from "./verdict.js";
 
 export interface QueuedCall<Call> extends Deadline {
   readonly caller: Caller;
+  /** True if its call has no effect at all, so that it can be refused in any of its steps. */
+  readonly onlyReads?: true;
   /** Undefined while it is in no queue. Only the queue writes it. */
   link: Link<Call> | undefined;
 }
@@ -129,7 +131,7 @@ export class AdmissionQueue<Call extends QueuedCall<Call>> {
 
   private refuses(call: Call, flow: Flow<Call>, nowMs: number, waitMs: number): boolean {
     // Another call may have had an effect in an earlier step.
-    if (!this.options.admissionControl || call.caller.oneStepCall === undefined) return false;
+    if (!this.options.admissionControl || !(call.onlyReads || call.caller.oneStepCall)) return false;
     const verdict = verdictOf(call, this.misses.get(flow.client), {
       nowMs,
       waitMs,

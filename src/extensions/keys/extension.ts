@@ -7,7 +7,7 @@ import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { reading } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
-import { resultFor, turnOf } from "../../net/api/long-work.js";
+import { afterReservation, resultFor } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension } from "../../server/extension.js";
 import * as listing from "./key-list.js";
@@ -39,17 +39,23 @@ function keyListMethod(member: Member): ServiceMethod {
     check: ({ order }) => {
       if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");
     },
-    handle: async (request, caller, call) => {
-      const wanted = listingOf(request);
-      await turnOf(call, limits.listingBytes);
-      const steps = listing.listKeys(member.keys.names(caller), wanted);
-      const { entries, entryCount, total } = await resultFor(call, steps);
-      return {
-        header: generatedHeader(member),
-        entries: entries.map(wireEntry),
-        entryCount: BigInt(entryCount),
-        total: wireEntry(total),
+    handle: (request, caller, call) => {
+      const list = async () => {
+        const steps = listing.listKeys(member.keys.names(caller), listingOf(request));
+        const { entries, entryCount, total } = await resultFor(call, steps);
+        return {
+          header: generatedHeader(member),
+          entries: entries.map(wireEntry),
+          entryCount: BigInt(entryCount),
+          total: wireEntry(total),
+        };
       };
+      // No `await` comes before the first step, so that its time counts for this call.
+      const read = () => {
+        const reserved = call.reserve(limits.listingBytes);
+        return reserved === undefined ? list() : afterReservation(reserved, call, list);
+      };
+      return member.keys.admitList(caller, read, () => member.keys.countKeys([spanOf(request)]));
     },
   });
 }

@@ -87,13 +87,16 @@ export class LeaseRouter implements Leases {
     );
   }
 
-  /** From this member's own state: the leader would have to send them in one message. */
-  async keys(id: LeaseId, caller: Caller): Promise<IndexedKeys | "gone"> {
-    await this.deps.requests.linearize(caller);
-    const { leases, mvcc } = this.deps.core.state;
-    if (leases.find(id) === undefined) return "gone";
-    const keys = mvcc.keysOf(id);
-    return this.listFor(caller, keys.length, keys.sorted());
+  get count(): number {
+    return this.deps.core.state.leases.count;
+  }
+
+  countKeys(id: LeaseId): number {
+    return this.deps.core.state.leases.find(id)?.keyCount ?? 0;
+  }
+
+  keys(id: LeaseId, caller: Caller): Promise<IndexedKeys | "gone"> {
+    return this.listFor(caller, this.countKeys(id), sortedKeys(this.deps.core, id));
   }
 
   holdKeys(): () => void {
@@ -217,6 +220,10 @@ export class LeaseRouter implements Leases {
     const { leaders, clock } = this.deps;
     return askLeader(deadline, ask, { leaders, clock, isStopped: () => this.stopped });
   }
+}
+
+function* sortedKeys({ state }: PartContext<"core">["core"], id: LeaseId): Steps<IndexedKeys | "gone"> {
+  return state.leases.find(id) === undefined ? "gone" : yield* state.mvcc.keysOf(id).sorted();
 }
 
 /** Returns the keys in their order. */

@@ -27,15 +27,17 @@ export class RunningLists {
   admit<Result>(
     caller: Caller,
     read: () => Result,
-    countKeys: () => number,
+    countKeys?: () => number,
   ): Result | Promise<Awaited<Result>> {
     if (!this.options.admissionControl) return read();
     const client = clientOf(caller.call, caller.way);
     let lists = this.clients.get(client);
-    if (lists?.room() === "none" && countKeys() > admissionFigures.shortListKeysMax)
+    if (countKeys && lists?.room() === "none" && countKeys() > admissionFigures.shortListKeysMax)
       return lists.wait(caller, read) as Promise<Awaited<Result>>;
     const result = read();
     if (!(result instanceof Promise)) return result;
+    // Short reads that wait for the disk must not keep the lists of their client from starting.
+    if (countKeys && countKeys() <= admissionFigures.shortListKeysMax) return result;
     lists ??= new ClientLists({ ...this.deps, ended: () => this.clients.delete(client) });
     this.clients.set(client, lists);
     lists.follow(result);
@@ -71,7 +73,7 @@ class ClientLists implements Capacity<List> {
     const startedMs = this.deps.clock.monotonicMs();
     return new Promise((resolve, reject) => {
       const list = { startedMs, untilMs: caller.untilMs, caller, link: undefined, read, resolve, reject };
-      this.queue.add(list, startedMs);
+      this.queue.add({ ...list, onlyReads: true }, startedMs);
     });
   }
 

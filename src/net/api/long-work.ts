@@ -28,6 +28,17 @@ export async function turnOf(call: Wanted, bytes: number): Promise<void> {
   if (call.cancelled) throw cancelledStatus();
 }
 
+/** `reserved`: the result of `call.reserve`. */
+export async function afterReservation<Result>(
+  reserved: Promise<void>,
+  call: Wanted,
+  work: () => Result,
+): Promise<Awaited<Result>> {
+  await reserved;
+  if (call.cancelled) throw cancelledStatus();
+  return await work();
+}
+
 /** The items of a long list in parts, each in a step of its own. */
 export function partsFor<Part>(
   call: Origin,

@@ -93,3 +93,23 @@ test("a client runs a few lists at a time, beside those of others", async () => 
   await expect(late).rejects.toBe(tooManyRequests);
   await expect(patient).resolves.toBe("patient");
 });
+
+test("a list is refused in a call of several steps too, and short reads that wait take no place", async () => {
+  const { time, deps } = member();
+  const lists = new RunningLists({ admissionControl: true }, deps);
+  const caller = { ...clientAt("heavy:1"), oneStepCall: undefined, untilMs: 100 };
+  const ends: (() => void)[] = [];
+  const start = (keys: number) =>
+    lists.admit(
+      caller,
+      () => new Promise<void>((end) => ends.unshift(end)),
+      () => keys,
+    );
+  for (const keys of [1, 1_000])
+    for (let at = 0; at < admissionFigures.listsOfClientMax; at++) void start(keys);
+  const late = start(1_000);
+  expect(ends).toHaveLength(2 * admissionFigures.listsOfClientMax);
+  time.nowMs = 100;
+  ends[0]!();
+  await expect(late).rejects.toBe(tooManyRequests);
+});

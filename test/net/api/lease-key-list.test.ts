@@ -20,12 +20,13 @@ function list(keyBytes: number, checkKeysRead = () => {}) {
     driver: fakeDriver(),
     core: { state: { mvcc, leases } },
     clock: { monotonicMs: () => 0 },
-    requests: { linearize: async () => {} },
   };
   const router = new LeaseRouter(options, deps as unknown as Parts);
   router.times = async () => ({ remainingSeconds: 9, grantedSeconds: 60, keys: [] });
   const member = {
     leases: router,
+    requests: { linearize: async () => {} },
+    keys: { admitList: (_caller: unknown, read: () => unknown) => read() },
     access: { keys: { checkKeysRead } },
     header: () => ({ clusterId: 1n, memberId: 1n, revision: 2, raftTerm: 1 }),
   } as unknown as Member;

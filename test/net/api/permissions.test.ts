@@ -295,6 +295,8 @@ test("the keys of a lease are named only to callers who may read them", async ()
       keys: async () => [Buffer.from(key).toString("latin1")],
       holdKeys: () => () => {},
     },
+    requests: { linearize: async () => {} },
+    keys: { admitList: (_caller: unknown, read: () => unknown) => read() },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
     gate: openGate,

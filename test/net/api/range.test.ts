@@ -8,6 +8,7 @@ import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../../src/base/runtime/garbage-collector.js";
+import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
 import {
   CompareResult,
@@ -20,7 +21,9 @@ import {
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
 import { TxnReading } from "../../../src/core/mvcc/txn-reading.js";
 import { RangeStreamResponse } from "../../../src/gen/etcdserver.js";
+import { processLoop } from "../../../src/loop/process-loop.js";
 import type { Member } from "../../../src/member/contract.js";
+import { RunningLists } from "../../../src/member/requests/running-lists.js";
 import { MemoryUse } from "../../../src/memory/budget.js";
 import { lateAnswer, longTxn, rangeInSlices, rangeStreamMethod } from "../../../src/net/api/kv/range.js";
 import { ReadTimes } from "../../../src/net/api/kv/read-times.js";
@@ -93,9 +96,15 @@ function callWithin(budgetBytes: number) {
 }
 
 function memberOf(store: MvccStore): Member {
+  const deps = { clock: nodeClock, loop: processLoop, overload: { waited: () => {} } };
+  const lists = new RunningLists({ admissionControl: true }, deps as never);
   return {
     header: (revision: number) => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision }),
-    keys: { openRange: (request: RangeRequest) => store.openRange(request) },
+    keys: {
+      openRange: (request: RangeRequest) => store.openRange(request),
+      admitList: lists.admit.bind(lists),
+      countKeys: () => store.index.live,
+    },
     memory: testMemory,
   } as unknown as Member;
 }
@@ -293,11 +302,7 @@ test("a transaction that reads many keys and changes one answers with the keys a
 });
 
 async function streamAll(store: MvccStore, order: string[] = []) {
-  const member = {
-    header: (revision: number) => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision }),
-    keys: { openRange: (request: RangeRequest) => store.openRange(request) },
-    memory: testMemory,
-  } as unknown as Member;
+  const member = memberOf(store);
   const sink = {
     write: (parts: readonly Uint8Array[]) => {
       const { rangeResponse } = RangeStreamResponse.decode(Buffer.concat(parts));
@@ -338,6 +343,24 @@ test("each chunk of a stream is timed, and the failpoint beforeRangeStreamChunk 
   const { metrics } = await streamAll(store, calls);
   expect(calls).toEqual(["failpoint", "10 pairs", "failpoint", "10 pairs"]);
   expect(metrics).toContain('etcd_server_range_duration_seconds_count{success="true"} 2\n');
+});
+
+test("a client that reads only its last stream gets it, and the others end when it leaves", async () => {
+  const store = storeOfSlices(1);
+  const times = new ReadTimes({ clock: nodeClock, times: rangeDurations(new MetricRegistry()) });
+  const method = rangeStreamMethod(memberOf(store), times);
+  const request = { message: range("k", "l", { serializable: true }), body: new Uint8Array() };
+  const stream = (drained: () => Promise<void>) =>
+    method.handle(request, patientClient, patientCall, { write: () => false, drained }, sameCaller);
+  let leave = (_error: Error): void => {};
+  const left = new Promise<void>((_resolve, reject) => {
+    leave = reject;
+  });
+  const unread = Array.from({ length: admissionFigures.listsOfClientMax }, () => stream(() => left));
+  await stream(async () => {});
+  leave(new Error("gone"));
+  await Promise.all(unread.map((each) => expect(each).rejects.toThrow("gone")));
+  expect(store.held.holdsBelow(store.revision + 1)).toBe(false);
 });
 
 test("streams that sort need a reservation too", async () => {

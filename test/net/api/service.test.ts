@@ -108,7 +108,9 @@ describe("a learner", () => {
   const { status } = healthyState();
   // A method that needs more of the member than this must have been refused before.
   const member = {
-    keys: store as unknown as Member["keys"],
+    keys: Object.assign(store, {
+      admitList: (_caller: unknown, read: () => unknown) => read(),
+    }) as unknown as Member["keys"],
     upkeep: {
       status: () => status,
       alarms: () => [],

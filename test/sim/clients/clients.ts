@@ -308,7 +308,10 @@ function rangeOutcome(
   caller: Caller,
 ): RangeResult | StoreError {
   try {
-    return running.member.keys.range(request, caller);
+    const cursor = running.member.keys.openRange(request, caller);
+    const kvs: Uint8Array[] = [];
+    while (!cursor.nextInto({ take: (pair) => void kvs.push(pair) }));
+    return { kvs, more: cursor.more, count: cursor.count, revision: cursor.revision };
   } catch (error) {
     // A client gets an error for damaged data, never the data itself.
     if (error instanceof DamageError && machine.disk.damaged !== undefined) return storeError("Corrupt");

@@ -47,10 +47,10 @@ import type {
 } from "../../../core/mvcc/requests.js";
 import type { TxnResult } from "../../../core/mvcc/results.js";
 import { isLongResult, TxnReading } from "../../../core/mvcc/txn-reading.js";
-import type { Answered, CallContext } from "../../../http2/rpc.js";
-import { cancelledStatus } from "../../../http2/served-call.js";
+import type { Answered } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import { changing, reading } from "../call-row.js";
+import { afterReservation } from "../long-work.js";
 import { keepBytes, type Received } from "../received.js";
 import type { ServiceMethod, UnaryService } from "../service.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
@@ -125,7 +125,7 @@ function rangeMethod(
         answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
       const answer = isShort(message)
         ? read
-        : () => member.keys.admitList(caller, read, () => countKeys(member, message, renewed()));
+        : () => member.keys.admitList(caller, read, () => member.keys.countKeys([message]));
       const subject = { caller, key: message.key };
       if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
       if (message.serializable) return times.local("Range", answer, subject);
@@ -138,11 +138,6 @@ function rangeMethod(
 /** True for a read of one key, and for a count. */
 function isShort({ rangeEnd, countOnly }: RangeRequest): boolean {
   return rangeEnd.length === 0 || countOnly;
-}
-
-function countKeys({ keys }: Member, request: RangeRequest, caller: Caller): number {
-  const { count } = keys.range({ ...request, countOnly: true }, caller);
-  return request.limit > 0 ? Math.min(request.limit, count) : count;
 }
 
 function answerRange(
@@ -202,16 +197,6 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
       );
     },
   };
-}
-
-async function afterReservation<Result>(
-  reserved: Promise<void>,
-  call: CallContext,
-  work: () => Result,
-): Promise<Awaited<Result>> {
-  await reserved;
-  if (call.cancelled) throw cancelledStatus();
-  return await work();
 }
 
 function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeRequest>, Encoded> {
@@ -347,13 +332,14 @@ function readOnlyTxn(
   { caller, call, renewed }: RangeBy & { readonly renewed: () => Caller },
   times: ReadTimes,
 ): Encoded | Promise<Answered<Encoded>> | Later<Encoded | Promise<Answered<Encoded>>> {
-  const answer = (): Encoded | Promise<Answered<Encoded>> => {
+  const read = (): Encoded | Promise<Answered<Encoded>> => {
     const steps = member.keys.readTxn(request, renewed());
     const first = steps.next();
     return first.done === true && !(first.value instanceof TxnReading)
       ? encodeTxn(member, first.value)
       : longTxn(member, { first, steps }, call);
   };
+  const answer = () => member.keys.admitList(caller, read, () => member.keys.countKeys(keysIn(request).read));
   const subject = {
     caller,
     // Only slow requests are asked for it, and there can be thousands of operations.

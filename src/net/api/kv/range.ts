@@ -267,31 +267,40 @@ export function rangeStreamMethod(
       const { message } = received;
       if (!message.serializable) await member.requests.linearize(caller);
       await sleepAt("beforeRangeStreamChunk");
-      const isListed = message.sortTarget !== SortTarget.Key;
-      if (call.account.isSaturated)
-        await turnOf(call, isListed ? limits.listingBytes : limits.answerStepBytes);
-      await streamRange(member, message, { caller: renew(received, caller, call), call, sink, times });
+      const chunks = streamRange(member, message, { call, sink, times }, () => renew(received, caller, call));
+      const { keys } = member;
+      const read = () => chunks.next();
+      try {
+        let step = await keys.admitList(caller, read, () => keys.countKeys([message]));
+        for (; step.done !== true; step = await keys.admitList(caller, read)) await sink.drained();
+      } finally {
+        await chunks.return();
+      }
     },
   };
 }
 
-async function streamRange(
+/** Yields when the client is behind. */
+async function* streamRange(
   member: Member,
   request: RangeRequest,
   {
-    caller,
     call,
     sink,
     times,
-  }: RangeBy & { readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
-): Promise<void> {
+  }: { readonly call: Wanted; readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
+  renewed: () => Caller,
+): AsyncGenerator<void, void> {
+  const isListed = request.sortTarget !== SortTarget.Key;
+  if (call.account.isSaturated) await turnOf(call, isListed ? limits.listingBytes : limits.answerStepBytes);
   const encoder = new RangeEncoder(undefined, pairFields.range, member.memory.pool);
   let keysMax: number = limits.streamFirstChunkKeys;
   const readChunk = (from: RangeCursor): boolean =>
     from.nextInto(encoder, keysMax, call.account.isCongested ? limits.answerStepBytes : undefined);
   const first = times.local("Range", () => {
-    const cursor = member.keys.openRange(request, caller);
-    return { cursor, done: readChunk(cursor) };
+    const cursor = member.keys.openRange(request, renewed());
+    // The first step of a listing is not short, and one round of the quorum may confirm thousands of calls.
+    return { cursor, done: !isListed && readChunk(cursor) };
   });
   const { cursor } = first;
   // A variable of the async function would keep the chunk until the next turn of the call, long after it was sent.
@@ -308,7 +317,7 @@ async function streamRange(
   try {
     for (let { done } = first; !done; done = times.local("Range", () => readChunk(cursor))) {
       list.set(cursor.listBytes);
-      if (!sendChunk()) await sink.drained();
+      if (!sendChunk()) yield;
       await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
       await sleepAt("beforeRangeStreamChunk");
     }

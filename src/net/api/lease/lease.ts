@@ -18,6 +18,7 @@ import {
   LeaseTimeToLiveResponse,
 } from "../../../gen/etcdserver.js";
 import { generatedCodec } from "../../../http2/grpc/generated-codec.js";
+import type { CallContext } from "../../../http2/rpc.js";
 import type { Access, Member } from "../../../member/contract.js";
 import { generatedHeader } from "../header.js";
 import { lackOfSpace, refuseForSpace, refuseWithoutMemory } from "../kv/quota.js";
@@ -116,30 +117,44 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
     handle: async ({ ID, keys }, caller, call) => {
-      if (keys) await turnOf(call, limits.listingBytes);
-      const release = keys ? member.leases.holdKeys() : () => {};
-      try {
-        const [found, attached] = await Promise.all([
-          member.leases.times(ID, caller),
-          keys ? member.leases.keys(ID, caller) : [],
-        ]);
-        const times = attached === "gone" ? "gone" : found;
-        const listed = times === "gone" || attached === "gone" ? [] : attached;
-        const [TTL, grantedTTL] =
-          times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
-        const header = generatedHeader(member);
-        for await (const part of partsFor(call, listed))
-          member.access.keys.checkKeysRead(caller.identity, part);
-        const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
-        const answer = await withKeys(head, listed, call, release);
-        if (!(answer instanceof LongMessage)) release();
-        return answer;
-      } catch (error) {
-        release();
-        throw error;
-      }
+      const { leases, requests } = member;
+      const [times] = await Promise.all([leases.times(ID, caller), keys && requests.linearize(caller)]);
+      if (!keys || times === "gone") return [encodeTimes(member, ID, times)];
+      const read = () => timesWithKeys(member, { ID, times }, caller, call);
+      return member.keys.admitList(caller, read, () => leases.countKeys(ID));
     },
   };
+}
+
+type Times = Awaited<ReturnType<Member["leases"]["times"]>>;
+
+function encodeTimes(member: Member, ID: LeaseId, times: Times): Uint8Array {
+  const [TTL, grantedTTL] =
+    times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
+  const header = generatedHeader(member);
+  return LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
+}
+
+async function timesWithKeys(
+  member: Member,
+  { ID, times }: { readonly ID: LeaseId; readonly times: Times },
+  caller: Caller,
+  call: CallContext,
+) {
+  await turnOf(call, limits.listingBytes);
+  const release = member.leases.holdKeys();
+  try {
+    const attached = await member.leases.keys(ID, caller);
+    const head = encodeTimes(member, ID, attached === "gone" ? "gone" : times);
+    const listed = attached === "gone" ? [] : attached;
+    for await (const part of partsFor(call, listed)) member.access.keys.checkKeysRead(caller.identity, part);
+    const answer = await withKeys(head, listed, call, release);
+    if (!(answer instanceof LongMessage)) release();
+    return answer;
+  } catch (error) {
+    release();
+    throw error;
+  }
 }
 
 function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly Uint8Array[]> {
@@ -159,18 +174,19 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,
-    handle: async (_request, caller, call) => {
-      const header = headerBytes(member.header());
-      await turnOf(call, limits.listingBytes);
-      const leases = await member.leases.list(caller);
-      const parts = [header];
-      // There may be a million.
-      for await (const ids of partsFor(call, leases)) {
-        const writer = new ProtoWriter(256);
-        for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
-        parts.push(writer.finish());
-      }
-      return parts;
+    handle: (_request, caller, call) => {
+      const read = async () => {
+        const parts = [headerBytes(member.header())];
+        await turnOf(call, limits.listingBytes);
+        // There may be a million.
+        for await (const ids of partsFor(call, await member.leases.list(caller))) {
+          const writer = new ProtoWriter(256);
+          for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
+          parts.push(writer.finish());
+        }
+        return parts;
+      };
+      return member.keys.admitList(caller, read, () => member.leases.count);
     },
   };
 }

@@ -1,8 +1,9 @@
 /** The Election service. Candidates for a name lead it one by one, in the order of arrival (see lease-keys.ts). */
 
 import type { LeaseId, Revision } from "../../../base/brand.js";
-import { emptyBytes, equalBytes } from "../../../base/bytes.js";
+import { copyBytes, emptyBytes, equalBytes } from "../../../base/bytes.js";
 import { oneKey } from "../../../base/collections/key-interval.js";
+import { isStoreError } from "../../../base/etcd/errors.js";
 import { clampedNumber } from "../../../base/protobuf/protowire.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import {
@@ -30,8 +31,9 @@ import {
   deleteOp,
   enter,
   entering,
-  firstCreated,
+  findCandidate,
   ifCreatedAt,
+  type Listed,
   leaseFor,
   leaveQueue,
   putOp,
@@ -153,16 +155,28 @@ function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
   return leader;
 }
 
+/** A linearizable read. Errors: those of `linearize` and of `admitList`. */
+async function findLeader(
+  member: Member,
+  name: Uint8Array,
+  caller: Caller,
+  call: CallContext,
+): Promise<Listed> {
+  await member.requests.linearize(caller);
+  const queue = candidates(name);
+  const read = () => findCandidate(member, queue, call);
+  return member.keys.admitList(caller, read, () => member.keys.countKeys([queue]));
+}
+
 function leaderMethod(member: Member): ServiceMethod {
   return unary(ElectionDefinition, "leader", {
     json: ["election/leader"],
     ...observing,
     failsAsClient: true,
-    handle: async ({ name }, caller) => {
-      await member.requests.linearize(caller);
-      const { kvs, revision } = await firstCreated(member, candidates(name));
-      if (kvs[0] === undefined) throw new RpcStatus(StatusCode.Unknown, "election: no leader");
-      return { header: generatedHeader(member, revision), kv: KeyValue.decode(kvs[0]) };
+    handle: async ({ name }, caller, call) => {
+      const { pair, revision } = await findLeader(member, name, caller, call);
+      if (pair === undefined) throw new RpcStatus(StatusCode.Unknown, "election: no leader");
+      return { header: generatedHeader(member, revision), kv: KeyValue.decode(pair) };
     },
   });
 }
@@ -182,6 +196,8 @@ function observeMethod(member: Member): ServerStreamService<LeaderRequest, Leade
 
 /** Sends one client every value that the leaders of a name proclaim, beginning with the current value. */
 class Observation {
+  private sent: KeyValue | undefined;
+
   constructor(
     private readonly member: Member,
     private readonly name: Uint8Array,
@@ -191,11 +207,17 @@ class Observation {
 
   /** Runs until the client is gone, and then throws RpcStatus Canceled. */
   async run(caller: Caller): Promise<void> {
-    await this.member.requests.linearize(caller);
-    while (true) {
-      const { kvs, revision } = await firstCreated(this.member, candidates(this.name));
-      if (kvs[0] === undefined) await this.waitForCandidate(revision);
-      else await this.follow(KeyValue.decode(kvs[0]), revision);
+    const { member, name, call } = this;
+    let listed = await findLeader(member, name, caller, call);
+    for (; ; listed = await findCandidate(member, candidates(name), call)) {
+      const { pair, revision } = listed;
+      const isPast = revision < member.header().revision;
+      try {
+        await (pair ? this.follow(KeyValue.decode(pair), revision) : this.waitForCandidate(revision));
+      } catch (error) {
+        // The client is not to blame for a compaction that has passed a long listing.
+        if (!isPast || !isStoreError(error, "Compacted")) throw error;
+      }
     }
   }
 
@@ -223,6 +245,8 @@ class Observation {
   }
 
   private async send(kv: KeyValue, revision: Revision): Promise<void> {
+    if (kv.modRevision === this.sent?.modRevision && equalBytes(kv.key, this.sent.key)) return;
+    this.sent = { ...kv, key: copyBytes(kv.key), value: emptyBytes };
     if (!this.sink.write({ header: generatedHeader(this.member, revision), kv })) await this.sink.drained();
   }
 }

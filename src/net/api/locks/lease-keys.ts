@@ -10,16 +10,16 @@
 import { assert } from "../../../base/assert.js";
 import { waitOver } from "../../../base/async/next-turn.js";
 import type { LeaseId, Revision } from "../../../base/brand.js";
-import { concatBytes, emptyBytes, utf8Bytes } from "../../../base/bytes.js";
-import type { KeySpan } from "../../../base/collections/key-interval.js";
+import { bytesToLatin1, concatBytes, emptyBytes, utf8Bytes } from "../../../base/bytes.js";
+import { type KeySpan, oneKey } from "../../../base/collections/key-interval.js";
 import { isStoreError } from "../../../base/etcd/errors.js";
 import { newMessage } from "../../../base/protobuf/new-message.js";
+import { admissionFigures } from "../../../core/admission/figures.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
 import { checkIdentified } from "../../../core/auth/access.js";
 import { type Caller, ownServer } from "../../../core/auth/caller.js";
-import { decodeKeyValue, type KeyValue } from "../../../core/mvcc/codec.js";
-import type { RangeResult } from "../../../core/mvcc/range/range-result.js";
-import { SortOrder, SortTarget, wholeRange } from "../../../core/mvcc/requests.js";
+import { decodeKeyValue } from "../../../core/mvcc/codec.js";
+import { type RangeRequest, SortOrder, SortTarget, wholeRange } from "../../../core/mvcc/requests.js";
 import type { TxnResult } from "../../../core/mvcc/results.js";
 import type { CampaignRequest } from "../../../gen/election.js";
 import {
@@ -32,6 +32,8 @@ import {
 import { Event_EventType } from "../../../gen/kv.js";
 import type { LockRequest } from "../../../gen/lock.js";
 import type { CallContext } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
+import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { type CallRow, changing } from "../call-row.js";
 import { lackOfSpace, refuseForSpace } from "../kv/quota.js";
@@ -169,23 +171,51 @@ export async function enter(
   return { createRevision: pair.createRevision, isNew: false, value: pair.value, revision };
 }
 
-/** Without its value, which may be on disk. */
-function pairOf(member: Member, key: Uint8Array): KeyValue | undefined {
-  return firstPair(
-    member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes, keysOnly: true }, ownServer),
-  );
+/** 0 if the key does not exist. */
+function createRevisionOf({ keys }: Member, key: Uint8Array): Revision {
+  const { index, revision } = keys.names(ownServer);
+  return index.get(bytesToLatin1(key), revision)?.create ?? 0;
 }
 
-/** Returns the existing pair with the lowest create revision, from the local state. */
-export async function firstCreated({ keys }: Member, span: KeySpan): Promise<RangeResult> {
-  const request = { ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Ascend };
-  const listed = keys.range({ ...request, keysOnly: true }, ownServer);
-  const key = firstPair(listed)?.key;
-  const read = key && keys.rangeOrWait({ ...wholeRange, key, rangeEnd: emptyBytes }, ownServer);
-  if (read === undefined || !("isOver" in read)) return read ?? listed;
-  await waitOver(read);
-  return keys.range(request, ownServer);
+/** A pair of the local state at `revision`. Later revisions may exist, and a compaction may have passed it. */
+export interface Listed {
+  readonly pair: Uint8Array | undefined;
+  readonly revision: Revision;
 }
+
+/**
+ * Finds the candidate that was created first, unless `wanted` says otherwise. A long queue takes many steps. Errors: RpcStatus Canceled
+ * when the client is gone.
+ */
+export async function findCandidate(
+  member: Member,
+  wanted: KeySpan & Partial<RangeRequest>,
+  call: CallContext,
+): Promise<Listed> {
+  const cursor = member.keys.openRange({ ...firstCreated, ...wanted }, ownServer);
+  let pair: Uint8Array | undefined;
+  const sink = { take: (found: Uint8Array) => (pair = found) };
+  // The first step of a long queue waits too, because one turn may wake thousands of calls.
+  let isDone = cursor.count <= admissionFigures.shortListKeysMax && cursor.nextInto(sink);
+  cursor.hold();
+  try {
+    for (; !isDone; isDone = cursor.nextInto(sink)) {
+      // Not `nextTurnOf`: the call would keep its reservation while it waits for the lock.
+      if (cursor.waitsFor !== undefined) await waitOver(cursor.waitsFor);
+      await processLoop.nextStep(call);
+      if (call.cancelled) throw cancelledStatus();
+    }
+    return { pair, revision: cursor.revision };
+  } catch (error) {
+    // A compaction has stopped waiting, or a snapshot has replaced the store.
+    if (!isStoreError(error, "Compacted") && !isStoreError(error, "Stopped")) throw error;
+    return findCandidate(member, wanted, call);
+  } finally {
+    cursor.release();
+  }
+}
+
+const firstCreated = { ...wholeRange, sortTarget: SortTarget.Create, sortOrder: SortOrder.Ascend, limit: 1 };
 
 /**
  * Waits until no candidate is left that was created before `own`. Resolves with false if there was none from the start.
@@ -199,13 +229,16 @@ export async function waitUntilFirst(
   call: CallContext,
   lost: () => Error,
 ): Promise<boolean> {
+  const before = { ...span, sortOrder: SortOrder.Descend, maxCreateRevision: own.createRevision - 1 };
   for (let waited = false; ; waited = true) {
-    const before = lastCreatedBefore(member, span, own.createRevision);
-    const predecessor = firstPair(before);
-    if (pairOf(member, own.key)?.createRevision !== own.createRevision) throw lost();
-    if (predecessor === undefined) return waited;
-    const spans = [predecessor.key, own.key].map((key) => ({ key, rangeEnd: emptyBytes }));
-    using reader = new KeyEventReader(member, spans, before.revision + 1, call);
+    const { pair } = await findCandidate(member, { ...before, keysOnly: true }, call);
+    // Keys may have gone since that revision, but none can have come before `own`. The checks and the watch are of the newest state.
+    if (createRevisionOf(member, own.key) !== own.createRevision) throw lost();
+    if (pair === undefined) return waited;
+    const predecessor = decodeKeyValue(pair);
+    if (createRevisionOf(member, predecessor.key) !== predecessor.createRevision) continue;
+    const spans = [predecessor.key, own.key].map(oneKey);
+    using reader = new KeyEventReader(member, spans, member.keys.names(ownServer).revision + 1, call);
     let deleted = false;
     while (!deleted) {
       const { events } = await reader.next();
@@ -213,15 +246,3 @@ export async function waitUntilFirst(
     }
   }
 }
-
-function lastCreatedBefore(member: Member, span: KeySpan, createRevision: Revision): RangeResult {
-  const maxCreateRevision = createRevision - 1;
-  const request = { ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Descend, maxCreateRevision };
-  return member.keys.range({ ...request, keysOnly: true }, ownServer);
-}
-
-function firstPair({ kvs }: RangeResult): KeyValue | undefined {
-  return kvs[0] === undefined ? undefined : decodeKeyValue(kvs[0]);
-}
-
-const byCreation = { ...wholeRange, sortTarget: SortTarget.Create };

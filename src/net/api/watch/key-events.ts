@@ -14,6 +14,7 @@ import type { WatchOutlet, WatchStream } from "../../../core/mvcc/watch/watch-st
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import type { Event } from "../../../gen/kv.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import type { Origin } from "../../../loop/client.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
@@ -40,7 +41,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     member: Pick<Member, "keys">,
     spans: readonly KeySpan[],
     from: Revision,
-    call: Pick<CallContext, "onCancel" | "account">,
+    private readonly call: Pick<CallContext, "onCancel" | "account"> & Origin,
   ) {
     this.watches = new Tally(call.account, MemoryUse.Watches);
     // The caller keeps copies of the keys too.
@@ -61,7 +62,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
       const [first] = this.waiting;
       if (first !== undefined && "long" in first) {
         if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
-        await processLoop.nextStep();
+        await processLoop.nextStep(this.call);
         const events = decoded(first.long.next());
         const { isDone } = first.long;
         if (isDone) first.long.close();

@@ -1,23 +1,23 @@
 /** If this fails, a disconnected client keeps its place in the queue, and all others wait until its lease ends. */
 
 import { expect, test } from "vitest";
-import { Later } from "../../../src/base/async/later.js";
-import type { LeaseId } from "../../../src/base/brand.js";
-import { storeError } from "../../../src/base/etcd/errors.js";
-import { newMessage } from "../../../src/base/protobuf/new-message.js";
-import { RequestField } from "../../../src/core/apply/raft-request.js";
-import type { ApplyResult } from "../../../src/core/apply/result.js";
-import type { Caller } from "../../../src/core/auth/caller.js";
-import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
-import { CampaignRequest } from "../../../src/gen/election.js";
-import { LockRequest } from "../../../src/gen/lock.js";
-import type { Member } from "../../../src/member/contract.js";
-import { electionMethods } from "../../../src/net/api/locks/election.js";
-import { lockMethods } from "../../../src/net/api/locks/lock.js";
-import type { UnaryService } from "../../../src/net/api/service.js";
-import { patientCall, patientClient, sameCaller } from "../../support/fakes/callers.js";
-import { freshStore, put, range } from "../../support/fakes/mvcc.js";
-import type { StoreAtOnce } from "../../support/fakes/store-at-once.js";
+import { Later } from "../../../../src/base/async/later.js";
+import type { LeaseId } from "../../../../src/base/brand.js";
+import { storeError } from "../../../../src/base/etcd/errors.js";
+import { newMessage } from "../../../../src/base/protobuf/new-message.js";
+import { RequestField } from "../../../../src/core/apply/raft-request.js";
+import type { ApplyResult } from "../../../../src/core/apply/result.js";
+import type { Caller } from "../../../../src/core/auth/caller.js";
+import { decodeTxnRequest } from "../../../../src/core/mvcc/codec.js";
+import { CampaignRequest } from "../../../../src/gen/election.js";
+import { LockRequest } from "../../../../src/gen/lock.js";
+import type { Member } from "../../../../src/member/contract.js";
+import { electionMethods } from "../../../../src/net/api/locks/election.js";
+import { lockMethods } from "../../../../src/net/api/locks/lock.js";
+import type { UnaryService } from "../../../../src/net/api/service.js";
+import { patientCall, patientClient, sameCaller } from "../../../support/fakes/callers.js";
+import { freshStore, put, range } from "../../../support/fakes/mvcc.js";
+import type { StoreAtOnce } from "../../../support/fakes/store-at-once.js";
 
 /** A member that refuses every request whose caller has stopped waiting, as one without a leader does. */
 class StrictMember {
@@ -44,7 +44,12 @@ class StrictMember {
     const parts = {
       upkeep: { shortage: () => undefined },
       requests: { propose: this.propose.bind(this) },
-      keys: { range: this.store.range.bind(this.store), watch, spaceLeftBytes: Number.POSITIVE_INFINITY },
+      keys: {
+        openRange: store.openRange.bind(store),
+        names: () => store,
+        watch,
+        spaceLeftBytes: Number.POSITIVE_INFINITY,
+      },
     };
     this.member = parts as unknown as Member;
   }

@@ -1,11 +1,11 @@
 /** The Lock and Election services on real members. If etcd is installed, it must pass the same tests. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import * as elections from "../../../src/gen/election.js";
-import * as locks from "../../../src/gen/lock.js";
-import { RawClient, until } from "../../support/clients/raw-client.js";
-import { ProcessCluster } from "../../support/processes/process-cluster.js";
-import { ourBinary, type ServerBinary } from "../../support/processes/server-binary.js";
-import { pinnedEtcdBinary } from "../../support/tools/go-tools.js";
+import * as elections from "../../../../src/gen/election.js";
+import * as locks from "../../../../src/gen/lock.js";
+import { RawClient, until } from "../../../support/clients/raw-client.js";
+import { ProcessCluster } from "../../../support/processes/process-cluster.js";
+import { ourBinary, type ServerBinary } from "../../../support/processes/server-binary.js";
+import { pinnedEtcdBinary } from "../../../support/tools/go-tools.js";
 
 const unknown = 2;
 
