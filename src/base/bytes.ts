@@ -152,7 +152,11 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Copies bytes that would keep a much larger block of other bytes in memory. */
+/** True for bytes that keep a much larger block of other bytes in memory. */
+export function isInLargerBlock(bytes: Uint8Array): boolean {
+  return bytes.length * 2 < bytes.buffer.byteLength;
+}
+
 export function withoutBlock(bytes: Uint8Array): Uint8Array {
-  return bytes.length * 2 < bytes.buffer.byteLength ? copyBytes(bytes) : bytes;
+  return isInLargerBlock(bytes) ? copyBytes(bytes) : bytes;
 }

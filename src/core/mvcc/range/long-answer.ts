@@ -6,7 +6,7 @@
  */
 
 import type { Wait } from "../../../base/async/steps.js";
-import { emptyBytes, withoutBlock } from "../../../base/bytes.js";
+import { emptyBytes, isInLargerBlock } from "../../../base/bytes.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -76,11 +76,11 @@ export class LongAnswer extends LongMessage {
   private read({ cursor, bytes, field }: UnreadPairs, bytesMax: number): readonly Uint8Array[] {
     if (this.unreadBytes === 0) this.unreadBytes = bytes;
     const encoder = new RangeEncoder(undefined, field, this.pool);
-    const isDone = cursor.nextInto(encoder, limits.sliceKeysMax, bytesMax);
+    const copy = (pair: Uint8Array): void => encoder.takeBorrowed(pair);
     // A slow client would keep a whole block in memory with one of its values.
-    const encoded = encoder
-      .takeParts()
-      .map((part) => (this.pool.owns(part) || this.pool.lentWith(part) ? part : withoutBlock(part)));
+    const take = (pair: Uint8Array): void => (isInLargerBlock(pair) ? copy(pair) : encoder.take(pair));
+    const isDone = cursor.nextInto({ take, takeBorrowed: copy }, limits.sliceKeysMax, bytesMax);
+    const encoded = encoder.takeParts();
     for (const part of encoded) this.unreadBytes -= part.length;
     if (isDone) {
       cursor.dropList();
