@@ -416,7 +416,8 @@ describe("time", () => {
       const ofNode = /(?:from |\()"(?:node:)?timers|\bglobalThis\.set[TI]/;
       return ofNode.test(text) || used.some((name) => !own.includes(name));
     });
-    expect(others).toEqual(["src/base/timers.ts"]);
+    // The loop's only timer has a millisecond, and must not be a fake one.
+    expect(others).toEqual(["src/base/timers.ts", "src/loop/process-loop.ts"]);
   });
 });
 

@@ -5,8 +5,14 @@ export const loopFigures = {
    * in each. A turn without events takes a hundredth of this. Seastar's task quota is the same.
    */
   sliceMs: 0.5,
+  /** In a long turn, slices get this part of the time that other work has had. With equal times, writes beside a compaction took half as long again. */
+  slicesPart: 1 / 4,
   /** No step of long work takes longer. Requests that may take a step share so much of a turn, and slices at most so much. */
   stepMs: 10,
+  /** Long work of clients rests between its slices for so long after each stage of a write. By then, the next stage has come on a fast network. */
+  writeUnderWayMs: 2,
+  /** The member's own long work does so for longer, because no answer waits for it, and all members compact at the same time. */
+  writingMs: 100,
   /** Work that waited costs at least this, so that clients alternate also where the clock is too coarse for it. */
   costMsMin: 0.001,
   /** Those that wait get more in a turn whose other work takes longer, up to the default interval of heartbeats. */

@@ -20,18 +20,20 @@ export class Loop implements LoopPort {
   /** The member's own long work has a queue apart from that of clients, because writes wait for its flushes. */
   private readonly slices: TimeShare;
   private backlogMs = Number.NEGATIVE_INFINITY;
+  private wroteMs = Number.NEGATIVE_INFINITY;
   /** The time that requests may still take in this turn, while `calls` is open. */
   private leftMs = 0;
 
   constructor(private readonly source: LoopSource) {
-    const { stepMs, waitingMsMax } = loopFigures;
+    const { slicesPart, stepMs, waitingMsMax } = loopFigures;
     this.readings = source;
     this.samples = new Samples(source);
     this.handshakes = new Handshakes(source);
-    this.slices = new TimeShare({ msMin: source.sliceMs, msMax: stepMs }, source);
-    this.calls = new TimeShare({ msMin: stepMs, msMax: waitingMsMax }, source, (leftMs) => {
+    this.slices = new TimeShare({ partOfOthers: slicesPart, msMin: source.sliceMs, msMax: stepMs }, source, () => this.afterSlices());
+    this.calls = new TimeShare({ partOfOthers: 1, msMin: stepMs, msMax: waitingMsMax }, source, (leftMs) => {
       this.leftMs = Math.min(leftMs, stepMs);
       if (this.calls.size > 0) this.backlogMs = source.nowMs();
+      return source.nextTurn();
     });
   }
 
@@ -75,6 +77,10 @@ export class Loop implements LoopPort {
     return new Promise((resume) => streams.push(origin, resume, 0));
   }
 
+  noteWrite(): void {
+    this.wroteMs = this.source.nowMs();
+  }
+
   get isOverloaded(): boolean {
     return this.source.nowMs() - this.backlogMs < loopFigures.overloadedMs;
   }
@@ -86,6 +92,18 @@ export class Loop implements LoopPort {
 
   private get requests(): Waiting {
     return this.calls.queues[1];
+  }
+
+  /**
+   * Beside writes, long work leaves the CPU between its slices. A thread that sleeps is woken at once, and one that always runs waits
+   * for the kernel's time slices beside the disk's threads, V8's and other programs.
+   */
+  private afterSlices(): Promise<void> {
+    const { slices, source } = this;
+    const [own, clients] = slices.queues;
+    const { writeUnderWayMs, writingMs } = loopFigures;
+    const yieldingMs = clients.size > 0 ? writeUnderWayMs : own.size > 0 ? writingMs : 0;
+    return source.nowMs() - this.wroteMs < yieldingMs ? source.rest() : source.nextTurn();
   }
 
   private openCalls(): void {

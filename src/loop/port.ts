@@ -21,6 +21,8 @@ export interface LoopSource extends LoopReadings {
   nowMs(): number;
   /** Resolves after the events that are ready now. */
   nextTurn(): Promise<void>;
+  /** Resolves after the shortest time that the thread can sleep: a millisecond. Other events are handled meanwhile. */
+  rest(): Promise<void>;
   /** Resolves after the work that the running code has deferred, and before any other event. */
   settled(): Promise<void>;
 }
@@ -34,6 +36,8 @@ export interface LoopPort {
   readonly nextStep: (origin?: Origin) => Promise<void>;
   /** A stream awaits this after many keep-alives, and a connection after sending much. They share the time of a turn with lists. */
   nextShare(origin: Origin | undefined): Promise<void>;
+  /** To be called in each turn that appends or applies entries. Long work then gives way. */
+  noteWrite(): void;
   /** True while clients ask for more than the turns have time for. */
   readonly isOverloaded: boolean;
   readonly handshakes: {

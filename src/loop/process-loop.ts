@@ -1,16 +1,18 @@
 /** The event loop of this thread. All members, servers and connections on it share this object. */
 import { openSync, readSync } from "node:fs";
 import * as perfHooks from "node:perf_hooks";
+import timers from "node:timers";
 import { loopFigures } from "./figures.js";
 import { Loop } from "./loop.js";
 
-/** Taken before a test can replace it: a fake timer that never fires would stop all long work of the process, also after that test. */
-const { setImmediate } = globalThis;
+/** Taken before a test can replace them: a fake timer that never fires would stop all long work of the process, also after that test. */
+const { setImmediate, setTimeout } = timers;
 
 export const processLoop = new Loop({
   sliceMs: loopFigures.sliceMs,
   nowMs: () => performance.now(),
   nextTurn: () => new Promise((resolve) => setImmediate(resolve)),
+  rest: () => new Promise((resolve) => setTimeout(resolve, 1)),
   settled: () => new Promise((resolve) => process.nextTick(resolve)),
   cpuMs: () => {
     const { user, system } = process.cpuUsage();

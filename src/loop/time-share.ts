@@ -1,5 +1,5 @@
 /**
- * A part of each turn, for the work in two queues. It is as long as all other work of the turn, within bounds, so long turns starve
+ * A part of each turn, for the work in two queues. It grows with the other work of the turn, within bounds, so long turns starve
  * nobody. The queues get equal halves of it. Alternating would not do: a list takes as long as thousands of idle streams.
  */
 
@@ -19,10 +19,10 @@ export class TimeShare {
   isOpen = false;
 
   constructor(
-    private readonly bounds: { readonly msMin: number; readonly msMax: number },
+    private readonly bounds: { readonly partOfOthers: number; readonly msMin: number; readonly msMax: number },
     private readonly source: LoopSource,
-    /** Called after each turn with work, with the time that is left of it. */
-    private readonly served: (leftMs: number) => void = () => {},
+    /** Called after each turn with work, with the time that is left of it. Resolves in the next turn that may have work. */
+    private readonly served: (leftMs: number) => Promise<void>,
   ) {}
 
   get size(): number {
@@ -40,18 +40,20 @@ export class TimeShare {
     this.isOpen = true;
     // The time that the second queue has had more than the first.
     let owedMs = 0;
-    for (let endedMs = source.nowMs(); ; endedMs = source.nowMs()) {
-      await source.nextTurn();
-      if (first.next() === undefined && second.next() === undefined) break;
+    let busyMs = source.nowMs() - source.idleMs();
+    await source.nextTurn();
+    while (first.next() !== undefined || second.next() !== undefined) {
       const nowMs = source.nowMs();
-      const untilMs = nowMs + Math.min(Math.max(bounds.msMin, nowMs - endedMs), bounds.msMax);
+      const othersMs = nowMs - source.idleMs() - busyMs;
+      const untilMs = nowMs + Math.min(Math.max(bounds.msMin, bounds.partOfOthers * othersMs), bounds.msMax);
       do {
         if (first.size === 0 || second.size === 0) owedMs = 0;
         const isFirst = first.size > 0 && owedMs >= 0;
         await this.serveNext(isFirst ? first : second);
         owedMs += isFirst ? -this.lastMs : this.lastMs;
       } while (this.size > 0 && source.nowMs() < untilMs);
-      this.served(untilMs - source.nowMs());
+      busyMs = source.nowMs() - source.idleMs();
+      await this.served(untilMs - source.nowMs());
     }
     this.isOpen = false;
   }

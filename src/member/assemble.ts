@@ -171,6 +171,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access, requests }),
   };
   observer.assembled(parts);
+  driver.on("behind", News.Appends | News.State, () => ports.loop.noteWrite());
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
   return new RunningMember(ids, { ...context, parts, access, upkeep, publisher, stopTimers });

@@ -78,7 +78,7 @@ async function sliced(origins: readonly (Origin | undefined)[], othersMs: number
 
 test.each([
   [0, loopFigures.sliceMs],
-  [4, 4],
+  [16, 4],
   [5_000, loopFigures.stepMs],
 ])("beside other work of %i ms in each turn, all long work together gets %d ms", async (othersMs, ownMs) => {
   const turns = await sliced([undefined, undefined, connection("a"), connection("b")], othersMs);
@@ -90,6 +90,38 @@ test("the member's own work gets half of the time beside that of any number of h
   const turns = await sliced([undefined, ...times(20, (at) => connection(`host${at}`))], 0);
   const [ownMs, ...others] = turns[80]!;
   expect(ownMs! / others.reduce((sum, ms) => sum + ms)).toBeCloseTo(1, 1);
+});
+
+/** The rests of long work with two slices, which begins so long after a write. */
+async function restsOf(origin: Origin | undefined, afterWriteMs: number): Promise<number> {
+  let [nowMs, rests] = [0, 0];
+  const loop = testLoop({ nowMs: () => nowMs, rest: async () => void rests++ });
+  loop.noteWrite();
+  nowMs += afterWriteMs;
+  await loop.nextStep(origin);
+  await loop.nextStep(origin);
+  return rests;
+}
+
+test.each([
+  ["a client's", connection("a"), loopFigures.writeUnderWayMs],
+  ["the member's own", undefined, loopFigures.writingMs],
+])("%s long work leaves the CPU between its slices only beside writes", async (_name, origin, yieldingMs) => {
+  expect([await restsOf(origin, yieldingMs - 1), await restsOf(origin, yieldingMs)]).toEqual([1, 0]);
+});
+
+test("the time of a rest makes the next slice no longer", async () => {
+  const time = { nowMs: 0, idleMs: 0 };
+  const slices: number[] = [];
+  const rest = async (): Promise<void> => {
+    slices.push(time.nowMs - time.idleMs);
+    time.nowMs += 20;
+    time.idleMs += 20;
+  };
+  const loop = testLoop({ nowMs: () => time.nowMs, idleMs: () => time.idleMs, sliceMs: 0.5, rest });
+  loop.noteWrite();
+  for (; slices.length < 3; time.nowMs += 0.25) await loop.nextStep();
+  expect(slices.slice(0, 3)).toEqual([0.5, 1, 1.5]);
 });
 
 test("long work is no overload", async () => {

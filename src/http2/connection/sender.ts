@@ -83,12 +83,16 @@ export class Sender {
     this.deps.requestFlush();
   }
 
-  /** Sends data. Returns false when too much is waiting; `StreamHandler.drain` is called when there is room again. */
+  /**
+   * Sends data. Returns false when too much is waiting; `StreamHandler.drain` is called when there is room again. A long answer sends
+   * no bursts, because the answers of other streams would wait behind megabytes of it.
+   */
   data(
     stream: Stream,
     prefix: Uint8Array,
     parts: Uint8Array | readonly Uint8Array[],
     bytes: number,
+    isLong = false,
   ): boolean {
     const { output } = this.deps;
     this.deps.requestFlush();
@@ -115,7 +119,8 @@ export class Sender {
     // Back-pressure lasts until the outbox has drained, even if a little more is written in between.
     const excessBytes = outbox.dataBytes - http2Limits.streamSendBytesMax;
     if (
-      (excessBytes > 0 && excessBytes > this.burstBytes(stream) && this.waitingBytes > this.paceBytes) ||
+      (excessBytes > 0 &&
+        (isLong || (excessBytes > this.burstBytes(stream) && this.waitingBytes > this.paceBytes))) ||
       account.isClosed
     )
       outbox.writerWaits = true;

@@ -204,7 +204,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         const bytes = partsBytes(parts);
         if (bytes === 0) return true;
         left -= bytes;
-        const keepsUp = sender.data(this.stream, head, parts, head.length + bytes);
+        const keepsUp = sender.data(this.stream, head, parts, head.length + bytes, true);
         head = emptyBytes;
         return keepsUp;
       };

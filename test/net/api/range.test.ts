@@ -2,14 +2,14 @@
 
 import { afterEach, expect, test, vi } from "vitest";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
-import { latin1ToBytes } from "../../../src/base/bytes.js";
+import { latin1ToBytes, partsBytes } from "../../../src/base/bytes.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { collectNow } from "../../../src/base/runtime/garbage-collector.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
-import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
+import { encodeRangeResponse, encodeTxnResponse, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import {
   CompareResult,
   CompareTarget,
@@ -238,10 +238,25 @@ test("a part of a long answer that waits for its client keeps no block of the st
   const by = { caller: patientClient, call: patientCall };
   const message = (await rangeInSlices(memberOf(store), range("k", "l"), by)) as LongMessage;
   message.next();
-  const values = message.next().filter(({ length }) => length >= value.length);
-  expect(values.length).toBeGreaterThan(10);
-  for (const part of values) expect(part.buffer.byteLength).toBeLessThan(2 * part.length);
+  const parts = message.next();
+  const buffers = [...new Set(parts.map(({ buffer }) => buffer))];
+  expect(partsBytes(parts)).toBeGreaterThan(10 * value.length);
+  expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(2 * partsBytes(parts));
+  // With a new buffer for each value, V8 would mark its whole heap several times in one list.
+  expect(parts.filter((part) => !testMemory.pool.owns(part)).length).toBeLessThan(3);
   message.close();
+});
+
+test("a range that is too long to keep is not read to the limit first", async () => {
+  const { store } = freshStore();
+  const value = "v".repeat(5_000);
+  const count = (1.5 * limits.answerKeptBytesMax) / value.length;
+  for (let number = 0; number < count; number++) store.put(put(`k${number}`, value));
+  const take = vi.spyOn(RangeEncoder.prototype, "take");
+  const by = { caller: patientClient, call: patientCall };
+  ((await rangeInSlices(memberOf(store), range("k", "l"), by)) as LongMessage).close();
+  expect(take.mock.calls.length * value.length).toBeLessThan(limits.answerKeptBytesMax / 2);
+  take.mockRestore();
 });
 
 test("a transaction that only reads sees one revision, however many keys it compares and returns", async () => {

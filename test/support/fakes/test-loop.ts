@@ -8,5 +8,5 @@ const settled = (): Promise<void> => new Promise((resolve) => process.nextTick(r
 export function testLoop(source: Partial<LoopSource> = {}): Loop {
   const zero = (): number => 0;
   const readings = { nowMs: zero, cpuMs: zero, cpuWaitMs: zero, idleMs: zero, turnCount: zero };
-  return new Loop({ ...readings, sliceMs: 0, nextTurn, settled, ...source });
+  return new Loop({ ...readings, sliceMs: 0, nextTurn, rest: nextTurn, settled, ...source });
 }
