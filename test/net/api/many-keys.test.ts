@@ -233,7 +233,7 @@ test("those calls touch few keys", async () => {
 test.each(floods)("a flood of %s: %s", async (method, _variant, row) => {
   const { ends, unbounded, deletes } = row;
   await fill();
-  const newest = async () => ({ revision: String((await server.client().kv.put("z", "")).header.revision) });
+  const newest = async () => ({ revision: String((await server.client().kv.put("z", "")).header!.revision) });
   const request = { ...row.request, ...(method === "Compact" && (await newest())) };
   isFull = !deletes;
   const { longestTurn, total, endedAt } = await flood(method, { ...row, request });
