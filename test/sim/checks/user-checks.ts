@@ -58,6 +58,11 @@ export class UserChecks {
     return () => this.states.slice(from).every(({ state }) => state.enabled);
   }
 
+  isDeletedAfter(index: Index, name: string): boolean {
+    const hasUser = (at: number): boolean => this.states[at]?.state.users.has(name) === true;
+    return this.states.some((known, at) => known.index > index && hasUser(at - 1) && !hasUser(at));
+  }
+
   /** Call this when the first member has applied an entry. Throws Violation. */
   applied(index: Index, request: RaftRequest, outcome: ApplyResult | StoreError): void {
     const { field, body, identity } = request;

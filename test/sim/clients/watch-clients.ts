@@ -2,11 +2,13 @@
  * Clients that watch. Each has a few watches on one stream. Sometimes it reads slowly, requests progress or cancels one.
  * It moves to another member if its member dies, and sometimes at random. Each answer is checked when it arrives.
  */
+
 import { isNotBegun, isStoreError } from "../../../src/base/etcd/errors.js";
 import { withdrawn } from "../../../src/net/api/routing/clients.js";
 import { Dice } from "../../support/dice.js";
 import type { Coverage } from "../checks/coverage.js";
 import type { History } from "../checks/history.js";
+import type { UserChecks } from "../checks/user-checks.js";
 import { Violation } from "../checks/violation.js";
 import { WatchCheck } from "../checks/watch-checks.js";
 import type { MemberProcess } from "../machine/member-process.js";
@@ -31,6 +33,7 @@ export interface WatchClientDeps {
   readonly coverage: Coverage;
   readonly trace: Trace;
   readonly history: History;
+  readonly users: UserChecks;
   readonly processes: () => readonly MemberProcess[];
 }
 
@@ -190,6 +193,7 @@ export class WatchClient {
     const ready = processes().filter(({ running }) => running !== undefined);
     if (ready.length === 0) return;
     const process = this.dice.pick(ready);
+    const { applied } = process.running!.core;
     // Some clients have a small window.
     const windowBytes = this.dice.pick([300, 2_000, 65_536]);
     const call = new StreamCall(
@@ -203,11 +207,14 @@ export class WatchClient {
           // These clients call without a router, which would try a withdrawn stream again.
           const isOfGate =
             error === withdrawn || isNotBegun(error) || error?.message.includes("authentication was enabled");
+          // These clients are root, who can be deleted while authentication is off.
+          const isOfDeletion =
+            isStoreError(error, "PermissionDenied") && this.deps.users.isDeletedAfter(applied, "root");
           // A learner that awaits its automatic promotion must serve.
           const mustServe = process.running?.core.state.membership.plans.has(process.running.member.memberId);
           if (isStoreError(error, "NotSupportedForLearner") && !mustServe)
             this.deps.coverage.hit("watch/refused by a learner");
-          else if (!isOfGate)
+          else if (!isOfGate && !isOfDeletion)
             throw new Violation("watch answers", `${process.name} ended the stream of ${this.name}`);
           if (this.stream === stream) this.leave();
         },
