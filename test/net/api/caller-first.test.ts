@@ -66,7 +66,7 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
         return reads[reads.push(new Later<void>()) - 1];
       },
     },
-    keys: { watch: () => stream, openRange: read },
+    keys: { watch: () => stream, openRange: read, admitList: (_: unknown, list: () => unknown) => list() },
     leases: { renew: () => Later.of(60) },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
