@@ -1,14 +1,12 @@
 /**
- * Files made of parts, such as encoded messages. A reader finds a cut or altered file, and never gets a damaged part. All numbers
+ * A file made of parts, such as encoded messages. A reader finds a cut or altered file, and never gets a damaged part. All numbers
  * are little-endian:
  *
- *   part       u32 length       u32 checksum   content
- *   end mark   u32 0xffffffff   u32 checksum
+ *   part   u32 length   u32 checksum   content
  *
  * The checksum is the CRC32C of the length and the content. It continues from that of the part before, so it also finds a part that is
  * missing, or that was left there by an earlier write.
  */
-import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { assert } from "../base/assert.js";
@@ -16,11 +14,9 @@ import { allocateBytes } from "../base/bytes.js";
 import { crc32c } from "../base/crc32c.js";
 import { ByteSource } from "./chunks.js";
 import { syncDirectory } from "./directory.js";
-import { replaceFile } from "./replace-file.js";
 import { writeParts } from "./write-parts.js";
 
 const headBytes = 8;
-const endMark = 0xffffffff;
 /** Each read goes to another thread, which costs as much as copying some hundred KB. */
 const readBytes = 1024 * 1024;
 
@@ -29,70 +25,32 @@ export class DamagedParts extends Error {
   override readonly name = "DamagedParts";
 }
 
-/** Saves `parts` as a whole or not at all (replace-file.ts). Errors: those of the system and of `parts`. */
-export function saveParts(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
-  return replaceFile(path, withEnd(parts));
-}
-
-/**
- * The parts of a file from `saveParts`. Errors: those of the system, and DamagedParts after the last good part. If a half of the parts would
- * do harm, read the file once before, to check it.
- */
-export async function* readParts(path: string): AsyncGenerator<Uint8Array> {
-  const file = await open(path, "r");
-  try {
-    const { size } = await file.stat();
-    let end: Position | undefined;
-    for await (const { content, next } of partsOf(file, { from: start, to: size, path })) {
-      if (end !== undefined) break;
-      if (content === undefined) end = next;
-      else yield content;
-    }
-    if (end?.at !== size)
-      throw new DamagedParts(`${path} is damaged or truncated: it has no end at byte ${size}`);
-  } finally {
-    await file.close();
-  }
-}
-
-/** A log of parts that is read while it grows. It has no end mark: a crash may cut it anywhere. */
+/** A log of parts that is read while it grows. It is not synced, because only the process that writes it reads it. */
 export class PartLog implements AsyncDisposable {
   private isAppending = false;
   private readTo = start;
+  private end = start;
 
   private constructor(
     private readonly path: string,
     private readonly file: FileHandle,
-    private end: Position,
-    /** What the file had after its last good part, such as the rest of a part that a crash has cut. It was removed. */
-    readonly removedBytes: number,
   ) {}
 
-  /** Creates the log, or continues with one that is there. Errors: those of the system. */
+  /** Creates an empty log. Errors: those of the system. */
   static async open(path: string): Promise<PartLog> {
     // Not "a+", which ignores the position of a write.
-    const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    const file = await open(path, "w+", 0o600);
     try {
       await syncDirectory(dirname(path));
-      const { size } = await file.stat();
-      const end = await endOfGood(file, { from: start, to: size, path });
-      if (end.at < size) await file.truncate(end.at);
-      return new PartLog(path, file, end, size - end.at);
+      return new PartLog(path, file);
     } catch (error) {
       await file.close();
       throw error;
     }
   }
 
-  get sizeBytes(): number {
-    return this.end.at;
-  }
-
-  /**
-   * To be called again only when the last call has ended. Without `sync`, a crash of the machine may cut these parts off. Errors: those of
-   * the system. Then the log is as before.
-   */
-  async append(parts: readonly Uint8Array[], { sync }: { readonly sync: boolean }): Promise<void> {
+  /** To be called again only when the last call has ended. Errors: those of the system. Then the log is as before. */
+  async append(parts: readonly Uint8Array[]): Promise<void> {
     assert(!this.isAppending, "one call at a time appends to a log of parts");
     this.isAppending = true;
     let end = this.end;
@@ -104,7 +62,6 @@ export class PartLog implements AsyncDisposable {
     }
     try {
       await writeParts(this.file.fd, written, this.end.at);
-      if (sync) await this.file.datasync();
       this.end = end;
     } catch (error) {
       await this.file.truncate(this.end.at).catch(() => {});
@@ -122,7 +79,7 @@ export class PartLog implements AsyncDisposable {
     while (this.readTo.at < this.end.at) {
       const range = { from: this.readTo, to: this.end.at, path: this.path };
       for await (const { content, next } of partsOf(this.file, range)) {
-        if (content !== undefined) yield content;
+        yield content;
         this.readTo = next;
       }
     }
@@ -150,8 +107,8 @@ interface Range {
 }
 
 interface FoundPart {
-  /** Undefined: the end mark. It may share memory with other parts. */
-  readonly content: Uint8Array | undefined;
+  /** It may share memory with other parts. */
+  readonly content: Uint8Array;
   readonly next: Position;
 }
 
@@ -164,28 +121,14 @@ async function* partsOf(file: FileHandle, { from, to, path }: Range): AsyncGener
   while (position.at < to) {
     const head = await source.take(headBytes);
     const [length, checksum] = [uint32At(head, 0), uint32At(head, 4)];
-    const isEnd = length === endMark;
     // Before memory is allocated for a length that is damaged.
-    if (!isEnd && position.at + headBytes + length > to) throw damage();
-    const content = isEnd ? undefined : await source.take(length);
+    if (position.at + headBytes + length > to) throw damage();
+    const content = await source.take(length);
     const next = positionAfter(position, head, content);
     if (next.checksum !== checksum) throw damage();
     yield { content, next };
     position = next;
   }
-}
-
-async function endOfGood(file: FileHandle, range: Range): Promise<Position> {
-  let end = range.from;
-  try {
-    for await (const { content, next } of partsOf(file, range)) {
-      if (content === undefined) break;
-      end = next;
-    }
-  } catch (error) {
-    if (!(error instanceof DamagedParts)) throw error;
-  }
-  return end;
 }
 
 /** Each chunk has its own memory, because the parts in it may be kept. */
@@ -199,34 +142,18 @@ async function* chunksOf(file: FileHandle, from: number, to: number): AsyncGener
   }
 }
 
-async function* withEnd(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let position = start;
-  for await (const part of parts) {
-    const [head, next] = headOf(part, position);
-    yield head;
-    yield part;
-    position = next;
-  }
-  yield headOf(undefined, position)[0];
-}
-
-/** `part`: undefined for the end mark. */
-function headOf(
-  part: Uint8Array | undefined,
-  position: Position,
-): readonly [head: Uint8Array, next: Position] {
-  assert(part === undefined || part.length < endMark, "a part is shorter than 4 GiB");
+function headOf(part: Uint8Array, position: Position): readonly [head: Uint8Array, next: Position] {
+  assert(part.length < 2 ** 32, "a part is shorter than 4 GiB");
   const head = allocateBytes(headBytes);
   const view = new DataView(head.buffer, head.byteOffset);
-  view.setUint32(0, part?.length ?? endMark, true);
+  view.setUint32(0, part.length, true);
   const next = positionAfter(position, head, part);
   view.setUint32(4, next.checksum, true);
   return [head, next];
 }
 
-function positionAfter({ at, checksum }: Position, head: Uint8Array, part: Uint8Array | undefined): Position {
+function positionAfter({ at, checksum }: Position, head: Uint8Array, part: Uint8Array): Position {
   const withLength = crc32c(head, checksum, 0, 4);
-  if (part === undefined) return { at: at + headBytes, checksum: withLength };
   return { at: at + headBytes + part.length, checksum: crc32c(part, withLength) };
 }
 

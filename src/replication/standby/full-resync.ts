@@ -142,7 +142,7 @@ export class FullResync {
       )) {
         const fields = { entries: [...entries], revision: BigInt(revision) };
         const part = StandbyFollowResponse.encode(newMessage(StandbyFollowResponse, fields)).finish();
-        await log.append([part], { sync: false });
+        await log.append([part]);
       }
     } catch {}
   }
