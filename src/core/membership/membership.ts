@@ -171,11 +171,6 @@ export class Membership {
     if (!this.require(id).isLearner) throw storeError("MemberNotLearner");
   }
 
-  /** Throws MemberNotFound. */
-  checkRemove(id: MemberId): void {
-    this.require(id);
-  }
-
   /** Throws MemberNotFound or PeerURLExist. */
   checkUpdate(id: MemberId, peerUrls: readonly string[]): void {
     this.require(id);

@@ -9,8 +9,6 @@ import type { SentError } from "../thread/port-stream.js";
 import { BackupKeyError } from "./key-error.js";
 import type { Identities, Recipients } from "./key-files.js";
 
-export const encryptedSuffix = ".gz.age";
-
 export function encrypt(
   input: Bytes,
   { publicKeys }: Recipients,
