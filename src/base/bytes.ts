@@ -160,3 +160,7 @@ export function isInLargerBlock(bytes: Uint8Array): boolean {
 export function withoutBlock(bytes: Uint8Array): Uint8Array {
   return isInLargerBlock(bytes) ? copyBytes(bytes) : bytes;
 }
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}

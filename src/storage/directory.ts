@@ -74,3 +74,7 @@ export function syncDirectoryNow(directory: string): void {
 function cannotSync(error: unknown): boolean {
   return ["EACCES", "EPERM", "EISDIR", "EINVAL", "ENOTSUP"].includes((error as NodeJS.ErrnoException).code!);
 }
+
+export function ignoreMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "ENOENT") throw error;
+}

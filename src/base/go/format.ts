@@ -89,3 +89,8 @@ export function hexId(id: bigint, digits = 0): string {
 export function safe(name: Uint8Array | string): string {
   return quoteBytes(typeof name === "string" ? Buffer.from(name) : name).slice(1, -1);
 }
+
+/** Formats a list like Go's %q. */
+export function goList(texts: readonly string[]): string {
+  return `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
+}

@@ -202,3 +202,13 @@ function readHeader(header: ProtoReader): RequestHeader {
   if (authRevision > 0) return { id, identity: { kind: "user", name, authRevision } };
   return { id, identity: name === rootName ? { kind: "server" } : anonymous };
 }
+
+/** 0 for an entry without a request, or one that no member can read. */
+export function requestIdOf(data: Uint8Array): RequestId {
+  try {
+    return decodeRaftRequest(data).id;
+  } catch (error) {
+    if (error instanceof ProtoError) return 0n;
+    throw error;
+  }
+}

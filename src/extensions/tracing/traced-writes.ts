@@ -5,8 +5,7 @@
  * An entry goes to this disk and to the other members at the same time, so "sync the log" and "wait for a quorum" overlap.
  */
 import type { Index, RequestId } from "../../base/brand.js";
-import { ProtoError } from "../../base/protobuf/protowire.js";
-import { decodeRaftRequest } from "../../core/apply/raft-request.js";
+import { requestIdOf } from "../../core/apply/raft-request.js";
 import type { Effects } from "../../core/member/events.js";
 import { type Entry, EntryType } from "../../core/raft/types.js";
 import type { TurnState } from "../../server/extension.js";
@@ -81,16 +80,6 @@ export class TracedWrites {
     for (const name of write.open.keys()) endPart(write, name, nowMs);
     write.index = index;
     write.open.set("sync the log", nowMs).set("wait for a quorum", nowMs);
-  }
-}
-
-/** 0 for an entry that no member can read. */
-function requestIdOf(data: Uint8Array): RequestId {
-  try {
-    return decodeRaftRequest(data).id;
-  } catch (error) {
-    if (error instanceof ProtoError) return 0n;
-    throw error;
   }
 }
 

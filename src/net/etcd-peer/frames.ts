@@ -11,7 +11,7 @@
  * form 2 only.
  */
 import type { Index, MemberId, Term } from "../../base/brand.js";
-import { allocateBytes, concatBytes, emptyBytes, partsBytes } from "../../base/bytes.js";
+import { allocateBytes, concatBytes, emptyBytes, partsBytes, viewOf } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError, ProtoReader } from "../../base/protobuf/protowire.js";
 import { readEntry } from "../../core/raft/codec.js";
@@ -217,8 +217,4 @@ function readNumber(bytes: Uint8Array, at: number): number {
   const value = Number(viewOf(bytes).getBigUint64(at));
   if (value >= Number.MAX_SAFE_INTEGER) throw new ProtoError("a number is out of range");
   return value;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -1,6 +1,8 @@
 /** The metrics of the links between members, with etcd's names. */
+
 import type { MemberId } from "../../base/brand.js";
 import type { Counter, Gauge, Histogram, MetricRegistry } from "../../base/etcd/metrics.js";
+import { formatId } from "../../member/ids.js";
 
 export class PeerMetrics {
   constructor(
@@ -16,46 +18,50 @@ export class PeerMetrics {
       | "etcd_network_peer_received_failures_total",
     peer: MemberId,
   ): Counter {
-    return this.registry.counter(name, hex(peer));
+    return this.registry.counter(name, formatId(peer));
   }
 
   roundTrips(peer: MemberId): Histogram {
-    return this.registry.histogram("etcd_network_peer_round_trip_time_seconds", hex(peer));
+    return this.registry.histogram("etcd_network_peer_round_trip_time_seconds", formatId(peer));
   }
 
   /** 1 while the direct link to `peer` is up. */
   active(peer: MemberId): Gauge {
-    return this.registry.gauge("etcd_network_active_peers", hex(this.local), hex(peer));
+    return this.registry.gauge("etcd_network_active_peers", formatId(this.local), formatId(peer));
   }
 
   relayed(peer: MemberId): Gauge {
-    return this.registry.gauge("quorate_peer_relayed", hex(peer));
+    return this.registry.gauge("quorate_peer_relayed", formatId(peer));
   }
 
   disconnected(peer: MemberId): Counter {
-    return this.registry.counter("etcd_network_disconnected_peers_total", hex(this.local), hex(peer));
+    return this.registry.counter(
+      "etcd_network_disconnected_peers_total",
+      formatId(this.local),
+      formatId(peer),
+    );
   }
 
   /** Drops the series of a peer that is no member any more. Otherwise alerts would report it as disconnected for ever. */
   forget(peer: MemberId): void {
-    for (const label of ["Remote", "To", "From"]) this.registry.forgetLabel(label, hex(peer));
+    for (const label of ["Remote", "To", "From"]) this.registry.forgetLabel(label, formatId(peer));
   }
 
   /** Measures `work`, which sends a snapshot to `peer` or receives one. */
   async snapshot<Result>(way: "send" | "receive", peer: MemberId, work: Promise<Result>): Promise<Result> {
     const { registry } = this;
     const name = `etcd_network_snapshot_${way}` as const;
-    const inFlight = registry.gauge(`${name}_inflights_total`, hex(peer));
-    const durations = registry.histogram(`${name}_total_duration_seconds`, hex(peer));
+    const inFlight = registry.gauge(`${name}_inflights_total`, formatId(peer));
+    const durations = registry.histogram(`${name}_total_duration_seconds`, formatId(peer));
     const startedMs = performance.now();
     inFlight.set(inFlight.value + 1);
     try {
       const result = await work;
-      registry.counter(`${name}_success`, hex(peer)).add();
+      registry.counter(`${name}_success`, formatId(peer)).add();
       durations.observe((performance.now() - startedMs) / 1_000);
       return result;
     } catch (error) {
-      registry.counter(`${name}_failures`, hex(peer)).add();
+      registry.counter(`${name}_failures`, formatId(peer)).add();
       this.counter(
         way === "send"
           ? "etcd_network_peer_sent_failures_total"
@@ -67,8 +73,4 @@ export class PeerMetrics {
       inFlight.set(inFlight.value - 1);
     }
   }
-}
-
-function hex(id: MemberId): string {
-  return id.toString(16);
 }

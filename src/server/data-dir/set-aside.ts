@@ -16,7 +16,7 @@ import { storedOrigin } from "../../core/identity/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
 import type { Disposal } from "../../core/start/disk.js";
-import { renameDurably, syncDirectory } from "../../storage/directory.js";
+import { ignoreMissing, renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
 import { explainUnmovable, walExists } from "../../storage/wal/open.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -155,10 +155,6 @@ async function removeAll(config: DataDirs, suffix: string): Promise<void> {
 
 async function remove(path: string): Promise<void> {
   await rm(path, { recursive: true }).then(() => syncDirectory(dirname(path)), ignoreMissing);
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): void {
-  if (error.code !== "ENOENT") throw error;
 }
 
 function lineageOf(config: DataDirs, suffix: string) {

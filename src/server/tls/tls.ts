@@ -4,6 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
 import { type ChainFault, chainFault } from "../../base/certificates/certificate-chain.js";
 import { chainError } from "../../base/certificates/tls-error.js";
+import { goList } from "../../base/go/format.js";
 import type { Logger } from "../../base/logger.js";
 import type { TlsListenOptions } from "../../http2/server/server-contract.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
@@ -129,11 +130,6 @@ function checkFlags(tls: TlsConfig, address: ListenAddress): void {
       `AllowedCNs and AllowedHostnames are mutually exclusive (cns=${goList(names)}, hostnames=${goList(hosts)})`,
     );
   }
-}
-
-/** Formats a list like Go's %q. */
-function goList(texts: readonly string[]): string {
-  return `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
 }
 
 /** The files of the certificate and key that this member shows to servers; empty if there are none. Errors: ConfigError. */

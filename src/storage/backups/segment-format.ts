@@ -16,10 +16,10 @@
  */
 
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
-import { allocateBytes, concatBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
+import { allocateBytes, concatBytes, utf8Bytes, utf8Text, viewOf } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowire.js";
-import { decodeRaftRequest } from "../../core/apply/raft-request.js";
+import { requestIdOf } from "../../core/apply/raft-request.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import { entrySizeBytes, readEntry, writeEntry } from "../../core/raft/codec.js";
 import type { Entry } from "../../core/raft/types.js";
@@ -88,18 +88,8 @@ export function idOf({ index, term, data }: Entry): EntryId {
     index,
     term,
     checksum: crc32c(data),
-    digest: crc32c(utf8Bytes(`${requestIdIn(data)} ${data.length}`)),
+    digest: crc32c(utf8Bytes(`${requestIdOf(data)} ${data.length}`)),
   };
-}
-
-/** 0 for an entry without a request. */
-function requestIdIn(data: Uint8Array): bigint {
-  try {
-    return decodeRaftRequest(data).id;
-  } catch (error) {
-    if (error instanceof ProtoError) return 0n;
-    throw error;
-  }
 }
 
 export function isSameEntry(a: EntryId, b: EntryId): boolean {
@@ -262,8 +252,4 @@ function sealRecord(writer: ProtoWriter): Uint8Array {
 /** Each entry has a tag and a length of up to 5 bytes in front. */
 function sizeBytesOf(entries: readonly Entry[]): number {
   return entries.reduce((sum, entry) => sum + 6 + entrySizeBytes(entry), 0);
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

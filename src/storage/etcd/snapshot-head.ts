@@ -1,10 +1,9 @@
 /** What precedes the store in a snapshot that a leader sends: the size of its message in 8 bytes, and the message; etcd's. */
-import { concatBytes } from "../../base/bytes.js";
+import { concatBytes, viewOf } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { SnapshotMessage } from "../../core/raft/message.js";
 import { decodeMessage, encodeMessage } from "../../core/raft/message-codec.js";
 import { ByteSource } from "../chunks.js";
-import { viewOf } from "./bbolt/format.js";
 import { encodeUint64 } from "./etcd-schema.js";
 import { SnapshotError } from "./snapshot-error.js";
 

@@ -1,5 +1,7 @@
 /** etcd's database file, through the readers of `snapshot status`, `hashkv`, a restore and backups. The first byte chooses one. */
+
 import { finish } from "../../../src/base/async/steps.js";
+import { viewOf } from "../../../src/base/bytes.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import {
   revisionKeyBytes,
@@ -12,7 +14,6 @@ import {
   metaChecksum,
   pageBytes,
   pageHeaderBytes,
-  viewOf,
 } from "../../../src/storage/etcd/bbolt/format.js";
 import type { FileBytes } from "../../../src/storage/etcd/bbolt/reader.js";
 import { DatabaseWriter, metaPages } from "../../../src/storage/etcd/bbolt/writer.js";

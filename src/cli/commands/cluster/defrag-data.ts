@@ -4,12 +4,11 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { RefusalError, StoreError } from "../../../base/etcd/errors.js";
 import { requiredFlag } from "../../../base/go/flags.js";
-import { type Logger, silentLogger } from "../../../base/logger.js";
+import { silentLogger } from "../../../base/logger.js";
 import { defragmentClosedStore } from "../../../server/data-dir/closed-store.js";
 import type { CommandSpec } from "../../command.js";
 import { CliFailure, ExitCode } from "../../failure.js";
-import { log } from "../../global-flags.js";
-import type { CliHost } from "../../host.js";
+import { loggerOf } from "../../global-flags.js";
 
 export const defragDataCommand: CommandSpec = {
   use: "defrag --data-dir {directory}",
@@ -20,7 +19,7 @@ export const defragDataCommand: CommandSpec = {
     try {
       // Opening it would create an empty store.
       statSync(directory);
-      await defragmentClosedStore(directory, loggerOf(host));
+      await defragmentClosedStore(directory, { ...silentLogger, ...loggerOf(host) });
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isExpected = error instanceof StoreError || error instanceof RefusalError || "syscall" in error;
@@ -30,11 +29,3 @@ export const defragDataCommand: CommandSpec = {
     }
   },
 };
-
-function loggerOf(host: CliHost): Logger {
-  return {
-    ...silentLogger,
-    info: (_caller, message, fields) => log(host, "info", message, fields ?? {}),
-    warn: (_caller, message, fields) => log(host, "warn", message, fields ?? {}),
-  };
-}

@@ -1,4 +1,5 @@
 /** `/metrics`. Counters are updated where the events happen; what shows the current state is refreshed at each scrape. */
+
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { MetricRegistry } from "../../../base/etcd/metrics.js";
@@ -8,6 +9,7 @@ import { shortVersion } from "../../../core/membership/cluster-version.js";
 import { respond } from "../../../http2/http/respond.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import type { Member } from "../../../member/contract.js";
+import { formatId } from "../../../member/ids.js";
 import { refreshProcessMetrics } from "./process-metrics.js";
 
 const compress = promisify<string, Buffer>(gzip);
@@ -51,7 +53,7 @@ function refreshMemberMetrics(registry: MetricRegistry, member: Member): void {
   registry.gauge("etcd_debugging_mvcc_current_revision").set(status.revision);
   registry.gauge("etcd_mvcc_db_total_size_in_bytes").set(status.storeBytes);
   registry.gauge("etcd_mvcc_db_total_size_in_use_in_bytes").set(status.storeBytesInUse);
-  registry.gauge("etcd_server_id", hex(status.memberId)).set(1);
+  registry.gauge("etcd_server_id", formatId(status.memberId)).set(1);
   registry.gauge("etcd_server_version", etcdVersion).set(1);
   registry.gauge("quorate_build_info", quorateVersion, quorateCommit() ?? "unknown").set(1);
   registry.gauge("etcd_server_go_version", `node ${process.version}`).set(1);
@@ -68,13 +70,9 @@ function refreshMemberMetrics(registry: MetricRegistry, member: Member): void {
   }
   registry.forget("etcd_debugging_server_alarms");
   for (const { memberId, alarm } of member.upkeep.alarms())
-    registry.gauge("etcd_debugging_server_alarms", hex(memberId), alarm).set(1);
+    registry.gauge("etcd_debugging_server_alarms", formatId(memberId), alarm).set(1);
   registry.forget("etcd_network_known_peers");
   for (const { id } of member.cluster.members()) {
-    registry.gauge("etcd_network_known_peers", hex(status.memberId), hex(id)).set(1);
+    registry.gauge("etcd_network_known_peers", formatId(status.memberId), formatId(id)).set(1);
   }
-}
-
-function hex(id: bigint): string {
-  return id.toString(16);
 }

@@ -1,5 +1,7 @@
 /** The numbers of protobuf: how each type stands on the wire and in JSON. A type without a row does not compile. */
+
 import { ScalarType } from "@bufbuild/protobuf";
+import { viewOf } from "../../../base/bytes.js";
 import type { PartReader } from "./part-reader.js";
 
 type NumberType = Exclude<ScalarType, ScalarType.STRING | ScalarType.BYTES | ScalarType.BOOL>;
@@ -95,10 +97,6 @@ export const numberCodecs: Readonly<Record<NumberType, NumberCodec>> = {
 
 /** The value of an enum, which may be one that this release does not know. */
 export const enumNumber = { read: integer(signed32, signedText).read, text: signedText };
-
-function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
-}
 
 function inRange(value: bigint | undefined, wrapped: (value: bigint) => bigint): bigint | undefined {
   return value !== undefined && wrapped(value) === value ? value : undefined;

@@ -3,6 +3,7 @@
  * member without data; later the log contains the members.
  */
 
+import { goList } from "../../../base/go/format.js";
 import { splitOnce } from "../../../base/go/values.js";
 import { clusterIdOf, memberIdOf } from "../../../member/ids.js";
 import type { InitialMember } from "../../../member/start/bootstrap.js";
@@ -147,8 +148,4 @@ export function sortedTexts(urls: readonly ServerUrl[]): string {
 async function resolvedTexts(url: ServerUrl, resolveHost: ResolveHost): Promise<readonly string[]> {
   if (isUnix(url)) return [normalText(url)];
   return (await resolveHost(url.host)).map((host) => normalText({ ...url, host }));
-}
-
-function goList(texts: readonly string[]): string {
-  return `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
 }

@@ -8,7 +8,7 @@
  * value. A branch element has the first key of a child page, and the number of that page. A bucket is a tree of its own;
  * the root tree has its name as a key and the page of its root in the value. Source: go.etcd.io/bbolt, internal/common.
  */
-import { allocateBytes } from "../../../base/bytes.js";
+import { allocateBytes, viewOf } from "../../../base/bytes.js";
 
 /** The size of the pages that we write. A file names its own. */
 export const pageBytes = 4_096;
@@ -84,10 +84,6 @@ export function encodeBucketValue(rootPage: number): Uint8Array {
   const bytes = allocateBytes(bucketValueBytes).fill(0);
   viewOf(bytes).setBigUint64(0, BigInt(rootPage), true);
   return bytes;
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** FNV-1a with 64 bits, over all fields before the checksum. */

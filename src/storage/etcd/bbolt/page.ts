@@ -1,7 +1,8 @@
 /** One page of a bbolt file, checked before it is used: a damaged or foreign file must not lead outside of it. */
 
+import { viewOf } from "../../../base/bytes.js";
 import { SnapshotError } from "../snapshot-error.js";
-import { bucketFlag, elementBytes, pageHeaderBytes, pageKinds, viewOf } from "./format.js";
+import { bucketFlag, elementBytes, pageHeaderBytes, pageKinds } from "./format.js";
 
 export class Page {
   private readonly bytes: Uint8Array;

@@ -2,17 +2,9 @@
  * Reads a bbolt file and checks it as bbolt's own check does: the pages of a tree have the right kind, no page has two
  * parents, and keys ascend. Memory holds one page for each level of a tree, and one bit for each page.
  */
-import { bytesToLatin1, compareBytes } from "../../../base/bytes.js";
+import { bytesToLatin1, compareBytes, viewOf } from "../../../base/bytes.js";
 import { SnapshotError } from "../snapshot-error.js";
-import {
-  bucketValueBytes,
-  decodeMeta,
-  type Meta,
-  metaBytes,
-  pageHeaderBytes,
-  pageKinds,
-  viewOf,
-} from "./format.js";
+import { bucketValueBytes, decodeMeta, type Meta, metaBytes, pageHeaderBytes, pageKinds } from "./format.js";
 import { Page } from "./page.js";
 
 export interface FileBytes {

@@ -4,8 +4,10 @@
  * LevelDB 1.20 ignores an error of the system when it opens or reads its own log (`MaybeIgnoreError` in db_impl.cc). It
  * then starts without the batches in that log, and deletes the log. So everything that it will read is read here first.
  */
+
 import { open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { ignoreMissing } from "../../directory.js";
 import { refusal } from "../../refusal.js";
 
 /** What LevelDB has open at once while it opens: lock, messages, two logs, a table twice, manifest, directory. */
@@ -68,8 +70,4 @@ async function checkDescriptors(path: string): Promise<void> {
   const opened = await Promise.allSettled(Array.from({ length: descriptorsNeeded }, () => open(path, "r")));
   for (const result of opened) if (result.status === "fulfilled") await result.value.close();
   for (const result of opened) if (result.status === "rejected") throw result.reason;
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== "ENOENT") throw error;
 }

@@ -9,7 +9,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { equalBytes } from "../../../base/bytes.js";
+import { equalBytes, viewOf } from "../../../base/bytes.js";
 import { crc32c } from "../../../base/crc32c.js";
 
 const footerBytes = 48;
@@ -65,10 +65,6 @@ function isSound(bytes: Uint8Array, { start, end }: BlockHandle): boolean {
   if (end + trailerBytes > bytes.length) return false;
   const rotated = (viewOf(bytes).getUint32(end + 1, true) - maskDelta) >>> 0;
   return crc32c(bytes, 0, start, end + 1) === ((rotated >>> 17) | (rotated << 15)) >>> 0;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Reads numbers of seven bits a byte, lowest first; the last byte is below 128. */
