@@ -24,6 +24,7 @@ import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { JoiningMember } from "../core/membership/joining-members.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
+import type { HashResult } from "../core/mvcc/compaction-hash.js";
 import type { KeyList } from "../core/mvcc/key-index/indexed-keys.js";
 import type { KeyIndex } from "../core/mvcc/key-index/key-index.js";
 import type { RangeCursor } from "../core/mvcc/range/range-cursor.js";
@@ -78,12 +79,6 @@ export interface MemberStatus {
   readonly diskProblem?: string | undefined;
   /** What writes wait for, if none has completed for as long as a request may take. */
   readonly stall?: string | undefined;
-}
-
-export interface HashKvResult {
-  readonly hash: number;
-  readonly compactRevision: Revision;
-  readonly hashRevision: Revision;
 }
 
 /** Of a linearizable read. */
@@ -334,7 +329,7 @@ export interface Upkeep {
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */
   defragment(): Promise<void>;
   /** CRC32C over revisions up to `revision` (0: the current one), as etcd computes it; in slices. */
-  hashKv(revision: Revision, asker?: Asker): Promise<HashKvResult>;
+  hashKv(revision: Revision, asker?: Asker): Promise<HashResult>;
   /** CRC32C over the whole store. Members that have applied the same entries have the same hash. */
   hash(asker?: Asker): Promise<number>;
   /** Everything that is applied now. Close it after use. Errors: Unavailable while the store is being replaced. */

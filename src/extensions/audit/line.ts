@@ -4,8 +4,10 @@
  *   {"time":"2026-01-02T15:04:05.000042Z","user":"ann","from":"192.0.2.1:40110","way":"grpc",
  *    "call":"/etcdserverpb.KV/Put","keys":["config/a"],"revision":7}
  */
+
 import type { Revision } from "../../base/brand.js";
 import { base64Text, utf8Text } from "../../base/bytes.js";
+import type { KeySpan } from "../../base/collections/key-interval.js";
 
 /** Text if the bytes are UTF-8. */
 export type BytesText = string | { readonly base64: string };
@@ -64,13 +66,8 @@ export interface GapLine {
   readonly missing: number;
 }
 
-export interface KeyBounds {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
-
 /** `keyBytesMax`: longer keys are cut. */
-export function keysText({ key, rangeEnd }: KeyBounds, keyBytesMax: number): KeysText {
+export function keysText({ key, rangeEnd }: KeySpan, keyBytesMax: number): KeysText {
   const from = keyText(key, keyBytesMax);
   if (rangeEnd.length === 0) return from;
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;

@@ -15,9 +15,9 @@ import type { LogFields } from "../../base/logger.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
-import type { HashKvResult } from "../contract.js";
 import { formatId } from "../ids.js";
 import { pause } from "../pause.js";
 import { repeat } from "../repeat.js";
@@ -154,7 +154,7 @@ export class CorruptionChecks {
   }
 
   /** False if all agree, but some member could not be compared. */
-  private async compareCompaction(own: HashKvResult): Promise<boolean> {
+  private async compareCompaction(own: HashResult): Promise<boolean> {
     const { logger } = this.deps;
     const found = await this.askAll(own);
     const verdict = judge(found);
@@ -188,7 +188,7 @@ export class CorruptionChecks {
   }
 
   /** The hashes of all members that correspond to `own`. */
-  private async askAll(own: HashKvResult): Promise<readonly FoundHash[]> {
+  private async askAll(own: HashResult): Promise<readonly FoundHash[]> {
     const { core, peers, logger } = this.deps;
     const { memberId } = this.options;
     const { hashRevision: revision, compactRevision } = own;
@@ -258,7 +258,7 @@ export class CorruptionChecks {
   }
 }
 
-function leaderFields({ hash, hashRevision, compactRevision }: HashKvResult): LogFields {
+function leaderFields({ hash, hashRevision, compactRevision }: HashResult): LogFields {
   return {
     "leader-revision": hashRevision,
     "leader-compact-revision": compactRevision,

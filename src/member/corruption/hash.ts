@@ -9,9 +9,10 @@ import { crc32c } from "../../base/crc32c.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
 import type { PartContext } from "../context.js";
-import type { Asker, HashKvResult } from "../contract.js";
+import type { Asker } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { StoreKeeper } from "../store-keeper.js";
 
@@ -34,14 +35,14 @@ export class Hashes {
    * revisions, this is the hash that the compaction made. Errors: Compacted, FutureRev, Unavailable while the store is being
    * replaced, Canceled if the asker has left.
    */
-  async keysAt(revision: Revision, asker: Asker = patientAsker): Promise<HashKvResult> {
+  async keysAt(revision: Revision, asker: Asker = patientAsker): Promise<HashResult> {
     this.deps.keeper.checkReadable();
     const { compactionHashes } = this.deps.core.state.mvcc;
     return compactionHashes.at(revision) ?? (await this.keysNow(revision, asker));
   }
 
   /** The same without the hashes of compactions: from what the store has now. */
-  private keysNow(revision: Revision, asker: Asker): Promise<HashKvResult> {
+  private keysNow(revision: Revision, asker: Asker): Promise<HashResult> {
     return this.serialized(asker, async (isWanted) => {
       while (true) {
         const result = await tryHashKv(revision, this.deps, isWanted);
@@ -72,10 +73,7 @@ export class Hashes {
   }
 
   /** Makes no hash that the other member could not compare. */
-  private async comparable({
-    revision,
-    compactRevision,
-  }: PeerHashRequest): Promise<HashKvResult | undefined> {
+  private async comparable({ revision, compactRevision }: PeerHashRequest): Promise<HashResult | undefined> {
     const { mvcc } = this.deps.core.state;
     const kept = mvcc.compactionHashes.at(revision);
     if (kept?.isComparable && kept.compactRevision === compactRevision) return kept;
@@ -136,7 +134,7 @@ async function tryHashKv(
   revision: Revision,
   { core, keeper }: PartContext<"core"> & { readonly keeper: StoreKeeper },
   isWanted: () => boolean,
-): Promise<HashKvResult | undefined> {
+): Promise<HashResult | undefined> {
   if (!isWanted()) throw storeError("Canceled");
   keeper.checkReadable();
   const { mvcc } = core.state;

@@ -3,12 +3,13 @@
 import type { Revision } from "../../base/brand.js";
 import type { KeySpan } from "../../base/collections/key-interval.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { DataKind } from "../../memory/port.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { Hashed, PartContext } from "../context.js";
-import type { Asker, DeleteSpace, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
+import type { Asker, DeleteSpace, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { StalledWrites } from "../health/stalled-writes.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -105,7 +106,7 @@ export class LocalUpkeep implements Upkeep {
     return this.defragmenting;
   }
 
-  hashKv(revision: Revision, asker?: Asker): Promise<HashKvResult> {
+  hashKv(revision: Revision, asker?: Asker): Promise<HashResult> {
     return this.timed("keys", () => this.deps.hashes.keysAt(revision, asker));
   }
 

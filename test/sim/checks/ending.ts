@@ -7,8 +7,8 @@ import type { Index, MemberId } from "../../../src/base/brand.js";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
+import type { HashResult } from "../../../src/core/mvcc/compaction-hash.js";
 import { wholeRange } from "../../../src/core/mvcc/requests.js";
-import type { HashKvResult } from "../../../src/member/contract.js";
 import { encodePut } from "../clients/requests.js";
 import type { WatchClient } from "../clients/watch-clients.js";
 import type { Nemesis } from "../faults/nemesis.js";
@@ -35,7 +35,7 @@ export interface EndingDeps {
 }
 
 /** The hashes of one member, and the entries that it had applied. */
-interface Hashes extends HashKvResult {
+interface Hashes extends HashResult {
   readonly name: string;
   readonly store: number;
   readonly applied: Index;
