@@ -167,16 +167,17 @@ export interface Keys {
   /** Reads any range, in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
   /**
-   * Calls `read`, at once unless it has many keys and the client has many lists running. A list runs until its promise settles, so it must
-   * wait neither for other members nor for its client. Without `countKeys`, it resumes a list at once. Errors: RequestTooManyRequests.
+   * Calls `read`, at once unless it `isLong` and the client has many lists running. A list runs until its promise settles, so it must
+   * wait neither for other members nor for its client. `read` must check its caller again. Without `isLong`, it resumes a list at once.
+   * Errors: RequestTooManyRequests.
    */
   admitList<Result>(
     caller: Caller,
     read: () => Result,
-    countKeys?: () => number,
+    isLong?: () => boolean,
   ): Result | Promise<Awaited<Result>>;
-  /** For `admitList`: the keys that these ranges and compares would look at in the newest state. */
-  countKeys(reads: readonly (KeySpan & Partial<RangeRequest>)[]): number;
+  /** For `admitList`: true if these ranges and compares look at more keys than one step does, or one returns many values. */
+  areLong(reads: readonly (KeySpan & Partial<RangeRequest>)[]): boolean;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
   sizeOf(key: string): number;
   /** For a look at many keys in steps. */

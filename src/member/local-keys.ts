@@ -3,6 +3,8 @@
 import { assert } from "../base/assert.js";
 import type { Steps, Wait } from "../base/async/steps.js";
 import { intervalOf, isSingleKey, type KeySpan } from "../base/collections/key-interval.js";
+import { limits } from "../base/limits.js";
+import { admissionFigures } from "../core/admission/figures.js";
 import { checkCurrent } from "../core/auth/access.js";
 import type { Caller } from "../core/auth/caller.js";
 import { hasRevisionFilters, isDefaultOrdering, isTxnReadOnly } from "../core/mvcc/checks.js";
@@ -50,19 +52,23 @@ export class LocalKeys implements Keys {
     return this.readableBy(caller).openRange(request);
   }
 
-  admitList<Result>(caller: Caller, read: () => Result, countKeys?: () => number) {
-    return this.deps.lists.admit(caller, read, countKeys);
+  admitList<Result>(caller: Caller, read: () => Result, isLong?: () => boolean) {
+    return this.deps.lists.admit(caller, read, isLong);
   }
 
-  countKeys(reads: readonly (KeySpan & Partial<RangeRequest>)[]): number {
-    if (this.deps.keeper.busy) return 0;
-    const { index, revision } = this.deps.core.state.mvcc;
-    const keysOf = (read: RangeRequest): number => {
-      const count = read.countOnly ? 0 : index.count(intervalOf(read), revision);
+  areLong(reads: readonly (KeySpan & Partial<RangeRequest>)[]): boolean {
+    if (this.deps.keeper.busy) return false;
+    const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
+    let looked = 0;
+    return reads.some((partial) => {
+      const read = { ...wholeRange, ...partial };
+      const isOld = read.revision > 0 && read.revision >= compactedRevision && read.revision < revision;
+      const count = read.countOnly ? 0 : index.count(intervalOf(read), isOld ? read.revision : revision);
+      const returned = read.limit > 0 ? Math.min(read.limit, count) : count;
       const isSorted = read.sortTarget !== SortTarget.Key && !isDefaultOrdering(read);
-      return read.limit <= 0 || isSorted || hasRevisionFilters(read) ? count : Math.min(read.limit, count);
-    };
-    return reads.reduce((sum, read) => sum + keysOf({ ...wholeRange, ...read }), 0);
+      looked += isSorted || hasRevisionFilters(read) ? count : returned;
+      return looked > limits.sliceKeysMax || (!read.keysOnly && returned > admissionFigures.shortListKeysMax);
+    });
   }
 
   sizeOf(key: string): number {

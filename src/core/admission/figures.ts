@@ -28,6 +28,6 @@ export const admissionFigures = {
   readAnswersBytes: 256 * kib,
   /** Lists of one client that are read at a time. Some can wait for the disk while the others use the CPU. */
   listsOfClientMax: 8,
-  /** A list that looks at no more keys passes them, as the reads of a lock with a short queue do. */
+  /** A list of one step with no more values passes them, as the reads of a lock do. */
   shortListKeysMax: 32,
 } as const;

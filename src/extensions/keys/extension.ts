@@ -39,9 +39,9 @@ function keyListMethod(member: Member): ServiceMethod {
     check: ({ order }) => {
       if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");
     },
-    handle: (request, caller, call) => {
+    handle: (request, caller, call, renew) => {
       const list = async () => {
-        const steps = listing.listKeys(member.keys.names(caller), listingOf(request));
+        const steps = listing.listKeys(member.keys.names(renew(request, caller, call)), listingOf(request));
         const { entries, entryCount, total } = await resultFor(call, steps);
         return {
           header: generatedHeader(member),
@@ -55,7 +55,8 @@ function keyListMethod(member: Member): ServiceMethod {
         const reserved = call.reserve(limits.listingBytes);
         return reserved === undefined ? list() : afterReservation(reserved, call, list);
       };
-      return member.keys.admitList(caller, read, () => member.keys.countKeys([spanOf(request)]));
+      const isLong = () => request.deleted || member.keys.areLong([{ ...spanOf(request), keysOnly: true }]);
+      return member.keys.admitList(caller, read, isLong);
     },
   });
 }

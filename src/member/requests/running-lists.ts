@@ -27,17 +27,16 @@ export class RunningLists {
   admit<Result>(
     caller: Caller,
     read: () => Result,
-    countKeys?: () => number,
+    isLong?: () => boolean,
   ): Result | Promise<Awaited<Result>> {
     if (!this.options.admissionControl) return read();
     const client = clientOf(caller.call, caller.way);
     let lists = this.clients.get(client);
-    if (countKeys && lists?.room() === "none" && countKeys() > admissionFigures.shortListKeysMax)
-      return lists.wait(caller, read) as Promise<Awaited<Result>>;
+    if (lists?.room() === "none" && isLong?.()) return lists.wait(caller, read) as Promise<Awaited<Result>>;
     const result = read();
     if (!(result instanceof Promise)) return result;
     // Short reads that wait for the disk must not keep the lists of their client from starting.
-    if (countKeys && countKeys() <= admissionFigures.shortListKeysMax) return result;
+    if (isLong?.() === false) return result;
     lists ??= new ClientLists({ ...this.deps, ended: () => this.clients.delete(client) });
     this.clients.set(client, lists);
     lists.follow(result);

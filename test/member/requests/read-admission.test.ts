@@ -74,7 +74,7 @@ test("a client runs a few lists at a time, beside those of others", async () => 
   const { time, deps } = member();
   const lists = new RunningLists({ admissionControl: true }, deps);
   const heavy = clientAt("heavy:1");
-  const many = (): number => 1_000;
+  const many = (): boolean => true;
   const ends: (() => void)[] = [];
   for (let at = 0; at < admissionFigures.listsOfClientMax; at++)
     void lists.admit(heavy, () => new Promise<void>((end) => ends.push(end)), many);
@@ -85,7 +85,7 @@ test("a client runs a few lists at a time, beside those of others", async () => 
     lists.admit(
       heavy,
       () => "short",
-      () => 1,
+      () => false,
     ),
   ).toBe("short");
   time.nowMs = 100;
@@ -103,7 +103,7 @@ test("a list is refused in a call of several steps too, and short reads that wai
     lists.admit(
       caller,
       () => new Promise<void>((end) => ends.unshift(end)),
-      () => keys,
+      () => keys > 1,
     );
   for (const keys of [1, 1_000])
     for (let at = 0; at < admissionFigures.listsOfClientMax; at++) void start(keys);

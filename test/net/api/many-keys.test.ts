@@ -2,8 +2,9 @@
  * If these fail, enough clients of one call make turns so long that others lose their leases, or none of those calls ends before its deadline.
  * The clock advances only with the keys that the member touches, so the speed of the host does not matter.
  */
+
 import type { JsonObject } from "@bufbuild/protobuf";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { LeaseCountdowns } from "../../../src/core/lease/lease-countdowns.js";
@@ -14,6 +15,8 @@ import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import type { RpcStatus } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
+import { LocalKeys } from "../../../src/member/local-keys.js";
+import { MemberRequests } from "../../../src/member/requests/requests.js";
 import { Block } from "../../../src/storage/leveldb/blocks/block-codec.js";
 import { encodedRequest, fillStore, sampleOf, samples, spareLease } from "../../access/calls.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
@@ -49,6 +52,11 @@ const deleting = { ends: "together", calls: 1, deletes: true } as const;
 const floods: readonly (readonly [method: string, variant: string, Flood])[] = [
   ["Range", "a list", { request: all, ends: "in order" }],
   ["Range", "the first of a sorted list", { request: sorted, ends: "in order" }],
+  [
+    "Range",
+    "one key of a filtered list",
+    { request: { ...all, limit: 1, min_mod_revision: 1 }, ends: "in order" },
+  ],
   ["RangeStream", "a list", { request: all, ends: "in order" }],
   ["Txn", "a list", { request: { success: [{ request_range: all }] }, ends: "in order" }],
   ["Txn", "a compare", { request: { compare: [{ ...all, result: "GREATER" }] }, ends: "in order" }],
@@ -241,4 +249,63 @@ test.each(floods)("a flood of %s: %s", async (method, _variant, row) => {
   if (unbounded === undefined) expect(longestTurn).toBeLessThan(turnTouchesMax);
   else expect(longestTurn, unbounded).toBeGreaterThanOrEqual(turnTouchesMax);
   if (ends === "in order") expect(endedAt[0]).toBeLessThan(total / 2);
+});
+
+/** Whether `request` would wait for the lists of its client. */
+async function isLong(method: string, request: JsonObject): Promise<boolean | undefined> {
+  const admitList = vi.spyOn(LocalKeys.prototype, "admitList");
+  onTestFinished(() => admitList.mockRestore());
+  await call(method, request);
+  return admitList.mock.calls[0]![2]!();
+}
+
+const few = { key: base64("few/"), range_end: base64("few0") };
+const fewKey = (at: number) => ({ key: base64(`few/${at}`) });
+const forty = <Item>(make: (at: number) => Item): Item[] => Array.from({ length: 40 }, (_, at) => make(at));
+
+test.each<[string, JsonObject]>([
+  ["Range", { ...sorted, ...few }],
+  ["Txn", { success: forty((at) => ({ request_range: fewKey(at) })) }],
+  ["Leader", { name: base64("few") }],
+  ["LeaseTimeToLive", { ID: `${spareLease}`, keys: true }],
+])("%s of a few dozen keys passes the lists of its client", async (method, request) => {
+  await call("Txn", { success: forty((at) => ({ request_put: { ...fewKey(at), lease: `${spareLease}` } })) });
+  expect(await isLong(method, request)).toBe(false);
+});
+
+test("a list is as long as it was at its revision", async () => {
+  await call("Txn", { success: forty((at) => ({ request_put: fewKey(at) })) });
+  const revision = String((await server.client().kv.put("z", "")).header!.revision);
+  await call("DeleteRange", few);
+  expect(await isLong("Range", { ...few, revision })).toBe(true);
+});
+
+const lists = floods.filter(([method, , { ends }]) => ends === "in order" && !method.startsWith("Hash"));
+
+test.each(lists)("%s (%s) is checked again after its wait", async (method, _variant, { request }) => {
+  await fill();
+  const root = server.client({ auth: { user: "root", password: "secret" } });
+  await server.client().auth.userAdd("root", { password: "secret" });
+  await server.client().auth.userGrantRole("root", "root");
+  const admitList = vi.spyOn(LocalKeys.prototype, "admitList");
+  const linearize = vi.spyOn(MemberRequests.prototype, "linearize");
+  let linearized = 0;
+  admitList.mockImplementationOnce(async (_caller, read) => {
+    linearized = linearize.mock.calls.length;
+    await server.client().auth.enable();
+    return read();
+  });
+  onTestFinished(async () => {
+    admitList.mockRestore();
+    linearize.mockRestore();
+    await root.auth.disable();
+    await server.client().auth.userDelete("root");
+  });
+  const path = pathOf(method);
+  const status = await new Promise<RpcStatus | undefined>((ended) =>
+    open(path, encodedRequest(path, request), () => true, ended),
+  );
+  expect(status?.message).toContain("user name is empty");
+  // These two read local state.
+  expect(linearized > 0).toBe(method !== "KeyList" && method !== "LeaseLeases");
 });

@@ -103,7 +103,7 @@ function memberOf(store: MvccStore): Member {
     keys: {
       openRange: (request: RangeRequest) => store.openRange(request),
       admitList: lists.admit.bind(lists),
-      countKeys: () => store.index.live,
+      areLong: () => true,
     },
     memory: testMemory,
   } as unknown as Member;

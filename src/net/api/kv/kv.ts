@@ -125,7 +125,7 @@ function rangeMethod(
         answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
       const answer = isShort(message)
         ? read
-        : () => member.keys.admitList(caller, read, () => member.keys.countKeys([message]));
+        : () => member.keys.admitList(caller, read, () => member.keys.areLong([message]));
       const subject = { caller, key: message.key };
       if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
       if (message.serializable) return times.local("Range", answer, subject);
@@ -339,7 +339,7 @@ function readOnlyTxn(
       ? encodeTxn(member, first.value)
       : longTxn(member, { first, steps }, call);
   };
-  const answer = () => member.keys.admitList(caller, read, () => member.keys.countKeys(keysIn(request).read));
+  const answer = () => member.keys.admitList(caller, read, () => member.keys.areLong(keysIn(request).read));
   const subject = {
     caller,
     // Only slow requests are asked for it, and there can be thousands of operations.

@@ -271,7 +271,7 @@ export function rangeStreamMethod(
       const { keys } = member;
       const read = () => chunks.next();
       try {
-        let step = await keys.admitList(caller, read, () => keys.countKeys([message]));
+        let step = await keys.admitList(caller, read, () => keys.areLong([message]));
         for (; step.done !== true; step = await keys.admitList(caller, read)) await sink.drained();
       } finally {
         await chunks.return();

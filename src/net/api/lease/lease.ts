@@ -116,12 +116,13 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     logged: "refusals",
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
-    handle: async ({ ID, keys }, caller, call) => {
+    handle: async (request, caller, call, renew) => {
+      const { ID, keys } = request;
       const { leases, requests } = member;
       const [times] = await Promise.all([leases.times(ID, caller), keys && requests.linearize(caller)]);
       if (!keys || times === "gone") return [encodeTimes(member, ID, times)];
-      const read = () => timesWithKeys(member, { ID, times }, caller, call);
-      return member.keys.admitList(caller, read, () => leases.countKeys(ID));
+      const read = () => timesWithKeys(member, { ID, times }, renew(request, caller, call), call);
+      return member.keys.admitList(caller, read, () => leases.countKeys(ID) > limits.sliceKeysMax);
     },
   };
 }
@@ -174,8 +175,9 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,
-    handle: (_request, caller, call) => {
+    handle: (request, caller, call, renew) => {
       const read = async () => {
+        renew(request, caller, call);
         const parts = [headerBytes(member.header())];
         await turnOf(call, limits.listingBytes);
         // There may be a million.
@@ -186,7 +188,7 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
         }
         return parts;
       };
-      return member.keys.admitList(caller, read, () => member.leases.count);
+      return member.keys.admitList(caller, read, () => member.leases.count > limits.sliceKeysMax);
     },
   };
 }

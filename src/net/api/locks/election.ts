@@ -23,7 +23,7 @@ import { changing, reading } from "../call-row.js";
 import { generatedHeader } from "../header.js";
 import type { LeaseOptions } from "../lease/lease.js";
 import { waitOrForward } from "../routing/queued-calls.js";
-import { type ServerStreamService, type ServiceMethod, unary } from "../service.js";
+import { type Renew, type ServerStreamService, type ServiceMethod, unary } from "../service.js";
 import { KeyEventReader } from "../watch/key-events.js";
 import {
   candidateKey,
@@ -158,14 +158,15 @@ function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
 /** A linearizable read. Errors: those of `linearize` and of `admitList`. */
 async function findLeader(
   member: Member,
-  name: Uint8Array,
+  request: LeaderRequest,
   caller: Caller,
   call: CallContext,
+  renew: Renew<LeaderRequest>,
 ): Promise<Listed> {
   await member.requests.linearize(caller);
-  const queue = candidates(name);
-  const read = () => findCandidate(member, queue, call);
-  return member.keys.admitList(caller, read, () => member.keys.countKeys([queue]));
+  const queue = candidates(request.name);
+  const read = () => findCandidate(member, queue, call, () => renew(request, caller, call));
+  return member.keys.admitList(caller, read, () => member.keys.areLong([{ ...queue, keysOnly: true }]));
 }
 
 function leaderMethod(member: Member): ServiceMethod {
@@ -173,8 +174,8 @@ function leaderMethod(member: Member): ServiceMethod {
     json: ["election/leader"],
     ...observing,
     failsAsClient: true,
-    handle: async ({ name }, caller, call) => {
-      const { pair, revision } = await findLeader(member, name, caller, call);
+    handle: async (request, caller, call, renew) => {
+      const { pair, revision } = await findLeader(member, request, caller, call, renew);
       if (pair === undefined) throw new RpcStatus(StatusCode.Unknown, "election: no leader");
       return { header: generatedHeader(member, revision), kv: KeyValue.decode(pair) };
     },
@@ -190,7 +191,10 @@ function observeMethod(member: Member): ServerStreamService<LeaderRequest, Leade
     emptyIfDenied: true,
     failsAsClient: true,
     ...generatedCodec(LeaderRequest, LeaderResponse),
-    handle: ({ name }, caller, call, sink) => new Observation(member, name, call, sink).run(caller),
+    handle: async (request, caller, call, sink, renew) =>
+      new Observation(member, request.name, call, sink).run(
+        await findLeader(member, request, caller, call, renew),
+      ),
   };
 }
 
@@ -206,10 +210,9 @@ class Observation {
   ) {}
 
   /** Runs until the client is gone, and then throws RpcStatus Canceled. */
-  async run(caller: Caller): Promise<void> {
+  async run(first: Listed): Promise<void> {
     const { member, name, call } = this;
-    let listed = await findLeader(member, name, caller, call);
-    for (; ; listed = await findCandidate(member, candidates(name), call)) {
+    for (let listed = first; ; listed = await findCandidate(member, candidates(name), call)) {
       const { pair, revision } = listed;
       const isPast = revision < member.header().revision;
       try {

@@ -185,14 +185,15 @@ export interface Listed {
 
 /**
  * Finds the candidate that was created first, unless `wanted` says otherwise. A long queue takes many steps. Errors: RpcStatus Canceled
- * when the client is gone.
+ * when the client is gone, and those of `reader`.
  */
 export async function findCandidate(
   member: Member,
   wanted: KeySpan & Partial<RangeRequest>,
   call: CallContext,
+  reader = (): Caller => ownServer,
 ): Promise<Listed> {
-  const cursor = member.keys.openRange({ ...firstCreated, ...wanted }, ownServer);
+  const cursor = member.keys.openRange({ ...firstCreated, ...wanted }, reader());
   let pair: Uint8Array | undefined;
   const sink = { take: (found: Uint8Array) => (pair = found) };
   // The first step of a long queue waits too, because one turn may wake thousands of calls.
@@ -209,7 +210,7 @@ export async function findCandidate(
   } catch (error) {
     // A compaction has stopped waiting, or a snapshot has replaced the store.
     if (!isStoreError(error, "Compacted") && !isStoreError(error, "Stopped")) throw error;
-    return findCandidate(member, wanted, call);
+    return findCandidate(member, wanted, call, reader);
   } finally {
     cursor.release();
   }
