@@ -8,6 +8,8 @@ export const archiveLimits = {
   behindMsMax: 60_000,
   /** Bytes of entries that are encoded in one step: below a millisecond. */
   chunkBytes: 256 * kib,
+  /** The same while the archive is behind. A step takes a turn or a write, and an import brings entries faster than the smaller step takes them. */
+  catchUpChunkBytes: 1_024 * kib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */
   timePointsMax: 30_000,
   /** A write that may be older than its archived time by more than this gets an interval. Each member makes two reads in this time. */

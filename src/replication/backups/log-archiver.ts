@@ -49,6 +49,8 @@ interface Position {
   last: EntryId;
   /** When the last write began, on the monotonic clock. */
   writtenMs: number;
+  /** After the last write, as many entries were waiting as it had. */
+  isBehind?: boolean;
   /** Undefined while it is being opened. */
   output?: LogWriter;
 }
@@ -263,7 +265,11 @@ export class LogArchiver {
   private async encode(position: Position, last: Index): Promise<void> {
     const { pending } = this;
     while (pending.hasMore(last)) {
-      pending.encodeMore(position.last, last, archiveLimits.chunkBytes);
+      pending.encodeMore(
+        position.last,
+        last,
+        position.isBehind ? archiveLimits.catchUpChunkBytes : archiveLimits.chunkBytes,
+      );
       if ((pending.chunk?.sizeBytes ?? 0) >= this.deps.writer.pace.writeBytes) await this.store(position);
       else if (pending.hasMore(last)) await this.lagCause.encoding(this.deps.nextStep());
     }
@@ -276,7 +282,8 @@ export class LogArchiver {
       const entryCount = chunk.last.index - position.last.index;
       const isBehind = (): boolean => this.deps.log.applied - chunk.last.index >= Math.max(1, entryCount);
       await this.lagCause.writing(() => position.output!.write(chunk, { isBehind: isBehind() }));
-      if (!isBehind()) this.lagCause.keptUp();
+      position.isBehind = isBehind();
+      if (!position.isBehind) this.lagCause.keptUp();
       position.last = chunk.last;
       this.archivedUntilMs = chunk.timeMs || this.archivedUntilMs;
     }

@@ -1,7 +1,9 @@
 /** If these fail, an import leaves a gap in compressed backups, or an operator replaces a disk that was not the cause. */
 import { stat } from "node:fs/promises";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { cpuBoundArchive } from "../../../src/core/ports/backups.js";
+import { archiveLimits } from "../../../src/replication/backups/limits.js";
+import type { AppliedEntries } from "../../../src/replication/backups/pending-log.js";
 import { BucketCluster } from "./bucket-cluster.js";
 
 const mib = 2 ** 20;
@@ -61,6 +63,19 @@ test.each([
     expect(await cluster.ranges()).toEqual(["2-5"]);
   },
 );
+
+test("an archive encodes larger steps only while it is behind", async () => {
+  const { cluster, write } = await loaded(slowCpu);
+  const reads = vi.spyOn(cluster.log as AppliedEntries, "appliedEntries");
+  await write(2);
+  await cluster.write(1);
+  const { chunkBytes, catchUpChunkBytes } = archiveLimits;
+  expect(reads.mock.calls.map(([, , bytesMax]) => bytesMax)).toEqual([
+    chunkBytes,
+    catchUpChunkBytes,
+    chunkBytes,
+  ]);
+});
 
 test.each([
   { costs: slowCpu, cause: cpuBoundArchive },
