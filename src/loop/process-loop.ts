@@ -7,13 +7,14 @@ import { Loop } from "./loop.js";
 
 /** Taken before a test can replace them: a fake timer that never fires would stop all long work of the process, also after that test. */
 const { setImmediate, setTimeout } = timers;
+const { nextTick } = process;
 
 export const processLoop = new Loop({
   sliceMs: loopFigures.sliceMs,
   nowMs: () => performance.now(),
   nextTurn: () => new Promise((resolve) => setImmediate(resolve)),
   rest: () => new Promise((resolve) => setTimeout(resolve, 1)),
-  settled: () => new Promise((resolve) => process.nextTick(resolve)),
+  settled: () => new Promise((resolve) => nextTick(resolve)),
   cpuMs: () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1_000;

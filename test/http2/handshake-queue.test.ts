@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect as connectNet } from "node:net";
 import { connect } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { LoopSource } from "../../src/loop/port.js";
 import { processLoop } from "../../src/loop/process-loop.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
 import { startServer, staticTls } from "../support/network/grpc-server.js";
@@ -22,8 +23,8 @@ test("a member passes the queue, and a client that has left it gets no handshake
   // Holds the queue for as long as the test needs it.
   const turns: (() => void)[] = [];
   const held = vi
-    .spyOn(globalThis, "setImmediate")
-    .mockImplementation(((run: () => void) => turns.push(run)) as never);
+    .spyOn(processLoop.readings as LoopSource, "nextTurn")
+    .mockImplementation(() => new Promise((run) => turns.push(run)));
   onTestFinished(() => held.mockRestore());
   processLoop.handshakes.add({ sinceMs: performance.now(), begin: () => true });
   // A ClientHello without content, to which a handshake would respond with an alert.

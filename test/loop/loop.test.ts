@@ -1,8 +1,10 @@
 /** If these fail, clients that ask for much delay all others, and with them heartbeats and keep-alives. */
-import { expect, test } from "vitest";
+
+import { expect, onTestFinished, test, vi } from "vitest";
 import { nextTurn } from "../../src/base/async/next-turn.js";
 import { clientOf, type Origin } from "../../src/loop/client.js";
 import { loopFigures } from "../../src/loop/figures.js";
+import { processLoop } from "../../src/loop/process-loop.js";
 import { testLoop } from "../support/fakes/test-loop.js";
 
 const connection = (host: string, port = 1): Origin => ({ peer: `${host}:${port}`, way: "grpc" });
@@ -230,4 +232,12 @@ test("hosts get equal shares of the time for sockets that are behind", () => {
   expect(["a", "b"].map((host) => reads.extraMs(host, 60_000) / catchUpReadMsMax)).toEqual([1 / 4, 1 / 2]);
   for (const host of ["a", "a"]) reads.count(host, -1);
   expect(reads.extraMs("b", 60_000)).toBe(catchUpReadMsMax);
+});
+
+test("long work continues under the fake timers of a program's tests", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const step = processLoop.nextStep();
+  expect(vi.getTimerCount()).toBe(0);
+  await step;
 });

@@ -4,6 +4,8 @@
  *
  * While the scheduler runs, `setImmediate` uses virtual time, because the driver of a member ends its turns with it.
  */
+import { nextTurn } from "../../src/base/async/next-turn.js";
+import { processLoop } from "../../src/loop/process-loop.js";
 
 /** The process whose code an event runs. It may be dead or paused when the event is due. */
 export interface Owner {
@@ -27,6 +29,7 @@ interface ScheduledEvent {
 const turnDelayUs = 30;
 
 const realSetImmediate = globalThis.setImmediate;
+const realNextStep = processLoop.nextStep;
 /** Runs all waiting microtasks. Node.js calls this function after each callback. It has no public name. */
 const drainMicrotasks = (process as unknown as { _tickCallback(): void })._tickCallback;
 
@@ -73,6 +76,8 @@ export class Scheduler {
     globalThis.setImmediate = ((action: () => void) => {
       this.after(turnDelayUs, this.current, action);
     }) as unknown as typeof setImmediate;
+    // The services pause through the loop of the real process, which has the real timers and the real clock.
+    Object.assign(processLoop, { nextStep: nextTurn });
     try {
       while (!isOver()) {
         const next = this.heap[0];
@@ -85,6 +90,7 @@ export class Scheduler {
       }
     } finally {
       globalThis.setImmediate = realSetImmediate;
+      Object.assign(processLoop, { nextStep: realNextStep });
     }
   }
 

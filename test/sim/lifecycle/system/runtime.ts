@@ -51,6 +51,7 @@ export class Runtime {
       net: netModule(machine.namespace, machine.address, process),
       "dns/promises": dnsModule(machine.namespace, process),
       crypto: cryptoModule(process),
+      timers: { setImmediate: globals.setImmediate, setTimeout: globals.setTimeout },
       perf_hooks: { performance: globals.performance },
     };
     const scope = {
