@@ -21,6 +21,8 @@ export interface Window {
   readonly lastMs: number;
   /** The shorter delay of the last two rounds. One pause of a process does not raise it. */
   readonly delayMs: number;
+  /** The time for a sync that `cost` allows for. */
+  readonly diskMs: number;
 }
 
 /** The writes of about one round trip. */
@@ -38,7 +40,14 @@ export interface Round {
 }
 
 export function firstWindow(): Window {
-  return { cost: burstCostOf(figures.queueMs), bestMs: Infinity, leastMs: Infinity, lastMs: 0, delayMs: 0 };
+  return {
+    cost: burstCostOf(figures.queueMs),
+    bestMs: Infinity,
+    leastMs: Infinity,
+    lastMs: 0,
+    delayMs: 0,
+    diskMs: 0,
+  };
 }
 
 export function nextWindow(window: Window, round: Round): Window {
@@ -63,7 +72,13 @@ export function nextWindow(window: Window, round: Round): Window {
       ? Math.max(usedCost / 2, fit * fairCostOf(round), figures.costMin)
       : Math.max(usedCost * Math.max(1, Math.min(fit, 2)), readyCost);
   assert(cost >= figures.costMin, "some writes are always admitted");
-  return { cost, bestMs, leastMs, lastMs: round.delayMs, delayMs };
+  return { cost, bestMs, leastMs, lastMs: round.delayMs, delayMs, diskMs: round.diskMs };
+}
+
+/** Allows at once for disks that have become slower. The round that would show it takes several of their syncs. */
+export function windowForDisks(window: Window, diskMs: number): Window {
+  if (diskMs <= window.diskMs) return window;
+  return { ...window, cost: Math.max(window.cost, burstCostOf(2 * (diskMs - window.diskMs))) };
 }
 
 function burstCostOf(delayMs: number): number {

@@ -53,9 +53,9 @@ export class DiskGauge {
 
   constructor(private readonly deps: PartContext<"loop">) {}
 
-  /** Of a typical recent write. */
+  /** Of a typical recent write, or of the last one if that was slower. Clients fail within the three syncs that the median needs to follow. */
   diskMs(nowMs: number): number {
-    return this.samplesMs.median(nowMs) ?? this.samplesMs.last;
+    return Math.max(this.samplesMs.median(nowMs) ?? 0, this.samplesMs.last);
   }
 
   begin(nowMs: number): void {

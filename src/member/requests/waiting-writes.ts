@@ -139,7 +139,7 @@ export class WaitingWrites {
     });
     if (ids.length > 0) driver.push({ type: "abandon", ids, reads: [] });
     this.endLost();
-    this.flight.tick(overdueMs);
+    this.flight.tick(nowMs, overdueMs);
     this.queue.tick(nowMs);
     this.advance();
   }

@@ -7,7 +7,7 @@
  */
 import { admissionFigures } from "../../core/admission/figures.js";
 import type { Capacity } from "../../core/admission/queue.js";
-import { firstWindow, nextWindow } from "../../core/admission/window.js";
+import { firstWindow, nextWindow, windowForDisks } from "../../core/admission/window.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 import type { Proposal } from "./proposal.js";
@@ -65,8 +65,9 @@ export class WritesInFlight implements Capacity<Proposal> {
     return admittedMs >= 0 && admittedMs < this.applied.admittedMs;
   }
 
-  /** To be called in each tick, with the time one election timeout ago. */
-  tick(overdueMs: number): void {
+  /** To be called in each tick. `overdueMs` is one election timeout ago. */
+  tick(nowMs: number, overdueMs: number): void {
+    if (this.count > 0) this.window = windowForDisks(this.window, this.deps.quorumDiskMs(nowMs));
     this.needsProbe = Math.max(this.startedMs, this.applied.atMs) <= overdueMs;
   }
 

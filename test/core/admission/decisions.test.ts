@@ -1,7 +1,9 @@
 /** If these fail, overload refuses calls that would have been served, or fills the log with calls that nobody waits for. */
+
 import { expect, test } from "vitest";
+import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { verdictOf } from "../../../src/core/admission/verdict.js";
-import { nextWindow } from "../../../src/core/admission/window.js";
+import { nextWindow, windowForDisks } from "../../../src/core/admission/window.js";
 
 const first = { sinceMs: 1_700, marginMs: 0, throttledUntilMs: 3_700, untilMs: 3_700 };
 const lasting = { sinceMs: -5_000, marginMs: 712.5, throttledUntilMs: 7_000, untilMs: 9_000 };
@@ -74,7 +76,7 @@ test.for([
   ["is ready for a burst in a distant cluster", 200, 200, 200, 1, 1, 250, 200],
 ] as const)("the window %s", ([, bestMs, lastMs, delayMs, own, clusterWrites, writes, newBestMs]) => {
   const meanCost = 4_096;
-  const window = { cost: 300 * meanCost, bestMs, leastMs: bestMs, lastMs, delayMs: 0 };
+  const window = { cost: 300 * meanCost, bestMs, leastMs: bestMs, lastMs, delayMs: 0, diskMs: 1 };
   const round = {
     delayMs,
     peakCost: own * meanCost,
@@ -95,13 +97,28 @@ test.for([
   const meanCost = 4_096;
   const cost = writes * meanCost;
   const round = { delayMs: 400, peakCost: cost, meanCost, clusterWrites: writes, voterCount: 1, diskMs };
-  const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400 };
+  const window = { cost, bestMs: 1, leastMs: 1, lastMs: 400, delayMs: 400, diskMs: 1 };
   expect(nextWindow(window, round).cost).toBe(newWrites * meanCost);
 });
 
 test("a window that a thin link has shrunk stays small while it is hardly in use", () => {
   const meanCost = 4_096;
-  const window = { cost: 20 * meanCost, bestMs: 100, leastMs: 1, lastMs: 100, delayMs: 100 };
+  const window = { cost: 20 * meanCost, bestMs: 100, leastMs: 1, lastMs: 100, delayMs: 100, diskMs: 1 };
   const round = { delayMs: 100, peakCost: meanCost, meanCost, clusterWrites: 1, voterCount: 3, diskMs: 1 };
   expect(nextWindow(window, round).cost).toBe(window.cost);
+});
+
+test("the window allows at once for disks that have become slower, but not again for those that it knows", () => {
+  const halved = {
+    cost: admissionFigures.costMin,
+    bestMs: 1,
+    leastMs: 1,
+    lastMs: 900,
+    delayMs: 900,
+    diskMs: 100,
+  };
+  expect(windowForDisks(halved, 100).cost).toBe(halved.cost);
+  const wider = windowForDisks(halved, 300);
+  expect(wider.cost).toBe(2 * 200 * admissionFigures.burstCostPerMs);
+  expect(windowForDisks(wider, 300).cost).toBe(wider.cost);
 });
