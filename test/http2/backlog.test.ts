@@ -1,10 +1,15 @@
 /** If these fail, a few clients with thousands of watches make long turns, and each write waits for several of them. */
+
 import { expect, onTestFinished, test, vi } from "vitest";
+import { LongMessage } from "../../src/base/protobuf/long-message.js";
+import { Sender } from "../../src/http2/connection/sender.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { processLoop } from "../../src/loop/process-loop.js";
+import { MemoryAccount } from "../../src/memory/budget.js";
 import { makeCertificates } from "../support/certificates/certificates.js";
 import { noDeadline, openChannel } from "../support/clients/open-channel.js";
 import { startServer, staticTls, unary } from "../support/network/grpc-server.js";
+import { replaceMethod } from "../support/planted/replace-method.js";
 
 const { ca, server: pair } = makeCertificates();
 
@@ -36,4 +41,31 @@ test("a backlog without TLS waits for no share", async () => {
 
 test("the backlog of another member waits for no share", async () => {
   expect(await sharesFor("peer", http2Limits.burstBytesMax)).toBe(0);
+});
+
+test("a long answer has little waiting, so that it holds up no other answer of its connection", async () => {
+  const step = new Uint8Array(http2Limits.outputEarlyFlushBytes);
+  class Long extends LongMessage {
+    readonly bytes = 2 * http2Limits.burstBytesMax;
+    next = () => [step];
+    close(): void {}
+  }
+  let waitingBytes = 0;
+  const measuring = (usual: (...args: never[]) => unknown) =>
+    function (this: Sender, ...args: never[]) {
+      waitingBytes = Math.max(waitingBytes, this.waitingBytes);
+      return usual.apply(this, args);
+    };
+  onTestFinished(replaceMethod(Sender.prototype, "data", measuring));
+  // The slice does not end, and memory is free.
+  const nextStep = vi.spyOn(processLoop, "nextStep").mockResolvedValue();
+  const bursts = vi.spyOn(MemoryAccount.prototype, "allowsBursts", "get").mockReturnValue(true);
+  onTestFinished(() => nextStep.mockRestore());
+  onTestFinished(() => bursts.mockRestore());
+  const server = await startServer({ methods: [unary("Long", async () => new Long())] });
+  onTestFinished(server.close);
+  const channel = await openChannel(`127.0.0.1:${server.port}`);
+  onTestFinished(() => channel.close());
+  await channel.unary("/test.Test/Long", new Uint8Array(), noDeadline);
+  expect(waitingBytes).toBeLessThanOrEqual(http2Limits.streamSendBytesMax);
 });

@@ -14,6 +14,7 @@ import { startServer, type TestServer } from "../../../src/embedded/test-server.
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { GrpcChannel } from "../../../src/http2/client/client.js";
 import type { RpcStatus } from "../../../src/http2/rpc.js";
+import { processLoop } from "../../../src/loop/process-loop.js";
 import type { Member } from "../../../src/member/contract.js";
 import { LocalKeys } from "../../../src/member/local-keys.js";
 import { MemberRequests } from "../../../src/member/requests/requests.js";
@@ -308,4 +309,11 @@ test.each(lists)("%s (%s) is checked again after its wait", async (method, _vari
   expect(status?.message).toContain("user name is empty");
   // These two read local state.
   expect(linearized > 0).toBe(method !== "KeyList" && method !== "LeaseLeases");
+});
+
+test("the member tells the loop of its writes, to which long work gives way", async () => {
+  const noteWrite = vi.spyOn(processLoop, "noteWrite");
+  onTestFinished(() => noteWrite.mockRestore());
+  await call("Put", { key });
+  expect(noteWrite).toHaveBeenCalled();
 });
