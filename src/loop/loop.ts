@@ -29,7 +29,11 @@ export class Loop implements LoopPort {
     this.readings = source;
     this.samples = new Samples(source);
     this.handshakes = new Handshakes(source);
-    this.slices = new TimeShare({ partOfOthers: slicesPart, msMin: source.sliceMs, msMax: stepMs }, source, () => this.afterSlices());
+    this.slices = new TimeShare(
+      { partOfOthers: slicesPart, msMin: source.sliceMs, msMax: stepMs },
+      source,
+      () => this.afterSlices(),
+    );
     this.calls = new TimeShare({ partOfOthers: 1, msMin: stepMs, msMax: waitingMsMax }, source, (leftMs) => {
       this.leftMs = Math.min(leftMs, stepMs);
       if (this.calls.size > 0) this.backlogMs = source.nowMs();
@@ -58,16 +62,8 @@ export class Loop implements LoopPort {
         this.leftMs -= source.nowMs() - startedMs;
       }
     }
-    return new Promise((resolve, reject) => {
-      const run = (): void => {
-        try {
-          resolve(work() as Awaited<Result>);
-        } catch (error) {
-          reject(error);
-        }
-      };
-      this.requests.push(origin, run, calls.lastMs);
-    });
+    const turn = new Promise<void>((resume) => this.requests.push(origin, resume, calls.lastMs));
+    return turn.then(work) as Promise<Awaited<Result>>;
   }
 
   nextShare(origin: Origin | undefined): Promise<void> {

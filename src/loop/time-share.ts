@@ -19,7 +19,11 @@ export class TimeShare {
   isOpen = false;
 
   constructor(
-    private readonly bounds: { readonly partOfOthers: number; readonly msMin: number; readonly msMax: number },
+    private readonly bounds: {
+      readonly partOfOthers: number;
+      readonly msMin: number;
+      readonly msMax: number;
+    },
     private readonly source: LoopSource,
     /** Called after each turn with work, with the time that is left of it. Resolves in the next turn that may have work. */
     private readonly served: (leftMs: number) => Promise<void>,

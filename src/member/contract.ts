@@ -24,6 +24,7 @@ import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { JoiningMember } from "../core/membership/joining-members.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
+import type { ResponseHeader } from "../core/mvcc/codec.js";
 import type { HashResult } from "../core/mvcc/compaction-hash.js";
 import type { KeyList } from "../core/mvcc/key-index/indexed-keys.js";
 import type { KeyIndex } from "../core/mvcc/key-index/key-index.js";
@@ -41,14 +42,6 @@ import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { SelfManaged } from "./self-managed/contract.js";
-
-/** Fields of etcdserverpb.ResponseHeader. */
-export interface HeaderFields {
-  readonly clusterId: ClusterId;
-  readonly memberId: MemberId;
-  readonly revision: Revision;
-  readonly raftTerm: Term;
-}
 
 export interface MemberStatus {
   readonly clusterId: ClusterId;
@@ -377,7 +370,7 @@ export interface Member {
   readonly log: AppliedLog;
   readonly memory: MemoryPort;
   /** The header of an answer that is given now; `revision` where the answer has its own. */
-  header(revision?: Revision): HeaderFields;
+  header(revision?: Revision): ResponseHeader;
 }
 
 /** Whether the listed members have the data of one cluster. */

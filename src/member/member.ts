@@ -4,6 +4,7 @@ import type { ClusterId, MemberId, Revision } from "../base/brand.js";
 import { isStoreError, StoreError } from "../base/etcd/errors.js";
 import { ownServer } from "../core/auth/caller.js";
 import type { MemberCore } from "../core/member/core.js";
+import type { ResponseHeader } from "../core/mvcc/codec.js";
 import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
@@ -26,7 +27,6 @@ import type {
   Changes,
   Cluster,
   Gate,
-  HeaderFields,
   Health,
   IdentityChecks,
   Keys,
@@ -135,7 +135,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly memory: MemoryPort;
   readonly parts: MemberParts<Peers>;
   /** Most answers of a turn have the same header. */
-  private lastHeader: HeaderFields | undefined;
+  private lastHeader: ResponseHeader | undefined;
   private stopped: Promise<void> | undefined;
 
   constructor(
@@ -165,7 +165,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.parts = parts;
   }
 
-  header(revision: Revision = this.parts.core.state.mvcc.revision): HeaderFields {
+  header(revision: Revision = this.parts.core.state.mvcc.revision): ResponseHeader {
     const raftTerm = this.parts.core.raft.state.term;
     if (this.lastHeader?.revision !== revision || this.lastHeader.raftTerm !== raftTerm) {
       this.lastHeader = { clusterId: this.clusterId, memberId: this.memberId, revision, raftTerm };

@@ -13,9 +13,10 @@
  * Example, with pages that have room for two entries: the data "abc", "defg", "hi" make the pages "abcdefg" (data
  * ends 3 and 7) and "hi" (end 2). `dropFirst(1)` keeps the first page and counts from its second entry on.
  */
+
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
-import { copyBytes, emptyBytes } from "../../base/bytes.js";
+import { copyBytes, emptyBytes, isInLargerBlock } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { BufferPool } from "../../memory/port.js";
 import { staysInPlace } from "./entry-page.js";
@@ -132,7 +133,7 @@ export class PackedEntries {
 
 /** Memory that is not reused is kept only for an entry that fills most of it. */
 function fillsMemory(data: Uint8Array, pool: BufferPool): boolean {
-  return pool.owns(data) || 2 * data.length >= data.buffer.byteLength;
+  return pool.owns(data) || !isInLargerBlock(data);
 }
 
 /** Gives back the memory of the large entries before position `end`. */

@@ -1,15 +1,11 @@
 /** Repeats an RPC to the leader, whichever member leads, until a leader answers it. */
+
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
+import type { Deadline } from "../../core/admission/verdict.js";
 import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { LeaderWatch } from "./leader-watch.js";
-
-/** Both on the monotonic clock. */
-export interface Deadline {
-  readonly startedMs: number;
-  readonly untilMs: number;
-}
 
 /** Pause before a leader that did not answer is asked again; etcd waits as long. */
 const retryPauseMs = 50;

@@ -14,6 +14,7 @@ import { type FailpointName, failpoints, sleepAt } from "../../base/etcd/failpoi
 import { limits } from "../../base/limits.js";
 import { WallTime } from "../../base/wall-time.js";
 import { admissionFigures } from "../../core/admission/figures.js";
+import type { Deadline } from "../../core/admission/verdict.js";
 import { type Caller, otherMember } from "../../core/auth/caller.js";
 import type { Lease } from "../../core/lease/lease.js";
 import type { LeaseTable } from "../../core/lease/lease-table.js";
@@ -21,7 +22,7 @@ import type { KeptSeconds, RenewalOutcome } from "../../core/lease/renewal.js";
 import type { Effects } from "../../core/member/events.js";
 import type { IndexedKeys } from "../../core/mvcc/key-index/indexed-keys.js";
 import type { LeaseTimes } from "../../core/ports/peer-rpcs.js";
-import { askLeader, type Deadline } from "../cluster/ask-leader.js";
+import { askLeader } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Leases } from "../contract.js";

@@ -5,7 +5,8 @@ import { Later } from "../../../src/base/async/later.js";
 import { nextTurn } from "../../../src/base/async/next-turn.js";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { limits } from "../../../src/base/limits.js";
-import type { HeaderFields, Member } from "../../../src/member/contract.js";
+import type { ResponseHeader } from "../../../src/core/mvcc/codec.js";
+import type { Member } from "../../../src/member/contract.js";
 import { keepAliveMethod } from "../../../src/net/api/lease/keep-alives.js";
 import { patientCall, patientClient } from "../../support/fakes/callers.js";
 import { FakeMemory } from "../../support/fakes/fake-memory.js";
@@ -28,7 +29,7 @@ function answer(
   nextRenewals = async (): Promise<void> => {},
 ): Promise<void> {
   const member = {
-    header: () => ({}) as HeaderFields,
+    header: () => ({}) as ResponseHeader,
     leases: {
       nextRenewals,
       renew: (id: LeaseId) => {

@@ -5,6 +5,7 @@
  * CPU cache. To touch little memory, each stream is one object here, and so is each request until its answer
  * is sent.
  */
+
 import { assert } from "../../../base/assert.js";
 import type { LaterListener } from "../../../base/async/later.js";
 import type { LeaseId } from "../../../base/brand.js";
@@ -14,9 +15,10 @@ import { ProtoWriter } from "../../../base/protobuf/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../../core/apply/lease-requests.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import type { KeptSeconds } from "../../../core/lease/renewal.js";
+import type { ResponseHeader } from "../../../core/mvcc/codec.js";
 import { headerBytes } from "../../../core/mvcc/encode.js";
 import type { RequestStream, RequestTaker, ResponseSink } from "../../../http2/rpc.js";
-import type { HeaderFields, Member } from "../../../member/contract.js";
+import type { Member } from "../../../member/contract.js";
 import { type MemoryAccount, MemoryUse } from "../../../memory/budget.js";
 import type { CallRow } from "../call-row.js";
 import type { Admit, BidiService } from "../service.js";
@@ -63,7 +65,7 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   constructor(
     private readonly stream: KeepAlives,
     readonly id: LeaseId,
-    readonly header: HeaderFields,
+    readonly header: ResponseHeader,
   ) {}
 
   resolve(outcome: KeptSeconds | "gone"): void {

@@ -15,6 +15,7 @@ import type { Counter, MetricRegistry } from "../../../base/etcd/metrics.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/protobuf/long-message.js";
 import { pause } from "../../../base/timers.js";
+import type { ResponseHeader } from "../../../core/mvcc/codec.js";
 import {
   decodeWatchRequest,
   encodeWatchAnswer,
@@ -31,7 +32,7 @@ import type { WatchOutlet, WatchRefusal, WatchStream } from "../../../core/mvcc/
 import type { Clock } from "../../../core/ports/clock.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../../http2/rpc.js";
 import { processLoop } from "../../../loop/process-loop.js";
-import type { HeaderFields, Member } from "../../../member/contract.js";
+import type { Member } from "../../../member/contract.js";
 import { reading } from "../call-row.js";
 import { errorText, goErrorText } from "../error-table.js";
 import type { ResumableTaker } from "../routing/streams.js";
@@ -216,7 +217,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     await this.sink.drained();
   }
 
-  private writeFragments(header: HeaderFields, watch: Watch, events: EncodedEvents): boolean {
+  private writeFragments(header: ResponseHeader, watch: Watch, events: EncodedEvents): boolean {
     const { fragmentBytes } = this.options;
     const fragments = events.split(fragmentBytes - limits.watchHeadBytesMax);
     const last = fragments.length - 1;
