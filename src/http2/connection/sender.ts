@@ -83,16 +83,12 @@ export class Sender {
     this.deps.requestFlush();
   }
 
-  /**
-   * Sends data. Returns false when too much is waiting; `StreamHandler.drain` is called when there is room again. A long answer sends
-   * no bursts, because the answers of other streams would wait behind megabytes of it.
-   */
+  /** Sends data. Returns false when too much is waiting; `StreamHandler.drain` is called when there is room again. */
   data(
     stream: Stream,
     prefix: Uint8Array,
     parts: Uint8Array | readonly Uint8Array[],
     bytes: number,
-    isLong = false,
   ): boolean {
     const { output } = this.deps;
     this.deps.requestFlush();
@@ -120,7 +116,8 @@ export class Sender {
     const excessBytes = outbox.dataBytes - http2Limits.streamSendBytesMax;
     if (
       (excessBytes > 0 &&
-        (isLong || (excessBytes > this.burstBytes(stream) && this.waitingBytes > this.paceBytes))) ||
+        excessBytes > this.burstBytes(stream) &&
+        this.waitingBytes > this.paceBytes(stream)) ||
       account.isClosed
     )
       outbox.writerWaits = true;
@@ -130,15 +127,15 @@ export class Sender {
   /** Data within the peer's windows waits only for the end of the turn, so it is no sign of a slow peer. */
   private burstBytes(stream: Stream): number {
     const { account, windows } = this.deps;
-    return account.allowsBursts
+    return account.allowsBursts && !stream.isSendingLong
       ? Math.min(stream.sendBytes, windows.sendBytes, http2Limits.burstBytesMax)
       : 0;
   }
 
   /** So much may wait beyond the windows of a peer that reads fast. With less, its watches pause at each window, and fall behind the writes. */
-  private get paceBytes(): number {
+  private paceBytes(stream: Stream): number {
     const { bytes, lastBytes } = this.taken;
-    return this.deps.account.allowsBursts
+    return this.deps.account.allowsBursts && !stream.isSendingLong
       ? Math.min(Math.max(bytes, lastBytes), http2Limits.burstBytesMax)
       : 0;
   }
@@ -244,7 +241,8 @@ export class Sender {
     } else if (stream.sendBytes > 0) this.round.add(stream);
     if (
       outbox.writerWaits &&
-      (outbox.dataBytes * 2 <= http2Limits.streamSendBytesMax || this.waitingBytes * 2 <= this.paceBytes)
+      (outbox.dataBytes * 2 <= http2Limits.streamSendBytesMax ||
+        this.waitingBytes * 2 <= this.paceBytes(stream))
     ) {
       outbox.writerWaits = false;
       stream.handler?.drain();

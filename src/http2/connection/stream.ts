@@ -42,6 +42,8 @@ export class Stream extends FlowWindows {
   remoteClosed = false;
   /** A complete head has arrived: the next block is trailers. */
   headReceived = false;
+  /** A long message sends no bursts, because the answers of other streams would wait behind megabytes of it. */
+  isSendingLong = false;
   /** Created when some output has to wait. */
   outbox: Outbox | undefined;
   handler: StreamHandler | undefined;

@@ -196,6 +196,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
       if (this.over) return;
       this.sendHead();
       this.countSent(response.bytes);
+      this.stream.isSendingLong = true;
       let head = copyBytes(messagePrefix(response.bytes, false));
       let left = response.bytes;
       // A variable of the async function would keep the parts after they were sent, and thousands of calls may wait for their next step.
@@ -204,7 +205,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         const bytes = partsBytes(parts);
         if (bytes === 0) return true;
         left -= bytes;
-        const keepsUp = sender.data(this.stream, head, parts, head.length + bytes, true);
+        const keepsUp = sender.data(this.stream, head, parts, head.length + bytes);
         head = emptyBytes;
         return keepsUp;
       };
@@ -221,6 +222,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         if (this.over) return;
       }
     } finally {
+      this.stream.isSendingLong = false;
       response.close();
       sender.resumeNext();
     }
