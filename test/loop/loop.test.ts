@@ -1,5 +1,6 @@
 /** If these fail, clients that ask for much delay all others, and with them heartbeats and keep-alives. */
 
+import "../support/vitest/own-modules.js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nextTurn } from "../../src/base/async/next-turn.js";
 import { clientOf, type Origin } from "../../src/loop/client.js";
