@@ -53,9 +53,11 @@ export class DiskGauge {
 
   constructor(private readonly deps: PartContext<"loop">) {}
 
-  /** Of a typical recent write, or of the last one if that was slower. Clients fail within the three syncs that the median needs to follow. */
+  /** Of a typical recent write, or of the last one if that took twice as long. Clients fail within the three syncs that the median needs to follow. */
   diskMs(nowMs: number): number {
-    return Math.max(this.samplesMs.median(nowMs) ?? 0, this.samplesMs.last);
+    const { last } = this.samplesMs;
+    const median = this.samplesMs.median(nowMs) ?? last;
+    return last > 2 * median ? last : median;
   }
 
   begin(nowMs: number): void {

@@ -21,3 +21,18 @@ test.for([
   gauge.end(300, handovers);
   expect(gauge.diskMs(300)).toBe(diskMs);
 });
+
+test.for([
+  ["a little slower", 150, 100],
+  ["much slower", 300, 300],
+  ["faster", 1, 100],
+] as const)("after writes of 100 ms, one is %s", ([, lastMs, diskMs]) => {
+  let nowMs = 0;
+  const gauge = new DiskGauge({ loop: testLoop({ idleMs: () => nowMs }) });
+  for (const tookMs of [100, 100, 100, 100, lastMs]) {
+    gauge.begin(nowMs);
+    nowMs += tookMs;
+    gauge.end(nowMs, 1);
+  }
+  expect(gauge.diskMs(nowMs)).toBe(diskMs);
+});
