@@ -137,7 +137,7 @@ async function keptParts(
     }
     list.set(cursor.listBytes + encoder.bytes);
     await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + encoder.bytes);
-    done = cursor.nextInto(encoder, limits.sliceKeysMax, limits.answerStepBytes);
+    done = cursor.nextInto(encoder);
   }
   list.set(cursor.listBytes + encoder.bytes);
   return encoder.finish(cursor);
