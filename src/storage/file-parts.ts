@@ -8,12 +8,10 @@
  * missing, or that was left there by an earlier write.
  */
 import { type FileHandle, open } from "node:fs/promises";
-import { dirname } from "node:path";
 import { assert } from "../base/assert.js";
 import { allocateBytes } from "../base/bytes.js";
 import { crc32c } from "../base/crc32c.js";
 import { ByteSource } from "./chunks.js";
-import { syncDirectory } from "./directory.js";
 import { writeParts } from "./write-parts.js";
 
 const headBytes = 8;
@@ -39,14 +37,7 @@ export class PartLog implements AsyncDisposable {
   /** Creates an empty log. Errors: those of the system. */
   static async open(path: string): Promise<PartLog> {
     // Not "a+", which ignores the position of a write.
-    const file = await open(path, "w+", 0o600);
-    try {
-      await syncDirectory(dirname(path));
-      return new PartLog(path, file);
-    } catch (error) {
-      await file.close();
-      throw error;
-    }
+    return new PartLog(path, await open(path, "w+", 0o600));
   }
 
   /** To be called again only when the last call has ended. Errors: those of the system. Then the log is as before. */
