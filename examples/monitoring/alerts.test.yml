@@ -17,6 +17,7 @@ tests:
           - exp_labels: { severity: warning, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
             exp_annotations:
               summary: "CN=m1 in tls.crt at m1 expires in 10m 0s. Run quorate setup renew, or ask your CA."
+              runbook: docs/operate/troubleshooting.md#clients-cannot-connect
       - { eval_time: 59m, alertname: CertificateExpired, exp_alerts: [] }
       - { eval_time: 61m, alertname: CertificateExpiresSoon, exp_alerts: [] }
       - eval_time: 61m
@@ -25,6 +26,7 @@ tests:
           - exp_labels: { severity: critical, job: quorate, instance: m1, file: tls.crt, kind: certificate, subject: CN=m1 }
             exp_annotations:
               summary: "CN=m1 in tls.crt at m1 has expired, so new connections fail. Run quorate setup renew, or ask your CA."
+              runbook: docs/operate/troubleshooting.md#clients-cannot-connect
 
   - name: one that is renewed after 40 minutes, and an old CA that nothing needs
     interval: 1m
@@ -63,6 +65,7 @@ tests:
           - exp_labels: { severity: warning, job: quorate, instance: m1 }
             exp_annotations:
               summary: "The leader changes often. Look at the network, the disks and the load of the members."
+              runbook: docs/operate/troubleshooting.md#writes-are-slow
 
   - name: a standby that restarts, and is lost later
     interval: 1m
@@ -77,6 +80,7 @@ tests:
           - exp_labels: { severity: warning, job: quorate, instance: m1 }
             exp_annotations:
               summary: "A failover or a failback would fail. Run quorate why at m1."
+              runbook: docs/operate/troubleshooting.md#other-alerts
 
   - name: a key that comes two minutes after its certificate, and later one that never does
     interval: 1m
@@ -93,6 +97,8 @@ tests:
           - exp_labels: { severity: warning, job: quorate, instance: m1, file: server.crt }
             exp_annotations:
               summary: "m1 cannot use server.crt. Run quorate why before you restart a member."
+              runbook: docs/operate/troubleshooting.md#clients-cannot-connect
           - exp_labels: { severity: warning, job: quorate, instance: m1, file: ca.crt, peer: m2 }
             exp_annotations:
               summary: "m1 cannot connect to m2 again, because of a certificate. Run quorate why before you restart a member."
+              runbook: docs/operate/troubleshooting.md#clients-cannot-connect

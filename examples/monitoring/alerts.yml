@@ -1,4 +1,5 @@
 # Rules for members of the job "quorate". Metrics have etcd's names, except those that begin with "quorate".
+# Each "runbook" is a path in the manual.
 groups:
   - name: quorate
     rules:
@@ -9,6 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The cluster has lost its quorum and accepts no writes."
+          runbook: docs/operate/troubleshooting.md#writes-fail
 
       - alert: MemberDown
         expr: up{job="quorate"} == 0 or max without (reason) (quorate_start_waiting{job="quorate"})
@@ -16,6 +18,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not answer, or waits to become a member."
+          runbook: docs/operate/troubleshooting.md#a-member-is-down
 
       - alert: NoLeader
         expr: etcd_server_has_leader{job="quorate"} == 0 unless ignoring (reason) quorate_start_waiting{job="quorate"}
@@ -23,6 +26,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no leader."
+          runbook: docs/operate/troubleshooting.md#writes-fail
 
       # As in etcd, the counter includes the leader that a member finds at its start, which is no change. increase() extrapolates.
       - alert: ManyLeaderChanges
@@ -31,6 +35,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The leader changes often. Look at the network, the disks and the load of the members."
+          runbook: docs/operate/troubleshooting.md#writes-are-slow
 
       - alert: MembersDisconnected
         expr: etcd_network_active_peers{job="quorate"} == 0
@@ -38,6 +43,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.Local }} cannot reach {{ $labels.Remote }}."
+          runbook: docs/operate/troubleshooting.md#a-member-is-down
 
       - alert: SlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="quorate"}[5m])) > 0.5
@@ -45,6 +51,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for an fsync of the write-ahead log."
+          runbook: docs/operate/troubleshooting.md#writes-are-slow
 
       # The threshold is etcd's. A write that its client cancels counts too, so a healthy cluster has some.
       - alert: FailedProposals
@@ -53,6 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} fails {{ $value | humanize }} writes a second."
+          runbook: docs/operate/troubleshooting.md#writes-fail
 
       # Clients may notice nothing, but the cluster has no member to spare.
       - alert: MemberDegraded
@@ -61,6 +69,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}). See quorate why."
+          runbook: docs/operate/troubleshooting.md#writes-are-slow
 
       # A rolling restart that changes flags or the release blocks rebuilds for a while.
       - alert: RebuildBlocked
@@ -69,6 +78,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} would not rebuild a member that loses its data ({{ $labels.cause }}). See quorate why."
+          runbook: docs/operate/troubleshooting.md#a-member-is-down
 
       - alert: Overloaded
         expr: rate(quorate_admission_refused_total{job="quorate"}[2m]) > 0
@@ -76,6 +86,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses calls because of overload. quorate why names the client."
+          runbook: docs/operate/troubleshooting.md#writes-are-slow
 
       - alert: StoreAlmostFull
         expr: >-
@@ -85,12 +96,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota. Delete keys and compact the history."
+          runbook: docs/operate/troubleshooting.md#the-disk-fills
 
       - alert: AlarmRaised
         expr: etcd_debugging_server_alarms{job="quorate"} > 0
         labels: { severity: critical }
         annotations:
           summary: "The alarm {{ $labels.alarm_type }} is raised for member {{ $labels.server_id }}."
+          runbook: docs/operate/troubleshooting.md#writes-fail
 
       # For --backup-interval 24h. Only members with --backup-dir have this metric.
       - alert: BackupTooOld
@@ -99,6 +112,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The newest backup is older than 36 hours. Look for the log line \"backup failed\"."
+          runbook: docs/operate/troubleshooting.md#backups-fail
 
       # An idle cluster writes to a bucket less than once a minute.
       - alert: ArchivedLogTooOld
@@ -107,6 +121,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A restore would lose the writes of the last {{ $value | humanizeDuration }}. Run quorate why."
+          runbook: docs/operate/troubleshooting.md#backups-fail
 
       # A certificate is due in its last 30 days, and a CA in its last 90, but only in the last quarter of its lifetime.
       - alert: CertificateExpiresSoon
@@ -117,6 +132,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.subject }} in {{ $labels.file }} at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Run quorate setup renew, or ask your CA."
+          runbook: docs/operate/troubleshooting.md#clients-cannot-connect
 
       - alert: CertificateExpired
         expr: >-
@@ -125,6 +141,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.subject }} in {{ $labels.file }} at {{ $labels.instance }} has expired, so new connections fail. Run quorate setup renew, or ask your CA."
+          runbook: docs/operate/troubleshooting.md#clients-cannot-connect
 
       # A rotation reaches the hosts one after the other.
       - alert: CertificateFileUnusable
@@ -133,6 +150,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} {{ if $labels.peer }}cannot connect to {{ $labels.peer }} again, because of a certificate{{ else }}cannot use {{ $labels.file }}{{ end }}. Run quorate why before you restart a member."
+          runbook: docs/operate/troubleshooting.md#clients-cannot-connect
 
       - alert: FewFileDescriptors
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8
@@ -140,12 +158,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
+          runbook: docs/operate/troubleshooting.md#clients-cannot-connect
 
       - alert: MachineDidNotComeBack
         expr: max by (group) (quorate_reboot_overdue_machines{job="quorate"}) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} machines of the group {{ $labels.group }} did not come back from their reboot. See quorate reboot status."
+          runbook: docs/operate/troubleshooting.md#other-alerts
 
       # A machine waits up to a week for its maintenance window. Without windows, a day is enough.
       - alert: MachineWaitsToReboot
@@ -154,6 +174,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A machine of the group {{ $labels.group }} has waited {{ $value | humanizeDuration }} to reboot."
+          runbook: docs/operate/troubleshooting.md#other-alerts
 
       # The next three are for two sites (docs/recover/standby.md). Scrape the members of both, and give each site its own
       # value of the label "site": NoQuorum counts by it.
@@ -163,6 +184,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind. A failover would lose those writes."
+          runbook: docs/operate/troubleshooting.md#other-alerts
 
       - alert: SplitBrain
         expr: quorate_standby_split_brain{job="quorate"} > 0
@@ -170,6 +192,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Both sites accept writes. Run quorate why at {{ $labels.instance }}, and choose the one to keep."
+          runbook: docs/operate/troubleshooting.md#other-alerts
 
       # A restart of the other site, or a switchover, is a risk for a moment.
       - alert: FailoverAtRisk
@@ -178,3 +201,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A failover or a failback would fail. Run quorate why at {{ $labels.instance }}."
+          runbook: docs/operate/troubleshooting.md#other-alerts

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operate/security.md. If this fails, a reader cannot close the cluster. */
+/** Runs the commands of the pages on security, each of which continues the one before. If this fails, a reader cannot close the cluster. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -10,7 +10,9 @@ import { TestProcess } from "../support/processes/child-process.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
-const page = readFileSync(join(repositoryRoot, "docs/operate/security.md"), "utf8");
+const page = ["tls", "authentication", "tenants"]
+  .map((name) => readFileSync(join(repositoryRoot, `docs/operate/${name}.md`), "utf8"))
+  .join("");
 
 /** The blocks of shell commands on the page. The first makes certificates. */
 const [makeCertificates, ...otherBlocks] = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(
