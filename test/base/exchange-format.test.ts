@@ -168,6 +168,9 @@ test.each([
   [`{${stored},"value":"MQ=="}`, "Line 1: it has create_revision and mod_revision, like etcd's JSON output"],
   [`${pair}\n{${stored}}`, "Line 2: it has create_revision"],
   [`{${stored},"value":"MQ==","lease":7587900032001370117}`, "like etcd's"],
+  ['{"key":"a","mod_revision":2,"value":"MQ=="}', "like etcd's"],
+  ['{"key":"YQ==","mod_revision":2,"value":"1"}', "like etcd's"],
+  [`{${stored},"value":"MQ=="}\n{"key":"b","value":"2"}`, "Line 1: it has create_revision"],
   ['{"keyBase64":"YQ==","mod_revision":"2","value":"MQ=="}', "like etcd's"],
   ['{"key":"YQ==","createRevision":"2","value":"MQ=="}', "like etcd's"],
   ["key,create_revision,value\nYQ==,2,MQ==", "Line 1: it has create_revision, like etcd's"],
@@ -203,6 +206,7 @@ test.each([
   'key,value,comment\na,1,"for the shop, mostly"',
   "key,value,comment\na,1",
   "key,value;\na,1",
+  "\u00a0key,value\na,1",
   "key,value,note,,\r\na,1,x,,",
   ",,key,value\nx,0,a,1",
   "Value;Note;Key\n1;x;a",
@@ -213,6 +217,20 @@ test.each([
 ])("%j has the key a with the value 1", (file) => {
   expect(fromLines(file)).toEqual([{ key: Buffer.from("a"), value: Buffer.from("1"), lease: 0n }]);
 });
+
+test.each(['"mod_revision":2', '"flags":0'])(
+  "a file with %s that shows itself to be plain text is read, as in release 0.6.0",
+  (field) => {
+    const texts = [
+      ["app/name", "shop"],
+      ["app/cache", "on"],
+      ["app/mode", "fast"],
+    ];
+    const file = texts.map(([key, value]) => `{"key":"${key}",${field},"value":"${value}"}`).join("\n");
+    const read = fromLines(file).map((one) => [one.key, one.value].map((bytes) => `${Buffer.from(bytes)}`));
+    expect(read).toEqual(texts);
+  },
+);
 
 test.each([",", "\t"])(
   "an export as a table with %j loses nothing, and shows if it is cut off",

@@ -74,7 +74,7 @@ export class RowReader {
 
   /** Undefined if the line is no header with the columns key and value. `named`: see `namedSeparator`. Errors: FormatError. */
   static below(line: string, named: string | undefined): RowReader | undefined {
-    const header = line.replace(/^[ \ufeff]+/, "").replace(/(?<![,;\s])[,;\s]+$/, "");
+    const header = line.replace(/^[^\S\t]+/, "").replace(/(?<![,;\s])[,;\s]+$/, "");
     const separator = named ?? /^(?:"[^"]*" *|[^,;\t"]*)([,;\t])/.exec(header)?.[1];
     if (separator === undefined) return undefined;
     const cells = new TableReader({ separator, isPadded: true }).read(header);
