@@ -1,5 +1,6 @@
 /** If this fails, a compaction breaks off the list of a lease's keys, or waits for a list that has ended. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { tooManyRequests } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import type { LongMessage } from "../../../src/base/protobuf/long-message.js";
 import { otherMember } from "../../../src/core/auth/caller.js";
@@ -11,7 +12,7 @@ import { fakeDriver, type Parts } from "../../member/fakes.js";
 import { patientCall } from "../../support/fakes/callers.js";
 import { freshStore, put } from "../../support/fakes/mvcc.js";
 
-function list(keyBytes: number, checkKeysRead = () => {}) {
+function list(keyBytes: number, checkKeysRead = () => {}, linearize = () => {}) {
   const { store: mvcc, leases } = freshStore();
   leases.grant(1n);
   mvcc.put(put("k".repeat(keyBytes), "", { lease: 1n }));
@@ -22,10 +23,10 @@ function list(keyBytes: number, checkKeysRead = () => {}) {
     clock: { monotonicMs: () => 0 },
   };
   const router = new LeaseRouter(options, deps as unknown as Parts);
-  router.times = async () => ({ remainingSeconds: 9, grantedSeconds: 60, keys: [] });
+  router.times = vi.fn(async () => ({ remainingSeconds: 9, grantedSeconds: 60, keys: [] }));
   const member = {
     leases: router,
-    requests: { linearize: async () => {} },
+    requests: { linearize },
     keys: { admitList: (_caller: unknown, read: () => unknown) => read() },
     access: { keys: { checkKeysRead } },
     header: () => ({ clusterId: 1n, memberId: 1n, revision: 2, raftTerm: 1 }),
@@ -37,6 +38,7 @@ function list(keyBytes: number, checkKeysRead = () => {}) {
   >;
   return {
     answer: method.handle({ ID: 1n, keys: true }, otherMember, patientCall, () => otherMember),
+    times: router.times,
     isHeld: () => mvcc.held.holdsBelow(mvcc.revision + 1),
   };
 }
@@ -57,4 +59,12 @@ test("a short or refused list leaves no hold", async () => {
   });
   await expect(refused.answer).rejects.toThrow("denied");
   expect([short.isHeld(), refused.isHeld()]).toEqual([false, false]);
+});
+
+test("a refused read leaves no question to the leader behind, whose failure would end the process", async () => {
+  const { answer, times } = list(1, undefined, () => {
+    throw tooManyRequests;
+  });
+  await expect(answer).rejects.toBe(tooManyRequests);
+  expect(times).not.toHaveBeenCalled();
 });

@@ -119,7 +119,8 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     handle: async (request, caller, call, renew) => {
       const { ID, keys } = request;
       const { leases, requests } = member;
-      const [times] = await Promise.all([leases.times(ID, caller), keys && requests.linearize(caller)]);
+      // `linearize` is first because it may throw, and then nobody would handle a failure of `times`.
+      const [, times] = await Promise.all([keys && requests.linearize(caller), leases.times(ID, caller)]);
       if (!keys || times === "gone") return [encodeTimes(member, ID, times)];
       const read = () => timesWithKeys(member, { ID, times }, renew(request, caller, call), call);
       return member.keys.admitList(caller, read, () => leases.countKeys(ID) > limits.sliceKeysMax);
