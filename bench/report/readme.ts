@@ -6,6 +6,9 @@ import { figure, formatFigure } from "./table.js";
 
 /** The lines of the table. One whose row was not measured is left out. */
 const lines: readonly (readonly [id: string, title: string, ...shown: Metric[]])[] = [
+  ["commit-cloud", "put, with a round trip of 2 ms and syncs of 1 ms: p50", "p50"],
+  ["commit-20ms-follower", "put at a follower, with a round trip of 20 ms: p50", "p50"],
+  ["commit-20ms-leader", "the same at the leader", "p50"],
   ["put-tls-3m-100c", "puts of 256 B, 100 clients", "throughput"],
   ["get-tls-3m-100c", "linearizable gets, 100 clients", "throughput"],
   [

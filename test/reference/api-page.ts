@@ -104,7 +104,7 @@ curl -sN http://127.0.0.1:2379/v3/watch -d '{"create_request":{"key":"Z3JlZXRpbm
         "`/version`",
         "`etcdserver`, `etcdcluster` and `storage` are the etcd version that clients expect. `quorate` and `quoratecommit` identify the release.",
       ],
-      ["`/health`, `/livez`, `/readyz`", "[Health checks](../operate/monitoring.md)"],
+      ["`/health`, `/livez`, `/readyz`", "[Health checks](../operate/monitoring.md#health-checks)"],
       ["`/metrics`", "[Metrics](metrics.md)"],
       ["`/debug/vars`", "Command line, memory and Raft status"],
       ["`/debug/pprof/`", "Profiles, with `--enable-pprof`"],

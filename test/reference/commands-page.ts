@@ -17,9 +17,13 @@ async function sections(parents: readonly string[], entry: CommandEntry): Promis
   const about = (spec.description ?? entry.summary).trim();
   const flags = [...(spec.flags ?? []), ...(spec.sharedFlags ?? [])];
   const children = await Promise.all((spec.children ?? []).map((child) => sections(names, child)));
+  // The page says nothing twice: the overview has the summary of each group, and a heading is the usage of a command without arguments.
+  const isInOverview = parents.join(" ") === "quorate" && about === entry.summary && children.length > 0;
+  const hasArguments = spec.run !== undefined && spec.use !== entry.name;
+  const brief = [...(isInOverview ? [] : [plain(about)]), ...(hasArguments ? [fenced(usage)] : [])];
   return [
     `${"#".repeat(names.length)} ${names.slice(names[0] === "quorate" ? 1 : 0).join(" ")}`,
-    ...(about.includes("\n") ? [fenced(`${usage}\n\n${about}`)] : [plain(about), fenced(usage)]),
+    ...(about.includes("\n") ? [fenced(`${usage}\n\n${about}`)] : brief),
     ...(flags.length === 0 ? [] : [commandFlagTable(flags)]),
     ...(spec.examples === undefined ? [] : ["Examples:", fenced(spec.examples)]),
     ...children.flat(),

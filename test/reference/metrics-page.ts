@@ -27,7 +27,7 @@ function rows(prefix: string): readonly (readonly string[])[] {
 export const metricsPage = page(
   "Metrics",
   `A member serves these metrics in Prometheus's text format at \`/metrics\`, on its client URLs and on \`--listen-metrics-urls\`. Names, labels and
-buckets are etcd's, so its dashboards and alerts work. A metric with labels may be absent until its first sample.
+buckets are etcd's. A metric with labels may be absent until its first sample.
 [Monitoring](../operate/monitoring.md) says which ones to alert on.`,
   ...sections.flatMap(([prefix, title]) => [
     `## ${title}`,
