@@ -244,6 +244,21 @@ test("no other change of users, roles or authentication ends a watch", async () 
   }
 });
 
+test("a deletion ends no watch while authentication is off, but when it is on again", async () => {
+  const server = await alone();
+  const admin = await enableAuth(server);
+  const [gone, back] = [await addUser(admin), await addUser(admin)];
+  const sessions = [await watch(gone, server), await watch(back, server)];
+  await admin.auth.disable();
+  for (const name of [gone, back]) await admin.auth.userDelete(name);
+  await addUser(admin, back);
+  await admin.kv.put("k", "for everybody");
+  await Promise.all(sessions.map(expectEvent));
+  await admin.auth.enable();
+  await admin.kv.put("k", "later");
+  await Promise.all(sessions.map(expectDenied));
+});
+
 test("a stream that has ended leaves nothing at its member", async () => {
   const server = await alone();
   const name = await addUser(await enableAuth(server));

@@ -113,12 +113,13 @@ export class AuthStore {
     return this.users.get(name);
   }
 
-  /** True if the user that had this name at the auth revision `since` is gone, even if another one has the name now. */
+  /**
+   * True if the user that had this name at the auth revision `since` is gone, even if another one has the name now. False while
+   * authentication is off: everybody may read then, and the empty store before a full resync says nothing about users.
+   */
   wasDeleted(name: string, since: Revision): boolean {
     const added = this.users.addedRevision(name);
-    if (added !== undefined) return added >= since;
-    // The empty store before a full resync says nothing about users.
-    return this.isEnabled || this.currentRevision > since;
+    return this.isEnabled && (added === undefined || added >= since);
   }
 
   /** The permissions of a user; undefined if there is none with this name. */

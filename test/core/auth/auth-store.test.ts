@@ -199,9 +199,11 @@ describe("a user that a stream has known", () => {
     expect(other.wasDeleted("u", since)).toBe(true);
   });
 
-  test("can be deleted while authentication is off", () => {
+  test("can be deleted while authentication is off, which counts when it is on again", () => {
     auth.disable();
     auth.deleteUser("u");
+    expect(auth.wasDeleted("u", since)).toBe(false);
+    auth.enable();
     expect(auth.wasDeleted("u", since)).toBe(true);
   });
 });
