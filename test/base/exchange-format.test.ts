@@ -218,20 +218,6 @@ test.each([
   expect(fromLines(file)).toEqual([{ key: Buffer.from("a"), value: Buffer.from("1"), lease: 0n }]);
 });
 
-test.each(['"mod_revision":2', '"flags":0'])(
-  "a file with %s that shows itself to be plain text is read, as in release 0.6.0",
-  (field) => {
-    const texts = [
-      ["app/name", "shop"],
-      ["app/cache", "on"],
-      ["app/mode", "fast"],
-    ];
-    const file = texts.map(([key, value]) => `{"key":"${key}",${field},"value":"${value}"}`).join("\n");
-    const read = fromLines(file).map((one) => [one.key, one.value].map((bytes) => `${Buffer.from(bytes)}`));
-    expect(read).toEqual(texts);
-  },
-);
-
 test.each([",", "\t"])(
   "an export as a table with %j loses nothing, and shows if it is cut off",
   (separator) => {

@@ -14,7 +14,7 @@
 import { base64Bytes, base64Text, utf8Bytes } from "../bytes.js";
 import { escapeControls } from "../text/printed-text.js";
 import { readableText } from "../text/readable-text.js";
-import { encodedFields, otherObjectText, otherPairText } from "./other-formats.js";
+import { otherObjectText, otherPairText } from "./other-formats.js";
 
 export interface ExchangedPair {
   readonly key: Uint8Array;
@@ -25,11 +25,8 @@ export interface ExchangedPair {
 
 export type Line =
   | { readonly kind: "begin"; readonly prefix: Uint8Array }
-  | { readonly kind: "pair"; readonly pair: ExchangedPair; readonly doubt?: Doubt | undefined }
+  | { readonly kind: "pair"; readonly pair: ExchangedPair }
   | { readonly kind: "end" };
-
-/** Of a line with the fields of another program: the refusal if it may still have that program's base64, or "plain" if it cannot. */
-export type Doubt = { readonly refusal: string } | "plain";
 
 /** A file is invalid. */
 export class FormatError extends Error {
@@ -71,7 +68,7 @@ function field(name: string, bytes: Uint8Array): string {
   return `"${name}":${text.length === bytes.length ? json : escapeControls(json)}`;
 }
 
-/** Ignores unknown fields, but notes those of another program as a `Doubt`. Errors: FormatError. */
+/** Ignores unknown fields, unless they show that another program wrote the line. Errors: FormatError. */
 export function fromLine(line: string): Line {
   const object = objectOf(line);
   if (object.key === undefined && object.keyBase64 === undefined) {
@@ -80,28 +77,17 @@ export function fromLine(line: string): Line {
     if (object.export === "end") return { kind: "end" };
     throw new FormatError(otherObjectText(Object.keys(object)) ?? `it has no key. ${wantedText}`);
   }
-  const doubt = doubtOf(object);
-  try {
-    const key = bytesOf("key", object.key, object.keyBase64);
-    if (key.length === 0) throw new FormatError("it has no key");
-    const value = bytesOf("value", object.value, object.valueBase64);
-    return { kind: "pair", pair: { key, value, lease: leaseOf(object.lease) }, doubt };
-  } catch (error) {
-    // etcd omits an empty value, and its lease is a number.
-    throw typeof doubt === "object" ? new FormatError(doubt.refusal) : error;
+  if (object.key !== undefined || object.value !== undefined) {
+    // Consul's flags are a number, and it encodes only values. People's own files may use the word for something else.
+    const hasConsulFlags = typeof object.flags === "number" && object.value !== undefined;
+    const names = Object.keys(object).filter((name) => name !== "flags" || hasConsulFlags);
+    const refusal = otherPairText(names);
+    if (refusal !== undefined) throw new FormatError(refusal);
   }
-}
-
-function doubtOf(object: Readonly<Record<string, unknown>>): Doubt | undefined {
-  // Consul's flags are a number. People's own files may use the word for something else.
-  const names = Object.keys(object).filter((name) => name !== "flags" || typeof object.flags === "number");
-  const texts = encodedFields(names)
-    .map((name) => object[name])
-    .filter((text) => typeof text === "string");
-  if (texts.length === 0) return undefined;
-  // Both programs pad their base64.
-  const mayBeEncoded = texts.some((text) => text.length % 4 === 0 && isBase64(text));
-  return mayBeEncoded ? { refusal: otherPairText(names)! } : "plain";
+  const key = bytesOf("key", object.key, object.keyBase64);
+  if (key.length === 0) throw new FormatError("it has no key");
+  const value = bytesOf("value", object.value, object.valueBase64);
+  return { kind: "pair", pair: { key, value, lease: leaseOf(object.lease) } };
 }
 
 function objectOf(line: string): Readonly<Record<string, unknown>> {

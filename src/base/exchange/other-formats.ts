@@ -1,6 +1,6 @@
 /**
- * Files of other programs, which an import refuses by name. Field names and signatures identify them. A value can only show that it is
- * not encoded, because "test" is valid base64 too.
+ * Files of other programs, which an import refuses by name. Only field names and signatures decide: "test" is valid base64 too, so a
+ * value never shows how it is encoded.
  */
 import { bytesToLatin1 } from "../bytes.js";
 
@@ -9,9 +9,10 @@ const pairFields = [
   {
     pattern: /^(create|mod)_?revision$/i,
     source: "etcd",
-    encoded: ["key", "value"],
+    encoded: "keys and values",
+    fields: "keyBase64 and valueBase64 instead of key and value",
   },
-  { pattern: /^flags$/i, source: "Consul", encoded: ["value"] },
+  { pattern: /^flags$/i, source: "Consul", encoded: "values", fields: "valueBase64 instead of value" },
 ] as const;
 
 /**
@@ -19,20 +20,12 @@ const pairFields = [
  * since the other program wrote it.
  */
 export function otherPairText(names: readonly string[]): string | undefined {
-  const other = otherPairOf(names);
-  if (other === undefined) return undefined;
-  const found = names.filter((name) => other.pattern.test(name)).join(" and ");
-  const encoded = (ending: string): string => other.encoded.map((name) => name + ending).join(" and ");
-  return `it has ${found}, like ${other.source}'s JSON output, where ${encoded("s")} are base64. If they still are, use JSON lines with ${encoded("Base64")} instead of ${encoded("")}. If they are plain text, remove ${found}`;
-}
-
-/** The fields in which the program that writes these `names` has base64. */
-export function encodedFields(names: readonly string[]): readonly string[] {
-  return otherPairOf(names)?.encoded ?? [];
-}
-
-function otherPairOf(names: readonly string[]) {
-  return pairFields.find(({ pattern }) => names.some((name) => pattern.test(name)));
+  for (const { pattern, source, encoded, fields } of pairFields) {
+    const found = names.filter((name) => pattern.test(name));
+    if (found.length > 0)
+      return `it has ${found.join(" and ")}, like ${source}'s JSON output, where ${encoded} are base64. If they still are, use JSON lines with ${fields}. If they are plain text, remove ${found.join(" and ")}`;
+  }
+  return undefined;
 }
 
 /** Of the responses to a range or a watch, and of an event. */

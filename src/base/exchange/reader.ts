@@ -35,15 +35,13 @@ export class ExchangeReader {
   /** The export whose last line has not come yet. */
   private open: { readonly prefix: Uint8Array; readonly line: number } | undefined;
   private hasLoosePairs = false;
-  /** The refusal of the first line that may have another program's base64, unless any such line is plain text. */
-  private doubt: FormatError | "plain" | undefined;
 
   /** Returns the pairs that this part completes. Errors: FormatError that names the line. */
   read(part: Uint8Array): readonly ReadPair[] {
     return this.naming(() => this.split(this.converted(() => this.converter.convert(part))));
   }
 
-  /** Returns the last pair, if no line end follows it. Errors: FormatError, also for a file that is empty, cut off or another program's. */
+  /** Returns the last pair, if no line end follows it. Errors: FormatError, also for a file that is empty or cut off. */
   end(): readonly ReadPair[] {
     const { open } = this;
     let pairs: readonly ReadPair[];
@@ -58,7 +56,6 @@ export class ExchangeReader {
       throw open === undefined ? error : errorAt(this.entry.line, this.cutOffText(open.line));
     }
     if (this.open !== undefined) throw errorAt(this.lines, this.cutOffText(this.open.line));
-    if (this.doubt instanceof FormatError) throw this.doubt;
     if (this.kind === undefined)
       throw new FormatError("The input is empty. If an export should have written it, that has failed.");
     return pairs;
@@ -149,8 +146,6 @@ export class ExchangeReader {
         if (open === undefined && this.exported.length > 0)
           throw new FormatError(`this key follows the end of the export. Move it above ${this.endText}`);
         this.hasLoosePairs ||= open === undefined;
-        if (line.doubt === "plain") this.doubt = "plain";
-        else if (line.doubt !== undefined) this.doubt ??= errorAt(this.entry.line, line.doubt.refusal);
         return line.pair;
     }
   }
