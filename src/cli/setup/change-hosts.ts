@@ -37,7 +37,10 @@ export async function addHosts(
     const members = await membersOf(client, next);
     const missing = added.find((host) => memberAt(members, host) === undefined);
     if (missing === undefined) return true;
-    if (added.length > 1 && members.some(({ isLearner }) => isLearner)) return false;
+    const learners = members.filter(({ isLearner }) => isLearner);
+    // After a mistyped address, the learner of the removed host stays until `apply`.
+    if (added.length > 1 ? learners.length > 0 : next.leaving.some((host) => memberAt(learners, host)))
+      return false;
     await patiently(() => addLearner(client, missing));
     return added.length === 1;
   });

@@ -164,3 +164,15 @@ test("a host moves with its member, and a copy of the directory that has missed 
   expect(await idOfMoved()).toBe(id);
   expect(await stale("add-host", added)).toContain("which this copy of the directory lacks");
 });
+
+test("after a mistyped address, the right host is added while the learner of the removed one is still there", async () => {
+  const [mistyped, right] = [`127.0.0.1:${await freePortRow(3)}`, `127.0.0.1:${await freePortRow(3)}`];
+  // The leader calls the cluster unhealthy for some seconds after a member's start.
+  await expect.poll(() => cluster.setup("add-host", mistyped)).toContain("The cluster expects m4");
+  await cluster.setup("remove-host", mistyped);
+  expect(await cluster.setup("add-host", right)).toContain("quorate setup apply");
+  expect(JSON.parse(read("setup.json"))).toMatchObject({
+    hosts: expect.arrayContaining([`m5=${right}`]),
+    leaving: [`m4=${mistyped}`],
+  });
+});
