@@ -52,7 +52,10 @@ export function hostStateOf(report: string, clusterId: string): SeenHost {
     isReady: isRunning && /^HTTP\/1\.\d 200 /.test(probe),
     isLeader: value("etcd_server_is_leader") === "1",
     reason:
-      printable(body) || (isRunning ? "its port for metrics does not answer" : "its service is stopped"),
+      printable(body) ||
+      (isRunning
+        ? "it is starting, has no quorum, or does not listen on its port for metrics"
+        : "its service is stopped"),
   };
 }
 

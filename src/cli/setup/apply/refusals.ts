@@ -77,7 +77,10 @@ function tooFewHosts(wanted: Wanted, seen: Seen): string | undefined {
   const hasData = reached.some(({ host, state }) => state.hasData && !isForeign(wanted, host, state));
   // Two majorities share a host, and so its lock and its history.
   if (reached.length < quorumOf(wanted.hosts.length))
-    return `only ${reached.length} of ${wanted.hosts.length} hosts answer. If the others are lost for good, use "quorate setup restore" or "remove-host"`;
+    return (
+      `only ${reached.length} of ${wanted.hosts.length} hosts answer. If the others are lost for good, first get a quorum back as "quorate why" says, ` +
+      'and then use "quorate setup remove-host". Without any data, name the new hosts to "quorate setup restore"'
+    );
   if (!hasData && reached.length < wanted.hosts.length)
     return "no host that answers has data, so all hosts must answer";
   if (!hasData && wanted.origin === "none")
