@@ -4,8 +4,9 @@ import { targetOf } from "../commands/backups/restore-flags.js";
 import { badArguments } from "../failure.js";
 import { findHost, nextName, withHosts } from "./change-hosts.js";
 import type { Draft } from "./draft.js";
-import { checkPlan, type Host, type Plan, parseHost } from "./plan.js";
+import { checkPlan, folderOf, type Host, type Plan, parseHost } from "./plan.js";
 import { backupKeyFile, newTag } from "./secrets.js";
+import { settingIn } from "./settings.js";
 
 /** More than the writes that a restore loses. It doubles with each restore, because the next one may go back beyond all before it. */
 const firstBump = 1e9;
@@ -14,12 +15,12 @@ const doublingsMax = 12;
 
 /** Errors: CliFailure. */
 export function planRestore({ flags, positional }: CommandContext, draft: Draft, plan: Plan): Plan {
-  const from = flags.changed("from") ? flags.string("from") : plan.backups;
+  const from = flags.changed("from") ? flags.string("from") : backupsOf(draft, plan);
   if (from === undefined)
     throw badArguments("this cluster saves no backups; name a snapshot file on the first host with --from");
   if (!/^(?:\/|s3:\/\/)\P{Cc}*$/u.test(from))
     throw badArguments("--from takes s3://bucket/prefix, or an absolute path on the first host");
-  if (!flags.changed("from")) draft.read(backupKeyFile);
+  if (!flags.changed("from") && plan.backups !== undefined) draft.read(backupKeyFile);
   const until = targetOf(flags);
   const usualBump = firstBump * 2 ** Math.min(plan.generations.length, doublingsMax);
   const bump = flags.changed("bump-revision") ? flags.int("bump-revision") : usualBump;
@@ -47,6 +48,13 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
   };
   checkPlan(next);
   return next;
+}
+
+/** Where the members save backups now. The operator may have changed that in their settings, and the plan's location then has old ones. */
+function backupsOf(draft: Draft, { hosts, backups }: Plan): string | undefined {
+  const files = [`${folderOf(hosts[0]!)}/settings.env`, "members.env"].filter((path) => draft.has(path));
+  const settings = files.map((path) => draft.read(path).bytes).join("\n");
+  return (settingIn(settings, "ETCD_BACKUP_DIR") ?? backups) || undefined;
 }
 
 /** Errors: CliFailure. */

@@ -1,4 +1,5 @@
 /** What the commands for the later days do to the directory. If this fails, one of them loses a key, or trusts what it must not. */
+import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { identityToRecipient } from "age-encryption";
@@ -71,6 +72,38 @@ test("a restore onto other hosts keeps the CAs and the backup key, and can be ca
     "setup.json",
   ]);
   await refuses(["restore", "x=10.0.0.1"], "keeps its name, m1");
+});
+
+test("a restore reads the backups where the members' settings now save them, and names that location", async () => {
+  await succeeds("cluster", ...hosts, bucket);
+  const settings = "hosts/10.0.0.1/settings.env";
+  writeFileSync(at(settings), read(settings).replace("s3://backups/quorate", "s3://second"));
+  expect(await succeeds("restore")).toContain("in s3://second will be restored");
+  writeFileSync(at("members.env"), "ETCD_BACKUP_DIR='/mnt/third'\n");
+  await succeeds("restore");
+  expect(planned().restore.source[0]).toBe("/mnt/third");
+  writeFileSync(at("members.env"), "ETCD_BACKUP_DIR=\n");
+  await refuses(["restore"], "saves no backups");
+});
+
+test("install refuses the folder of a restore on the member from before it, whose data would pass for restored ones", async () => {
+  await succeeds("cluster", ...hosts, bucket);
+  const [folder, installed] = [at("hosts/10.0.0.1"), join(parent, "installed")];
+  cpSync(folder, installed, { recursive: true });
+  // Only its checks, as if root ran them on a host with the package.
+  const checks = read("hosts/10.0.0.1/install").split("\nmkdir ")[0]!.replaceAll("/etc/quorate", installed);
+  const install = () =>
+    spawnSync("sh", ["-c", `id() { echo 0; }; getent() { :; }\n${checks}`, join(folder, "install")], {
+      encoding: "utf8",
+    });
+  await succeeds("restore");
+  expect(install()).toMatchObject({ status: 1, stderr: expect.stringContaining("a restore lies between") });
+  await succeeds("restore", "--cancel");
+  expect(install()).toMatchObject({ status: 0, stderr: "" });
+  await succeeds("restore");
+  cpSync(folder, installed, { recursive: true });
+  await succeeds("renew", "--force");
+  expect(install()).toMatchObject({ status: 0, stderr: "" });
 });
 
 test("during a rotation, admin.env trusts both CAs, also that of 0.6.0", async () => {

@@ -202,7 +202,7 @@ The restored cluster saves its backups where the original does, so this is no wa
       await saveHosts(context, draft, plan, { keepsLeaving: true });
       const hosts = plan.hosts.map(hostText).join(" ");
       context.host.out(
-        `${isCancelled ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,
+        `${plan.restore === undefined ? `The restore is cancelled, and the hosts are ${hosts}` : `The backups in ${plan.restore.source[0]} will be restored onto ${hosts}`}.\n${applySteps(draft, plan, [])}`,
       );
     }),
 };
