@@ -3,11 +3,13 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { API } from "typescript/unstable/sync";
 import { beforeEach, expect, test } from "vitest";
+import { type Entries, entriesOf } from "../reference/surface/entry-points.js";
 import { findCommit, unpackSources } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { upgradableReleases } from "../support/releases.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
+import { apiReport } from "./api-report.js";
 import { TypeBreaks } from "./type-breaks.js";
 
 /** 0.3.0 lacks `fallbacks` and 0.4.0 requires it, so no type fits both. The exported type follows 0.3.0, and the call's result 0.4.0. */
@@ -22,16 +24,6 @@ beforeEach(async () => {
   symlinkSync(join(repositoryRoot, "node_modules"), join(path, "node_modules"));
   return remove;
 });
-
-/** Source files by the names of their entry points. */
-type Entries = Readonly<Record<string, string>>;
-
-function entriesOf(root: string): Entries {
-  const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  const sourceOf = (name: string) =>
-    exports[name].import.types.replace("dist", "src").replace(".d.ts", ".ts");
-  return Object.fromEntries(Object.keys(exports).map((name) => [name, join(root, sourceOf(name))]));
-}
 
 function saved(name: string, text: string): string {
   writeFileSync(join(directory, name), text);
@@ -66,6 +58,16 @@ for (const { version, commit } of upgradableReleases) {
     });
 }
 
+// It needs no history, covers what came after the last release, and shows each change of the API in a diff. With -u, a break still fails.
+test("programs can read and build all that the checked-in declarations have, and those are complete", async () => {
+  const listFile = join(repositoryRoot, "test/reference/surface/declarations.txt");
+  const report = await apiReport(directory);
+  const listed = { api: saved("listed.d.ts", readFileSync(listFile, "utf8")) };
+  expect(breaksBetween(listed, { api: saved("now.d.ts", report) })).toEqual([]);
+  const rewrite = "npm run build && npx vitest run released-types -t checked-in -u";
+  await expect(report).toMatchFileSnapshot(listFile, `to list what is new, run: ${rewrite} #`);
+});
+
 test("the comparison finds each kind of break, and accepts additions", () => {
   const changes = [
     ["type A = { a: 1 }", "type A = { a: 1; b: 1; c?: 1 }", "A.b is new and required"],
@@ -79,6 +81,7 @@ test("the comparison finds each kind of break, and accepts additions", () => {
     ["function I() {}", "function I(a: 1) {}", "I() needs more arguments"],
     ["type J = { a: 1 }", "type J = { readonly a: 1 }", "J.a became read-only"],
     ["{ K }; class K {}", "type { K }; class K {}", "K was removed"],
+    ["namespace L { export type A = 1 }", "namespace L { export type B = 1 }", "L.A was removed"],
   ];
   const version = (at: number) => ({
     m: saved(`${at}.mts`, changes.map((row) => `export ${row[at]};`).join("\n")),

@@ -45,7 +45,14 @@ export class TypeBreaks {
       );
     const types = typesOf(now);
     for (const [name, type] of typesOf(old)) this.compare(`${module}.${name}`, type, types.get(name));
-    this.compare(module, checker.getTypeOfSymbol(old)!, checker.getTypeOfSymbol(now));
+    if (old.flags & SymbolFlags.ValueModule)
+      this.compare(module, checker.getTypeOfSymbol(old)!, checker.getTypeOfSymbol(now));
+    for (const named of checker.getExportsOfModule(old)) {
+      if (!(target(named).flags & SymbolFlags.Module)) continue;
+      const partner = checker.getMemberInModuleExports(now, named.name);
+      if (partner !== undefined)
+        this.compareExports(`${module}.${named.name}`, target(named), target(partner));
+    }
   }
 
   /** Pairs the alternatives of two types. A type that is no union has one. */
