@@ -1,7 +1,7 @@
 # The image of a member: docker build -t quorate/etcd .
 #
-# This downloads an image with Node.js, and the packages from npm. `npm run package` makes the same image as a file,
-# without Docker.
+# This downloads an image that builds, and from npm the packages and the pinned Node.js. The libraries are the builder's.
+# `npm run package` makes the same image as a file, without Docker.
 ARG BUILDER=docker.io/library/node:24-bookworm
 FROM ${BUILDER} AS build
 WORKDIR /source

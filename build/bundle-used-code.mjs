@@ -33,10 +33,13 @@ await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
 // The commands take flags from variables too.
 for (const name of Object.keys(process.env)) if (name.startsWith("ETCDCTL_")) delete process.env[name];
 process.env.QUORATE_ARGV0 = "etcdctl";
-// The same functions must run and be saved on a slow machine. So no timer ends, a collection of garbage drops no function, and no other
-// thread compiles: V8 saves with each function whether that has begun.
+// The same functions must run and be saved on a slow machine, and under emulation. So the clocks stand still, no timer ends, a collection
+// of garbage drops no function, and no other thread compiles: V8 saves with each function whether that has begun.
 const timer = { ref: () => timer, unref: () => timer, hasRef: () => false };
 globalThis.setTimeout = () => timer;
+globalThis.setInterval = () => timer;
+performance.now = () => 1;
+Date.now = () => 1;
 setFlagsFromString("--no-flush-bytecode");
 setFlagsFromString("--no-sparkplug");
 const script = new Script(readFileSync(programFile, "utf8"));

@@ -3,10 +3,11 @@
  * would take 150 ms of every start. The single modules also stay in dist/, because the package exports them and profiles
  * refer to them.
  */
-import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build as buildWithEsbuild } from "esbuild";
+import { writeCodeCaches } from "./code-caches.mjs";
+import { packageOf } from "./package-of.mjs";
 
 const root = dirname(import.meta.dirname);
 const directory = join(root, "dist/bundle");
@@ -22,15 +23,16 @@ const common = {
   logLevel: "warning",
 };
 
-/** The names of the packages that the bundles contain. `packaging/program.mjs` copies their licences. */
+/** The packages that the bundles contain, as paths below `node_modules`. `packaging/` copies their licences, and lists them in the SBOM. */
 const packages = new Set();
 
-/** Returns the names of the packages in this bundle. */
+/** Returns the packages in this bundle. */
 async function build(options) {
   const { metafile } = await buildWithEsbuild({ ...options, metafile: true });
-  const names = Object.keys(metafile.inputs).flatMap(
-    (input) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(input)?.[1] ?? [],
-  );
+  const names = Object.values(metafile.outputs)
+    .flatMap(({ inputs }) => Object.entries(inputs))
+    .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
+    .flatMap(([input]) => packageOf(input) ?? []);
   for (const name of names) packages.add(name);
   return [...new Set(names)].sort();
 }
@@ -51,30 +53,18 @@ const withoutServer = {
   },
 };
 
-/**
- * Bundles a program as one script, which `src/server/process/load-program.ts` runs. `writeCode` is the module that writes its V8 code
- * cache, with the arguments of Node.js before it.
- */
-async function bundleProgram({ entry, outdir, writeCode, ...options }) {
-  const programFile = join(outdir, "program.js");
-  // Node.js releases with the same V8 accept each other's code, but then crash, so the name says which one wrote it.
-  const codeFile = join(outdir, `program-${process.version}-${process.arch}.code`);
+/** Bundles a program as one script, which `src/server/process/load-program.ts` runs. */
+async function bundleProgram({ entry, outdir, ...options }) {
   await build({
     ...common,
     entryPoints: [entry],
-    outfile: programFile,
+    outfile: join(outdir, "program.js"),
     format: "cjs",
     define: { "import.meta.filename": "bundleFile" },
     banner: { js: "(function (require, bundleFile) { const module = {};" },
     footer: { js: "return module.exports; })" },
     ...compact,
     ...options,
-  });
-  // With the same seed, streams and variables, V8 writes the same bytes each time.
-  execFileSync(process.execPath, ["--random-seed=1", ...writeCode, programFile, codeFile], {
-    cwd: root,
-    env: {},
-    stdio: ["ignore", "ignore", "pipe"],
   });
 }
 
@@ -95,7 +85,6 @@ async function bundleCommands() {
     plugins: [withoutServer],
     // The script can load the bundled server only with `require`.
     supported: { "dynamic-import": false },
-    writeCode: ["build/bundle-used-code.mjs"],
   });
 }
 
@@ -114,15 +103,12 @@ async function bundleServer() {
       banner: withRequire,
     });
   }
-  // The code cache is valid only with the V8 flags in bin/etcd.
-  const [, flags] = /^exec node (.*) "\$here/m.exec(readFileSync(join(root, "bin/etcd"), "utf8"));
   await bundleProgram({
     entry: "src/server/main.ts",
     outdir: serverDirectory,
     external: ["level", "bcrypt"],
     // The script can load other packages only with `require`.
     supported: { "dynamic-import": false },
-    writeCode: [...flags.split(" "), "build/bundle-code.mjs"],
   });
 }
 
@@ -238,6 +224,7 @@ async function bundleDashboard() {
 rmSync(directory, { recursive: true, force: true });
 await bundleCommands();
 await bundleServer();
+writeCodeCaches({ command: [process.execPath], version: process.version, arch: process.arch });
 await bundleBackupThread();
 await bundleEmbedded();
 await bundleDashboard();

@@ -1,8 +1,8 @@
 /** The Debian package: the program below /usr/lib/quorate, the command `quorate`, and a service. */
-import { execFileSync } from "node:child_process";
 import {
   chmodSync,
   cpSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -11,8 +11,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
-import { setModes } from "./tar.mjs";
+import { gzip, setModes, tar } from "./tar.mjs";
 
 const templates = join(import.meta.dirname, "debian");
 
@@ -24,7 +25,7 @@ const installed = {
 };
 
 /** "1.0.0-rc.1" → "1.0.0~rc.1": only with "~" does dpkg count it as older than 1.0.0. */
-const debianVersion = (version) => version.replace("-", "~");
+export const debianVersion = (version) => version.replaceAll("-", "~");
 
 /** The changelog and the manual page, as Debian asks for them. */
 function writeDocuments(root, { version, time, help }) {
@@ -54,10 +55,35 @@ function writeDocuments(root, { version, time, help }) {
   write("usr/share/man/man1/quorate.1.gz", `${page.join("\n")}\n`);
 }
 
+/** As Debian's policy defines it, whatever the file system is: whole KiB for each file, and one for each other entry. */
+function installedKib(root) {
+  const entries = readdirSync(root, { recursive: true }).map((name) => lstatSync(join(root, name)));
+  return entries.reduce((sum, entry) => sum + (entry.isFile() ? Math.ceil(entry.size / 1024) : 1), 0);
+}
+
+/** The format of deb(5). With `dpkg-deb`, the bytes would depend on the host's versions of dpkg and liblzma, and on its cores. */
+async function pack(control, root, release) {
+  const members = [["debian-binary", Buffer.from("2.0\n")]];
+  for (const [name, folder] of Object.entries({ control, data: root }))
+    await tar(folder, ".", release, gzip(release), async (stream) => {
+      members.push([`${name}.tar.gz`, await buffer(stream)]);
+    });
+  const column = (value, width) => String(value).padEnd(width);
+  const parts = members.flatMap(([name, bytes]) => [
+    Buffer.from(
+      `${column(name, 16)}${column(release.time, 12)}0     0     100644  ${column(bytes.length, 10)}\`\n`,
+    ),
+    bytes,
+    Buffer.alloc(bytes.length % 2, "\n"),
+  ]);
+  return Buffer.concat([Buffer.from("!<arch>\n"), ...parts]);
+}
+
 /** `program` is the folder with the program. It is there again afterwards. */
-export function buildDebianPackage(program, { output, version, arch, time, isSmall }) {
+export async function buildDebianPackage(program, release) {
+  const { output, version, arch } = release;
   const root = join(dirname(program), "deb");
-  const control = join(root, "DEBIAN");
+  const control = join(dirname(program), "deb-control");
   const library = join(root, "usr/lib/quorate");
   mkdirSync(control, { recursive: true });
   for (const name of readdirSync(templates)) {
@@ -68,26 +94,21 @@ export function buildDebianPackage(program, { output, version, arch, time, isSma
   mkdirSync(join(root, "usr/bin"));
   // Not etcd, etcdctl and etcdutl: those belong to Debian's packages of etcd.
   symlinkSync("../lib/quorate/bin/quorate", join(root, "usr/bin/quorate"));
-  writeDocuments(root, { version, time, help: execFileSync(join(program, "bin/quorate"), ["--help"]) });
+  writeDocuments(root, release);
   mkdirSync(dirname(library), { recursive: true });
   renameSync(program, library);
   setModes(root);
+  setModes(control);
   for (const script of ["postinst", "prerm", "postrm"]) chmodSync(join(control, script), 0o755);
   const text = readFileSync(join(control, "control"), "utf8");
-  const kib = execFileSync("du", ["--apparent-size", "--summarize", "--block-size=1024", root], {
-    encoding: "utf8",
-  });
-  const values = { version: debianVersion(version), arch, size: Number.parseInt(kib, 10) };
+  const values = { version: debianVersion(version), arch, size: installedKib(root) };
   writeFileSync(
     join(control, "control"),
     text.replace(/\$\{(\w+)\}/g, (_, name) => String(values[name])),
   );
-  const file = join(output, `quorate_${debianVersion(version)}_${arch}.deb`);
-  const compression = isSmall ? "-Zxz" : "-Znone";
-  execFileSync("dpkg-deb", ["--root-owner-group", compression, "--build", root, file], {
-    env: { ...process.env, SOURCE_DATE_EPOCH: String(time) },
-    stdio: ["ignore", "ignore", "inherit"],
-  });
+  // No "~" in the name: GitHub renames such a file of a release, and SHA256SUMS would then not find it.
+  const file = join(output, `quorate_${version}_${arch}.deb`);
+  writeFileSync(file, await pack(control, root, release));
   renameSync(library, program);
   return [file];
 }

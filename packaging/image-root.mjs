@@ -1,24 +1,16 @@
 /**
- * The file system of the container image: the program, and from this machine only what it needs: the C and C++ libraries, a shell
+ * The file system of the container image: the program, and from a system only what it needs: the C and C++ libraries, a shell
  * and `readlink` for the scripts.
  */
-import { execFileSync, spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  copyFileSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, copyFileSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setModes } from "./tar.mjs";
 
 /** glibc loads these by name to resolve host names. Since 2.34 it contains them. */
 const nameServices = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
+
+/** Has one entry of dpkg for each package from which the image has files. */
+export const statusFolder = "var/lib/dpkg/status.d";
 
 /** The numbers are those of the user "nonroot" in other small images. */
 const textFiles = {
@@ -27,8 +19,8 @@ const textFiles = {
   "etc/nsswitch.conf": "hosts: files dns\n",
 };
 
-/** `program` is the folder with the program. `target` must not exist. */
-export function buildImageRoot(program, target) {
+/** `program` is the folder with the program, and `system` is one of `systems.mjs`. `target` must not exist. */
+export function buildImageRoot(program, system, target) {
   for (const directory of ["etc", "tmp", "usr/bin", "usr/local/bin", "usr/local/lib", "var/lib/etcd"])
     mkdirSync(join(target, directory), { recursive: true });
   symlinkSync("usr/bin", join(target, "bin"));
@@ -37,7 +29,7 @@ export function buildImageRoot(program, target) {
   for (const name of ["etcd", "etcdctl", "etcdutl", "quorate"])
     symlinkSync(`../lib/quorate/bin/${name}`, join(target, "usr/local/bin", name));
   for (const [file, text] of Object.entries(textFiles)) writeFileSync(join(target, file), text);
-  copySystemFiles(binariesIn(program), target);
+  copySystemFiles(binariesIn(program), system, target);
   setModes(target);
   // Any user that a container is given can write here.
   for (const directory of ["tmp", "var/lib/etcd"]) chmodSync(join(target, directory), 0o1777);
@@ -49,55 +41,25 @@ function binariesIn(program) {
   return ["lib/node", ...modules].map((file) => join(program, file));
 }
 
-function copySystemFiles(binaries, target) {
-  const programs = {
-    "usr/bin/sh": realpathSync("/bin/sh"),
-    "usr/bin/readlink": realpathSync("/usr/bin/readlink"),
-  };
-  const libraries = [...binaries, ...Object.values(programs)].flatMap(librariesOf);
+function copySystemFiles(binaries, system, target) {
+  const programs = { "/usr/bin/sh": system.shell, "/usr/bin/readlink": system.readlink };
+  const libraries = [...binaries, ...Object.values(programs)].flatMap(system.librariesOf);
   const folder = dirname(libraries.find((path) => basename(path) === "libc.so.6"));
-  libraries.push(...nameServices.map((name) => join(folder, name)).filter((path) => existsSync(path)));
+  libraries.push(...nameServices.map((name) => join(folder, name)).filter(system.fileOf));
   const copies = [
     ...Object.entries(programs),
-    ...[...new Set(libraries)].map((path) => [path.slice(1), realpathSync(path)]),
+    ...[...new Set(libraries)].map((path) => [path, system.fileOf(path)]),
   ];
-  for (const [file, from] of copies) {
-    mkdirSync(dirname(join(target, file)), { recursive: true });
-    copyFileSync(from, join(target, file));
-  }
-  nameOrigins(
-    copies.map(([, from]) => from),
-    target,
-  );
-}
-
-/** Full paths, also that of the loader. */
-function librariesOf(program) {
-  const lines = execFileSync("ldd", [program], { encoding: "utf8" });
-  const [, missing] = /(\S+) => not found/.exec(lines) ?? [];
-  if (missing !== undefined) throw new Error(`${program} needs ${missing}, which this machine lacks`);
-  return [...lines.matchAll(/(?:^\s+|=> )(\/\S+)/gm)].map(([, path]) => path);
-}
-
-/** On Debian: the licences of these files, and the versions of their packages, where scanners look for them. */
-function nameOrigins(files, target) {
-  const packages = new Set();
-  for (const file of files) {
-    // dpkg may know a file in /usr/lib by its old place in /lib.
-    const { stdout } = spawnSync("dpkg-query", ["--search", file, file.replace(/^\/usr/, "")], {
-      encoding: "utf8",
-    });
-    const [, name] = /^([^:,]+)/.exec(stdout ?? "") ?? [];
-    if (name !== undefined) packages.add(name);
-  }
-  for (const name of packages) {
-    const documents = join("usr/share/doc", name);
-    mkdirSync(join(target, documents), { recursive: true });
-    copyFileSync(join("/", documents, "copyright"), join(target, documents, "copyright"));
-    mkdirSync(join(target, "var/lib/dpkg/status.d"), { recursive: true });
-    writeFileSync(
-      join(target, "var/lib/dpkg/status.d", name),
-      execFileSync("dpkg-query", ["--status", name], { encoding: "utf8" }),
-    );
+  const place = (path) => {
+    mkdirSync(dirname(join(target, path)), { recursive: true });
+    return join(target, path);
+  };
+  for (const [path, from] of copies) {
+    copyFileSync(from, place(path));
+    // On Debian: the licence, and the version of the package, where scanners look for it.
+    const origin = system.originOf(from);
+    if (origin === undefined) continue;
+    copyFileSync(origin.copyright, place(`usr/share/doc/${origin.name}/copyright`));
+    writeFileSync(place(`${statusFolder}/${origin.name}`), origin.status);
   }
 }

@@ -29,7 +29,7 @@ export async function buildImage(program, release) {
   const { output, version, arch, time } = release;
   const work = dirname(program);
   const root = join(work, "image-root");
-  buildImageRoot(program, root);
+  buildImageRoot(program, release.system, root);
   const layout = join(work, "image");
   const blobs = join(layout, "blobs/sha256");
   mkdirSync(blobs, { recursive: true });

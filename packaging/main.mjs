@@ -2,11 +2,12 @@
  * `npm run package`: makes what operators install, in `dist/packages/`: an archive, a Debian package, a container image as a file,
  * and a Helm chart. Names select some of them: `npm run package -- archive`.
  *
- * All bring the same Node.js, whatever Node.js runs this program: npm fetches it where it is missing. The same commit gives the same bytes on
- * the same machine.
+ * They are for this host's architecture, from the checkout as it is, and the image has this host's libraries. All bring the pinned Node.js,
+ * which npm fetches. `release.mjs` makes packages that depend on the commit alone.
  */
 import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
+import { hostArchitecture } from "./architectures.mjs";
 import { checkSupport, findNode, packagedNode } from "./node.mjs";
 
 const root = dirname(import.meta.dirname);
@@ -18,6 +19,7 @@ const run = (node, program, args) => {
   if (status !== 0) process.exit(status ?? 1);
 };
 
+hostArchitecture();
 checkSupport(packagedNode, Date.now());
 // Notes the commit, which the packages name.
 run(process.execPath, "build/build.mjs", []);

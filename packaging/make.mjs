@@ -1,54 +1,30 @@
 /** Makes the packages. main.mjs starts it with the Node.js that they bring. */
 import { execFileSync } from "node:child_process";
-import { createHash } from "node:crypto";
-import {
-  copyFileSync,
-  cpSync,
-  createWriteStream,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { copyFileSync, cpSync, mkdirSync, symlinkSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { hostArchitecture } from "./architectures.mjs";
+import { buildArchive } from "./archive.mjs";
 import { buildChart } from "./chart.mjs";
 import { buildDebianPackage } from "./debian.mjs";
 import { buildImage } from "./image.mjs";
 import { buildImageRoot } from "./image-root.mjs";
+import { pinnedNode } from "./node.mjs";
+import { describe, fillOutput } from "./output.mjs";
 import { collectProgram } from "./program.mjs";
-import { gzip, setModes, tar } from "./tar.mjs";
+import { hostSystem } from "./systems.mjs";
 
 const root = dirname(import.meta.dirname);
 
-/** The manual, the files that it names, and the unit for systemd. */
-const archived = ["README.md", "SECURITY.md", "docs", "examples", "packaging/debian/quorate.service"];
-
 /** What each name makes from the folder with the program. Returns the finished files. */
 const makers = {
-  archive: async (program, release) => {
-    const name = `quorate-${release.version}-linux-${release.arch}`;
-    const folder = join(dirname(program), name);
-    renameSync(program, folder);
-    // Debian's package and the image have these at other places, or not at all.
-    for (const part of archived) cpSync(join(root, part), join(folder, basename(part)), { recursive: true });
-    setModes(folder);
-    const file = join(release.output, `${name}.tar.gz`);
-    await tar(dirname(folder), name, release, gzip(release), createWriteStream(file));
-    for (const part of archived) rmSync(join(folder, basename(part)), { recursive: true });
-    renameSync(folder, program);
-    return [file];
-  },
+  archive: buildArchive,
   deb: buildDebianPackage,
   image: buildImage,
   chart: buildChart,
   // The file system of the image as a folder. `Dockerfile` copies it.
   "image-root": (program, release) => {
-    buildImageRoot(program, join(release.output, "image-root"));
+    buildImageRoot(program, release.system, join(release.output, "image-root"));
     return [];
   },
 };
@@ -87,12 +63,6 @@ function buildFor(work) {
   return copy;
 }
 
-function writeChecksums(files, output) {
-  const line = (file) =>
-    `${createHash("sha256").update(readFileSync(file)).digest("hex")}  ${basename(file)}\n`;
-  writeFileSync(join(output, "SHA256SUMS"), files.map(line).join(""));
-}
-
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -105,37 +75,19 @@ const names = positionals.length > 0 ? positionals : ["archive", "deb", "image",
 const unknown = names.find((name) => makers[name] === undefined);
 if (unknown !== undefined)
   throw new Error(`"${unknown}" is none of the packages: ${Object.keys(makers).join(", ")}`);
-if (process.platform !== "linux") throw new Error("the packages are for Linux and can only be made there");
 
-const output = resolve(values.output);
-rmSync(output, { recursive: true, force: true });
-mkdirSync(output, { recursive: true });
-const work = mkdtempSync(join(output, "unfinished-"));
-// A run that is interrupted leaves nothing that looks whole.
-const finished = join(work, "finished");
-mkdirSync(finished);
-const release = {
-  output: finished,
-  version: JSON.parse(readFileSync(join(root, "package.json"), "utf8")).version,
-  // As Debian, Go and the registries of images call it.
-  arch: process.arch === "x64" ? "amd64" : process.arch,
-  time: commitTime(),
-  isSmall: !values.large,
-};
-try {
-  const program = join(work, "quorate");
+const time = commitTime();
+await fillOutput(resolve(values.output), async (work, output) => {
   console.log("building the program");
-  collectProgram(buildFor(work), program);
+  const source = buildFor(work);
+  const program = join(work, "quorate");
+  collectProgram({ source, modules: source, node: pinnedNode(join(root, "node_modules/.cache")) }, program);
+  const host = { arch: hostArchitecture(), system: hostSystem() };
+  const release = { ...describe(source), ...host, output, time, isSmall: !values.large };
   const files = [];
   for (const name of names) {
     console.log(`making the ${name}`);
     files.push(...(await makers[name](program, release)));
   }
-  writeChecksums(files, finished);
-  for (const name of readdirSync(finished)) {
-    renameSync(join(finished, name), join(output, name));
-    console.log(join(output, name));
-  }
-} finally {
-  rmSync(work, { recursive: true, force: true });
-}
+  return files;
+});

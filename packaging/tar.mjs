@@ -3,11 +3,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
-import { createGzip } from "node:zlib";
+import { gzipSync } from "node:zlib";
 
-/** Packs `name` in `directory`, which is "." for all of it, and sends the archive through `streams`. */
-export async function tar(directory, name, { time }, ...streams) {
+/** Packs one or several `names` in `directory`, or "." for all of it, and sends the archive through `streams`. */
+export async function tar(directory, names, { time }, ...streams) {
   const flags = [
     "--format=gnu",
     "--sort=name",
@@ -16,7 +17,9 @@ export async function tar(directory, name, { time }, ...streams) {
     "--group=0",
     "--numeric-owner",
   ];
-  const program = spawn("tar", ["--create", ...flags, `--directory=${directory}`, name], {
+  const program = spawn("tar", ["--create", ...flags, `--directory=${directory}`, ...[names].flat()], {
+    // Without TAR_OPTIONS and POSIXLY_CORRECT.
+    env: { PATH: process.env.PATH },
     stdio: ["ignore", "pipe", "inherit"],
   });
   const ended = once(program, "close");
@@ -25,8 +28,11 @@ export async function tar(directory, name, { time }, ...streams) {
   if (status !== 0) throw new Error(`tar ended with status ${status}`);
 }
 
-/** Not level 0 for tests: its blocks are as long as the pieces that `tar` happens to write, so the bytes would differ each time. */
-export const gzip = ({ isSmall }) => createGzip({ level: isSmall ? 6 : 1 });
+/** Compresses in one call, so that the bytes cannot depend on the chunks in which `tar` happens to write. */
+export const gzip = ({ isSmall }) =>
+  async function* (stream) {
+    yield gzipSync(await buffer(stream), { level: isSmall ? 6 : 0 });
+  };
 
 /** Gives all files below `directory` the modes that a package has. The umask of this machine must not change them. */
 export function setModes(directory) {

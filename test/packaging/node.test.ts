@@ -3,12 +3,14 @@
  * allows.
  */
 import "../support/vitest/own-modules.js";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 // @ts-expect-error: a program of the build, without types.
 import { checkSupport, findNode, packagedNode } from "../../packaging/node.mjs";
 import { ProcessCluster } from "../support/processes/process-cluster.js";
 import { repositoryRoot, requireOurBinary } from "../support/processes/server-binary.js";
+import { makeTempDir } from "../support/temp-dir.js";
 import { cases } from "../support/vitest/runs.js";
 import { succeed } from "./project.js";
 
@@ -20,6 +22,15 @@ test("packages with a Node.js without support are refused", () => {
   const end = Date.parse(packagedNode.supportEnds);
   expect(() => checkSupport(packagedNode, end)).not.toThrow();
   expect(() => checkSupport(packagedNode, end + 1)).toThrow("has had no support since");
+});
+
+test("a Node.js with another checksum is refused, even if it claims the pinned version", async () => {
+  const { path, remove } = await makeTempDir("other-node");
+  onTestFinished(remove);
+  const bin = join(path, `node-${packagedNode.version}-${process.arch}/bin`);
+  mkdirSync(bin, { recursive: true });
+  writeFileSync(join(bin, "node"), `#!/bin/sh\necho v${packagedNode.version}\n`, { mode: 0o755 });
+  expect(() => findNode(path)).toThrow(`pins ${packagedNode.sha256[process.arch]}`);
 });
 
 // The oldest is the one of `engines` in package.json. The packages are tested with their own release, all other tests with the one that

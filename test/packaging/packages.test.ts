@@ -15,6 +15,8 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 // @ts-expect-error: a program of the build, without types.
+import { debianVersion } from "../../packaging/debian.mjs";
+// @ts-expect-error: a program of the build, without types.
 import { gzip, setModes, tar } from "../../packaging/tar.mjs";
 import { quorateRelease } from "../../src/base/etcd/release.js";
 import { httpGet } from "../support/clients/http-get.js";
@@ -26,9 +28,8 @@ import { leaveOut } from "../support/vitest/leave-out.js";
 import { isLongRun } from "../support/vitest/runs.js";
 import { startContainer, unpackImage } from "./container.js";
 import { type Inside, inRoot, makeDebianRoot, rootRefusal } from "./debian-root.js";
+import { nativeModules, resourcesOf } from "./member-log.js";
 import { allPackages, makePackages, succeed } from "./project.js";
-
-const nativeModules = ["@node-rs/crc32", "bcrypt", "ffi-rs"];
 
 let directory: TempDir;
 let packages: string;
@@ -144,6 +145,12 @@ test("a build on a slow machine writes the same code of V8 into the archive", ()
   expect(readFileSync(again).equals(readFileSync(built))).toBe(true);
 });
 
+test("dpkg puts a prerelease after the last release and before its own", async () => {
+  const ascending = ["0.7.0", "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.10", "1.0.0"].map<string>(debianVersion);
+  for (const [at, version] of ascending.slice(1).entries())
+    await succeed("/", "dpkg", "--compare-versions", ascending[at]!, "lt", version);
+});
+
 const titles = {
   archive: "the archive runs on a system without Node.js",
   deb: "the Debian package is installed beside etcd, upgraded and removed without a loss of data, and purged",
@@ -172,7 +179,12 @@ else {
       // Hashes of passwords come from the second native module.
       expect(await etcdctl("user", "add", "root:secret")).toBe("User root created");
       expect(await member.stop()).toEqual({ code: null, signal: "SIGTERM" });
-      for (const file of ["quorate.service", "docs/operate/running.md", "examples/kubernetes/quorate.yaml"])
+      for (const file of [
+        "quorate.service",
+        "ARCHITECTURE.md",
+        "docs/start/install.md",
+        "examples/kubernetes/quorate.yaml",
+      ])
         expect(existsSync(join(root, dirname(bin), file)), file).toBe(true);
     });
 
@@ -274,14 +286,6 @@ else {
     expect(why).toMatch(/^- The native module ffi-rs is not loaded \(Cannot find module .*\) at default$/m);
     expect(why).toContain("- The size of the thread pool is only 16 at default");
   });
-}
-
-/** Waits until the member serves clients, and returns the line of its log about its process. */
-async function resourcesOf({ stderr }: TestProcess): Promise<unknown> {
-  await stderr.waitFor("a line that it is ready", (line) => line.includes("ready to serve client requests"));
-  const lines = stderr.text.split("\n").filter((line) => line.includes('"process resources"'));
-  expect(lines).toHaveLength(1);
-  return JSON.parse(lines[0]!);
 }
 
 /** Puts a `systemctl` into the root for which the member waits. Returns a function that reads its calls. */

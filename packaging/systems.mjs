@@ -1,0 +1,109 @@
+/**
+ * The systems from which an image takes its libraries and its shell. Each has:
+ * - `shell` and `readlink`: the files of these programs;
+ * - `librariesOf(file)`: the paths at which a program expects its libraries and its loader;
+ * - `fileOf(path)`: the file for such a path, or undefined;
+ * - `originOf(file)`: the `name`, the dpkg `status` and the `copyright` file of its Debian package, or undefined.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { download, statusOf } from "./apt.mjs";
+import { architectures, hostArchitecture } from "./architectures.mjs";
+import { verify } from "./checksum.mjs";
+
+/** The full paths in the output of `ldd`. */
+function pathsIn(lines, program) {
+  const [, missing] = /^\s+(\S+) => not found/m.exec(lines) ?? [];
+  if (missing !== undefined) throw new Error(`${program} needs ${missing}, which this machine lacks`);
+  return [...lines.matchAll(/(?:^\t|=> )(\/.*?) (?=\(0x|=>)/gm)].map(([, path]) => path);
+}
+
+/** For `npm run package`, which works on any Linux with glibc. */
+export const hostSystem = () => ({
+  shell: realpathSync("/bin/sh"),
+  readlink: realpathSync("/usr/bin/readlink"),
+  librariesOf: (program) => pathsIn(execFileSync("ldd", [program], { encoding: "utf8" }), program),
+  fileOf: (path) => (existsSync(path) ? realpathSync(path) : undefined),
+  originOf(file) {
+    // dpkg may know a file in /usr/lib by its old place in /lib.
+    const search = ["--search", file, file.replace(/^\/usr/, "")];
+    const [, name] =
+      /^([^:,]+)/.exec(spawnSync("dpkg-query", search, { encoding: "utf8" }).stdout ?? "") ?? [];
+    if (name === undefined) return undefined;
+    const status = execFileSync("dpkg-query", ["--status", name], { encoding: "utf8" });
+    return { name, status, copyright: join("/usr/share/doc", name, "copyright") };
+  },
+});
+
+function downloadPinned(folder, arch, pins) {
+  const wanted = Object.entries(pins).map(([name, { version }]) => `${name}=${version}`);
+  try {
+    return download(folder, arch, ["download", ...wanted]);
+  } catch (cause) {
+    throw new Error(
+      "apt has not brought the packages in packaging/debian-pins.json. Its sources must be those of Debian 12. For versions that " +
+        "Debian has replaced, add its snapshot archive at the date of this commit.",
+      { cause },
+    );
+  }
+}
+
+/** Unpacks the pinned packages into `root`. Returns the origin of each file. */
+function unpackPinned(folder, arch, root) {
+  const pins = JSON.parse(readFileSync(join(import.meta.dirname, "debian-pins.json"), "utf8"))[arch];
+  const origins = new Map();
+  for (const file of downloadPinned(folder, arch, pins)) {
+    const [name] = basename(file).split("_");
+    verify(file, pins[name].sha256, "packaging/debian-pins.json");
+    const origin = {
+      name,
+      status: statusOf(file),
+      copyright: join(root, "usr/share/doc", name, "copyright"),
+    };
+    const paths = execFileSync("dpkg-deb", ["--vextract", file, root], { encoding: "utf8" });
+    for (const path of paths.split("\n")) origins.set(join(root, path), origin);
+  }
+  return origins;
+}
+
+/**
+ * For `npm run release`: the packages in `debian-pins.json`, unpacked into `folder`, which must not exist. The words of `emulation` go before
+ * a program of that architecture, so that it runs on this host.
+ */
+export function pinnedSystem(folder, arch) {
+  const { emulator, triplet, loader } = architectures[arch];
+  const root = join(folder, "root");
+  const origins = unpackPinned(folder, arch, root);
+  const folders = ["lib", "usr/lib"].map((name) => join(root, name, triplet));
+  const fileOf = (path) => {
+    const file = folders.map((one) => join(one, basename(path))).find((one) => existsSync(one));
+    return file && realpathSync(file);
+  };
+  // Debian's link can be absolute, and would then lead to the host's loader.
+  rmSync(join(root, loader));
+  symlinkSync(relative(dirname(join(root, loader)), fileOf(loader)), join(root, loader));
+  const emulation = arch === hostArchitecture() ? [] : [emulator, "-L", root];
+  return {
+    emulation,
+    shell: join(root, "bin/dash"),
+    readlink: join(root, "bin/readlink"),
+    librariesOf(program) {
+      const [command, ...args] = [
+        ...emulation,
+        fileOf(loader),
+        "--library-path",
+        folders.join(":"),
+        "--list",
+      ];
+      const lines = execFileSync(command, [...args, program], { env: {}, encoding: "utf8" });
+      return pathsIn(lines, program).map((path) => {
+        if (fileOf(path) === undefined)
+          throw new Error(`${program} needs ${path}, which no pinned package has`);
+        return basename(path) === basename(loader) ? loader : join("/lib", triplet, basename(path));
+      });
+    },
+    fileOf,
+    originOf: (file) => origins.get(file),
+  };
+}
