@@ -10,7 +10,7 @@ const enter = `set -e
 root=$1 user=$2; shift 2
 mount --bind "$root" "$root"
 mount -t proc none "$root/proc"
-mount --bind /dev "$root/dev"
+mount --rbind /dev "$root/dev"
 exec /usr/sbin/chroot --userspec="$user" "$root" "$@"`;
 
 export interface Inside {

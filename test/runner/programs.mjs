@@ -27,6 +27,9 @@ const programs = [
     : []),
 ];
 
+/** Only the check of `npm run release` needs it. It brings the binary format too. */
+export const emulator = { name: "qemu-aarch64-static", packages: "qemu-user-static" };
+
 /** Debian lacks these, or has them too old. They fetch the programs of test/support/tools. */
 const fetchers = [
   { name: "go", way: "Go from https://go.dev/dl" },
@@ -37,13 +40,13 @@ const isThere = ({ name, test = `command -v ${name}` }) =>
   spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
 
 /** The arguments of `apt-get install` for the missing programs that Debian has. */
-function missingPackages() {
-  return programs.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
+function missingPackages(wanted = programs) {
+  return wanted.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
 }
 
 /** Installs these. Returns whether that has worked. */
-export function installPackages() {
-  const packages = missingPackages();
+export function installPackages(wanted = programs) {
+  const packages = missingPackages(wanted);
   if (packages === "") return true;
   const aptGet = `${process.getuid() === 0 ? "" : "sudo "}apt-get -qq`;
   const command = `${aptGet} update && ${aptGet} install -y --no-install-recommends ${packages}`;

@@ -16,6 +16,7 @@ const scenario = (args: string): string => `npm run cluster-test -- ${args}`;
 const inClone = (command: string): string => `.ci/run-in-clone ${packagedNode.major} 'npm ci && ${command}'`;
 
 const daysFile = "test/packaging/long/days.check.ts";
+const releaseFile = "test/packaging/long/release.check.ts";
 const mixMinutes = 15;
 
 /** The search for a shorter plan would only delay the verdict. The log names the plan, for `mix --plan`. */
@@ -114,7 +115,9 @@ const sideBySide: readonly Check[] = [
   {
     name: "packages",
     // It downloads systemd and Docker. The long tests have the files outside of that folder.
-    command: inClone(`npm run package-test -- test/packaging/long/ --exclude ${daysFile}`),
+    command: inClone(
+      `npm run package-test -- test/packaging/long/ --exclude ${daysFile} --exclude ${releaseFile}`,
+    ),
     shows: "the packages, the example manifests, and the pages for systemd and Compose work",
     minutes: 22,
     limitMinutes: 50,
@@ -125,6 +128,13 @@ const sideBySide: readonly Check[] = [
     shows: "the chart recovers and restores as the manual says",
     minutes: 18,
     limitMinutes: 50,
+  },
+  {
+    name: "release",
+    command: inClone(`npm run package-test -- ${releaseFile}`),
+    shows: "two builds of the release are equal byte for byte, and its packages for arm64 serve a write",
+    minutes: 6,
+    limitMinutes: 30,
   },
 ];
 
