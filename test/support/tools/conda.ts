@@ -8,6 +8,7 @@ const kubernetes = "kubernetes-server=1.34.3";
 
 /** The package of each program. */
 const packages = {
+  actionlint: "actionlint=1.7.12",
   coredns: "coredns=1.8.4",
   helm: "kubernetes-helm=4.2.0",
   "kube-apiserver": kubernetes,
