@@ -24,6 +24,7 @@ const firstWithProcesses = [
   "net/api/service.test.ts",
   "net/etcd-peer/handler.test.ts",
   "net/peer/peer-links.test.ts",
+  "reference/surface/surface.test.ts",
   "server/data-dir/damage-advice.test.ts",
   "server/log.test.ts",
   "server/process/signals.test.ts",
