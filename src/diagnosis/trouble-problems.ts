@@ -176,7 +176,7 @@ function problemOf(
 /** A member that knows better advice gives it after "; ". */
 function degradedProblem({ reason: said, isMitigated }: Degraded, name: string): Problem {
   const usual = isMitigated
-    ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
+    ? "The cluster does not wait for it, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
     : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
   const [reason, advice = usual] = said.split("; ");
   return { text: `${name} is degraded: ${reason}`, advice };

@@ -98,7 +98,7 @@ if ! systemctl is-enabled --quiet quorate; then
   systemctl restart --no-block quorate
   echo "The member starts."
 elif [ -n "$changed" ]; then
-  echo "The settings or keys have changed. When the other members are healthy, run: systemctl restart quorate"
+  echo "The settings or keys have changed. When the other members are ready, run: systemctl restart quorate"
 else
   echo "The files are installed. A running member reloads its certificates."
 fi
