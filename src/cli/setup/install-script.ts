@@ -47,16 +47,16 @@ if [ "\${1-}" != --only-files ]; then
       fail "this host has changes that this folder lacks, so it is from an old copy of the directory"
     [ "$(name_in .)" != "$(name_in $target)" ] || same=yes
   fi
-  # With this file, the old data would pass for restored ones.
-  [ -z "$same" ] || [ "$(grep -s . ${generationFile})" = "$(grep -s . $target/${generationFile})" ] ||
-    fail "a restore lies between this host and this folder. Run quorate setup apply," \\
-      "or stop the member, and move $target and its data in /var/lib/quorate away"
   for key in server.key peer.key; do
     [ -e $key ] || [ -e $target/$key ] || fail "$key is missing"
     [ -n "$same" ] || [ ! -e $key ] || [ ! -e $target/$key ] || cmp -s $key $target/$key ||
       fail "$target/$key is another key, so this folder may be for another host or cluster." \\
         "If it is the right one, stop the member, and move $target and its data in /var/lib/quorate away"
   done
+  # With this file, the old data would pass for restored ones.
+  [ ! -e $target/settings.env ] || [ "$(grep -s . ${generationFile})" = "$(grep -s . $target/${generationFile})" ] ||
+    fail "a restore lies between this host and this folder. Run quorate setup apply," \\
+      "or stop the member, and move $target and its data in /var/lib/quorate away"
 fi
 
 mkdir -p -m 755 $target "\${dropin%/*}"

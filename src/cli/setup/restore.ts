@@ -50,11 +50,19 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
   return next;
 }
 
-/** Where the members save backups now. The operator may have changed that in their settings, and the plan's location then has old ones. */
-function backupsOf(draft: Draft, { hosts, backups }: Plan): string | undefined {
-  const files = [`${folderOf(hosts[0]!)}/settings.env`, "members.env"].filter((path) => draft.has(path));
-  const settings = files.map((path) => draft.read(path).bytes).join("\n");
-  return (settingIn(settings, "ETCD_BACKUP_DIR") ?? backups) || undefined;
+/**
+ * Where the members from before the restore save backups. The operator may have changed that in their settings, and the plan's location
+ * then has old ones. Errors: CliFailure.
+ */
+function backupsOf(draft: Draft, { hosts, backups, restore }: Plan): string | undefined {
+  const locations = (restore?.before ?? hosts).map((host) => {
+    const files = [`${folderOf(host)}/settings.env`, "members.env"].filter((path) => draft.has(path));
+    const settings = files.map((path) => draft.read(path).bytes).join("\n");
+    return (settingIn(settings, "ETCD_BACKUP_DIR") ?? backups) || undefined;
+  });
+  if (new Set(locations).size > 1)
+    throw badArguments("the hosts' settings.env differ in ETCD_BACKUP_DIR; name the backups with --from");
+  return locations[0];
 }
 
 /** Errors: CliFailure. */

@@ -13,9 +13,10 @@ export const recipientsFile = "backup-recipients.txt";
 /** One list for each revocation. */
 export const revocationFile = "revoked.crl";
 
-/** The value that the last line for `variable` gives it, in a file that `setup` has written. */
+/** The value that the last line for `variable` gives it, without the spaces around the line, as for systemd. */
 export function settingIn(text: string, variable: string): string | undefined {
-  const line = text.split("\n").findLast((each) => each.startsWith(`${variable}=`));
+  const lines = text.split("\n").map((each) => each.trim());
+  const line = lines.findLast((each) => each.startsWith(`${variable}=`));
   return line?.slice(variable.length + 1).replace(/^(["'])(.*)\1$/, "$2");
 }
 

@@ -76,10 +76,17 @@ test("a restore onto other hosts keeps the CAs and the backup key, and can be ca
 
 test("a restore reads the backups where the members' settings now save them, and names that location", async () => {
   await succeeds("cluster", ...hosts, bucket);
-  const settings = "hosts/10.0.0.1/settings.env";
-  writeFileSync(at(settings), read(settings).replace("s3://backups/quorate", "s3://second"));
-  expect(await succeeds("restore")).toContain("in s3://second will be restored");
-  writeFileSync(at("members.env"), "ETCD_BACKUP_DIR='/mnt/third'\n");
+  const edit = (host: string): void => {
+    const settings = `hosts/${host}/settings.env`;
+    writeFileSync(at(settings), read(settings).replace("s3://backups/quorate", "s3://second"));
+  };
+  edit("10.0.0.1");
+  await refuses(["restore"], "differ in ETCD_BACKUP_DIR");
+  for (const host of ["fd00::2", "db3.example.com"]) edit(host);
+  expect(await succeeds("restore", "10.0.1.1")).toContain("in s3://second will be restored");
+  // The settings of the new host have the plan's location.
+  expect(await succeeds("restore", "--to-revision=2")).toContain("in s3://second will be restored");
+  writeFileSync(at("members.env"), " ETCD_BACKUP_DIR='/mnt/third' \r\n");
   await succeeds("restore");
   expect(planned().restore.source[0]).toBe("/mnt/third");
   writeFileSync(at("members.env"), "ETCD_BACKUP_DIR=\n");
@@ -98,9 +105,14 @@ test("install refuses the folder of a restore on the member from before it, whos
     });
   await succeeds("restore");
   expect(install()).toMatchObject({ status: 1, stderr: expect.stringContaining("a restore lies between") });
+  // As on a host of 0.6.0.
+  rmSync(join(installed, "history"));
+  expect(install()).toMatchObject({ status: 1, stderr: expect.stringContaining("a restore lies between") });
   await succeeds("restore", "--cancel");
   expect(install()).toMatchObject({ status: 0, stderr: "" });
   await succeeds("restore");
+  rmSync(installed, { recursive: true });
+  expect(install()).toMatchObject({ status: 0, stderr: "" });
   cpSync(folder, installed, { recursive: true });
   await succeeds("renew", "--force");
   expect(install()).toMatchObject({ status: 0, stderr: "" });
