@@ -91,10 +91,18 @@ export async function usersOf(auth: Auth, plan: Plan, app: string): Promise<read
   );
 }
 
-/** True if somebody has deleted the application's user, whose key must then stay without rights. Errors: CliFailure for a stale directory. */
-export async function isWithdrawn({ auth }: QuorateClient, plan: Plan, app: string): Promise<boolean> {
-  const users = await usersOf(auth, plan, app);
-  return users.length === 0 && ((await unless("role-not-found", auth.roleGet(app)))?.perm.length ?? 0) > 0;
+/**
+ * True if somebody has deleted the application's user, whose key must then stay without rights. Its role shows that, or `hadFolder`: the
+ * directory has issued a certificate whose folder is gone. With neither, the cluster may just be empty. Errors: CliFailure for a stale directory.
+ */
+export async function isWithdrawn(
+  { auth }: QuorateClient,
+  plan: Plan,
+  app: string,
+  { hadFolder }: { readonly hadFolder: boolean },
+): Promise<boolean> {
+  if ((await usersOf(auth, plan, app)).length > 0) return false;
+  return hadFolder || ((await unless("role-not-found", auth.roleGet(app)))?.perm.length ?? 0) > 0;
 }
 
 /** For a directory that was lost: writes a folder for each user that has the role of its own name, as `setup app` makes it. */

@@ -105,6 +105,15 @@ test("setup app gives a new key to an application whose user was deleted by hand
   await expect(clientOf(leaked).kv.put("till/a", "2")).rejects.toThrow(/permission denied|revoked/);
 });
 
+test("setup app revives no key of an application whose user, role and folder were all deleted", async () => {
+  const [leaked, { auth }] = [pemOf(await cluster.addApp("cart")), clientOf(pemOf(cluster.root))];
+  await auth.userDelete("cart");
+  await auth.roleDelete("cart");
+  rmSync(join(cluster.directory, "apps/cart"), { recursive: true });
+  await clientOf(pemOf(await cluster.addApp("cart"))).kv.put("cart/a", "1");
+  await expect(clientOf(leaked).kv.put("cart/a", "2")).rejects.toThrow(/permission denied|revoked/);
+});
+
 test("a rotation without the old CA keys waits for each member and for old clients, and then locks all old secrets out", async () => {
   const files = await cluster.addApp("app");
   const [oldApp, oldRoot, oldPassword] = [pemOf(files), pemOf(cluster.root), read("root-password").trim()];

@@ -10,7 +10,7 @@ import { cas, renewCa } from "../../setup/certificates.js";
 import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
+import { addApp, addBackups, addFolders, addSecrets, serialsOf } from "../../setup/layout.js";
 import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
   bucketOf,
@@ -155,9 +155,10 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
       let plan = readPlan(draft);
       const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
+      const hadFolder = !app.isKnown && serialsOf(draft, userOf(plan, name)).length > 0;
       addApp(draft, plan, name, "none");
       const isGranted = await asRoot(context, { draft, plan }, async (client) => {
-        if (await isWithdrawn(client, plan, name)) plan = revoke(draft, plan, name);
+        if (await isWithdrawn(client, plan, name, { hadFolder })) plan = revoke(draft, plan, name);
         await replaceUsers(client, plan);
         return grantRights(client.auth, { ...app, user: userOf(plan, name) });
       });
