@@ -55,7 +55,10 @@ export async function asRoot<Result>(
       } catch (error) {
         const isFinal = !isTemporary(error) || (error instanceof TlsError && error.isFinal);
         if (isFinal || performance.now() >= endMs) throw error;
-        if (isFirst) host.error(`Waiting for the cluster${where}: ${failureText(error)}\n`);
+        if (isFirst)
+          host.error(
+            `Waiting for the cluster${where}: ${failureText(error)}\nIf it lasts, run "quorate why".\n`,
+          );
       }
       await pause(askAgainMs);
     }

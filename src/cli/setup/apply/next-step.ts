@@ -152,7 +152,10 @@ function finish({ wanted, hosts, cluster }: View): Step {
   const absent = wanted.hosts.find((host) => !hosts.some((one) => one.host === host));
   if (absent !== undefined) {
     const remedy = 'Bring it back, or use "quorate setup replace-host" or "remove-host"';
-    return { kind: "refuse", reason: `${absent.address} is unreachable, and stays a member. ${remedy}` };
+    return {
+      kind: "refuse",
+      reason: `the hosts that answer are done, but ${absent.address} is unreachable. ${remedy}`,
+    };
   }
   if (cluster.kind === "seen" && size % 2 === 1 && (cluster.size ?? size) !== size)
     return { kind: "scale", size };
