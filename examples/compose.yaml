@@ -5,7 +5,7 @@
 name: quorate
 
 x-member: &member
-  image: quorate/etcd:0.6.1
+  image: quorate/etcd:0.7.0
   read_only: true
   restart: unless-stopped
 

@@ -92,7 +92,7 @@ spec:
             matchLabels: { app: quorate }
       containers:
         - name: etcd
-          image: registry.example.com/quorate/etcd:0.6.1
+          image: registry.example.com/quorate/etcd:0.7.0
           imagePullPolicy: IfNotPresent
           resources:
             limits:

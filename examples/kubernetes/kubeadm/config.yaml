@@ -12,4 +12,4 @@ etcd:
   local:
     # kubeadm adds the name "etcd". `kubeadm upgrade` compares the tags, so this one begins with the version of etcd.
     imageRepository: registry.example.com/quorate
-    imageTag: 3.7.1-quorate-0.6.1
+    imageTag: 3.7.1-quorate-0.7.0
