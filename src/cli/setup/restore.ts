@@ -56,8 +56,8 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
  */
 function backupsOf(draft: Draft, { hosts, backups, restore }: Plan): string | undefined {
   const locations = (restore?.before ?? hosts).map((host) => {
-    const files = [`${folderOf(host)}/settings.env`, "members.env"].filter((path) => draft.has(path));
-    const settings = files.map((path) => draft.read(path).bytes).join("\n");
+    const files = [`${folderOf(host)}/settings.env`, `${folderOf(host)}/bucket.env`, "members.env"];
+    const settings = files.map((path) => (draft.has(path) ? draft.read(path).bytes : "")).join("\n");
     return (settingIn(settings, "ETCD_BACKUP_DIR") ?? backups) || undefined;
   });
   if (new Set(locations).size > 1)

@@ -13,11 +13,12 @@ export const recipientsFile = "backup-recipients.txt";
 /** One list for each revocation. */
 export const revocationFile = "revoked.crl";
 
-/** The value that the last line for `variable` gives it, without the spaces around the line, as for systemd. */
+/** The value that the last line for `variable` gives it, without the spaces around name and value, as for systemd. */
 export function settingIn(text: string, variable: string): string | undefined {
-  const lines = text.split("\n").map((each) => each.trim());
-  const line = lines.findLast((each) => each.startsWith(`${variable}=`));
-  return line?.slice(variable.length + 1).replace(/^(["'])(.*)\1$/, "$2");
+  const lines = text.split("\n").filter((each) => each.includes("="));
+  const line = lines.findLast((each) => each.split("=")[0]!.trim() === variable);
+  const value = line?.slice(line.indexOf("=") + 1).trim();
+  return value?.replace(/^(["'])(.*)\1$/, "$2");
 }
 
 export function addMemberSettings(draft: Draft, path: string, host: Host, plan: Plan): void {

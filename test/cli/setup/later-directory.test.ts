@@ -86,7 +86,10 @@ test("a restore reads the backups where the members' settings now save them, and
   expect(await succeeds("restore", "10.0.1.1")).toContain("in s3://second will be restored");
   // The settings of the new host have the plan's location.
   expect(await succeeds("restore", "--to-revision=2")).toContain("in s3://second will be restored");
-  writeFileSync(at("members.env"), " ETCD_BACKUP_DIR='/mnt/third' \r\n");
+  for (const host of ["10.0.0.1", "fd00::2", "db3.example.com"])
+    writeFileSync(at(`hosts/${host}/bucket.env`), "ETCD_BACKUP_DIR=s3://other\n");
+  expect(await succeeds("restore")).toContain("in s3://other will be restored");
+  writeFileSync(at("members.env"), " ETCD_BACKUP_DIR = '/mnt/third' \r\n");
   await succeeds("restore");
   expect(planned().restore.source[0]).toBe("/mnt/third");
   writeFileSync(at("members.env"), "ETCD_BACKUP_DIR=\n");
