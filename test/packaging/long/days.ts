@@ -216,6 +216,8 @@ const rotate: Day = {
   section: systemd("Rotate all keys"),
   linesMax: 3,
   async run({ site, application, blocks, type }) {
+    // As the manual says after a change of hosts. Earlier days may have replaced all of them.
+    await site.admin.run("source admin.env");
     const expectUseless = await stealDirectory(site);
     expect(await type(blocks[0])).toContain("writer");
     await site.admin.run("quorate user list");
