@@ -62,13 +62,18 @@ test.each(cases([0], [1]))("a peer port that admits clients is closed in way %d"
 });
 
 longTest("a store that fills up gets space from a higher quota, and from a compaction", async () => {
-  const { member } = await single("new", "--quota-backend-bytes=400000");
+  const [quotaBytes, valueBytes] = [400_000, 30_000];
+  const { member } = await single("new", `--quota-backend-bytes=${quotaBytes}`);
   const fill = () =>
-    member.type(`put large/${randomBytes(4).toString("hex")} ${randomBytes(15_000).toString("hex")}`);
+    member.type(`put large/${randomBytes(4).toString("hex")} ${randomBytes(valueBytes / 2).toString("hex")}`);
   await expect.poll(() => fill().catch(String)).toContain("database space exceeded");
   const full = await advised(member.why, "or raise --quota-backend-bytes. What takes");
   expect(await type(full.command, member.url)).toContain("large/");
-  const usedBytes = Number(/"DBSizeInUse" : (\d+)/.exec(await member.type("endpoint status -w fields"))![1]);
+  const sizeInUse = async () =>
+    Number(/"DBSizeInUse" : (\d+)/.exec(await member.type("endpoint status -w fields"))![1]);
+  // The quota counts a write at once, and the status only after the next flush.
+  await expect.poll(sizeInUse).toBeGreaterThan(quotaBytes - valueBytes);
+  const usedBytes = await sizeInUse();
   await member.start(...withValues(full.flags, String(2 * usedBytes)));
   await member.put("raised");
   await member.start(`--quota-backend-bytes=${Math.round(usedBytes / 0.9)}`);
