@@ -12,11 +12,6 @@ import { leaveOut } from "../support/vitest/leave-out.js";
 import { apiReport } from "./api-report.js";
 import { TypeBreaks } from "./type-breaks.js";
 
-/** 0.3.0 lacks `fallbacks` and 0.4.0 requires it, so no type fits both. The exported type follows 0.3.0, and the call's result 0.4.0. */
-const unavoidable: Readonly<Record<string, readonly string[]>> = {
-  "0.4.0": ["./client.MemberLoadResponse.fallbacks became optional"],
-};
-
 let directory: string;
 beforeEach(async () => {
   const { path, remove } = await makeTempDir("released-types");
@@ -54,7 +49,7 @@ for (const { version, commit } of upgradableReleases) {
   else
     test(title, async () => {
       const old = entriesOf(await unpackSources(found.hash, directory));
-      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual(unavoidable[version] ?? []);
+      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual([]);
     });
 }
 

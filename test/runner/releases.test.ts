@@ -5,26 +5,27 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findCommit } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { compareVersions, minorOf, ownVersion, releases, upgradableReleases } from "../support/releases.js";
+import { compareVersions, minorOf, releases, upgradableReleases } from "../support/releases.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
 
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");
 const versionsOf = (list: typeof releases) => list.map(({ version }) => version);
 
-/** The sections of the changelog, oldest first. "Unreleased" has the version of this checkout. */
+/** The sections of the changelog, oldest first. The newest is that of this checkout, and "Unreleased" counts as a new minor version. */
 const sections = read("CHANGELOG.md")
   .split(/^## /m)
   .slice(1)
-  .map((text) => ({ version: /^[\d.]+/.exec(text)?.[0] ?? ownVersion, text }))
+  .map((text) => ({ version: /^\S+/.exec(text)![0], text }))
   .reverse();
-const earlier = sections.map(({ version }) => version).filter((version) => version !== ownVersion);
+const earlier = sections.map(({ version }) => version);
+const own = earlier.pop()!;
 
 /** The manual allows the previous minor version, and older ones that the upgrade steps of this one name: "From 0.5 or 0.4, also follow". */
 function oldestAllowedMinor(): string {
   expect(read("docs/operate/running.md")).toContain(
     "Members of consecutive minor releases work in one cluster",
   );
-  const isOwn = (version: string) => minorOf(version) === minorOf(ownVersion);
+  const isOwn = (version: string) => minorOf(version) === minorOf(own);
   const named = sections
     .filter(({ version }) => isOwn(version))
     .flatMap(({ text }) => text.match(/\bFrom(?:[\s,]+(?:or|\d+(?:\.\d+)+))+/g) ?? [])
@@ -35,14 +36,14 @@ function oldestAllowedMinor(): string {
 
 test("the list has only versions of the changelog, oldest first", () => {
   const versions = versionsOf(releases);
-  expect([...earlier, ownVersion]).toEqual(expect.arrayContaining(versions));
+  expect([...earlier, own]).toEqual(expect.arrayContaining(versions));
   expect(versions).toEqual(versions.toSorted(compareVersions));
 });
 
 test("the upgradable releases are all those from which the manual and the changelog allow an upgrade", () => {
   const oldest = oldestAllowedMinor();
   // The list gets this checkout's own version only once its commit is known.
-  expect(versionsOf(upgradableReleases).filter((version) => version !== ownVersion)).toEqual(
+  expect(versionsOf(upgradableReleases).filter((version) => version !== own)).toEqual(
     earlier.filter((version) => compareVersions(minorOf(version), oldest) >= 0),
   );
 });

@@ -12,7 +12,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import { type ClusterPlan, clientEndpoint, planCluster, startMember } from "../support/processes/cluster.js";
 import { requireOurBinary } from "../support/processes/server-binary.js";
-import { type Release, releases } from "../support/releases.js";
+import { releases } from "../support/releases.js";
 
 /** 50 puts to ten keys from revision 2 on, a large value, a key with a lease, a delete of the last key, a compaction. */
 const writes = { puts: 50, keys: 10, largeBytes: 100_000, lease: 7n, revision: 54, compacted: 30 };
@@ -35,21 +35,20 @@ async function unpack(name: string, directory: string): Promise<void> {
 }
 
 const savedNames = readdirSync(folder).map((file) => basename(file, ".json"));
-const fileOf = ({ commit, format }: Release): string => (format === undefined ? commit : `format-${format}`);
 /** A patch release adds no format, so its data directory is optional. */
 const saved = releases.filter(
-  (release) => release.version.endsWith(".0") || savedNames.includes(fileOf(release)),
+  (release) => release.version.endsWith(".0") || savedNames.includes(release.commit),
 );
 
 test("each saved data directory is that of a release", () => {
-  expect(savedNames.toSorted()).toEqual(saved.map(fileOf).sort());
+  expect(savedNames.toSorted()).toEqual(saved.map(({ commit }) => commit).sort());
 });
 
 test.each(saved)(
   "data of $version ($commit) are there after an upgrade, and after a restart",
   async (release) => {
     const { members } = plan;
-    await unpack(fileOf(release), members[0]!.dataDir);
+    await unpack(release.commit, members[0]!.dataDir);
     for (const start of [1, 2]) {
       const member = startMember(requireOurBinary(), members[0]!, { members, extraArgs: [] });
       await member.healthy();

@@ -16,13 +16,7 @@ import { buildRelease, findCommit } from "../../support/processes/old-release.js
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
-import {
-  formatReleases,
-  lastRelease,
-  previousMinor,
-  type Release,
-  upgradableReleases,
-} from "../../support/releases.js";
+import { formatReleases, lastRelease, type Release, upgradableReleases } from "../../support/releases.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { isLongRun } from "../../support/vitest/runs.js";
 
@@ -94,7 +88,7 @@ const ofLastRelease: Tests = {
     },
 };
 
-const ofPreviousMinor: Tests = {
+const ofOldestUpgradable: Tests = {
   "with TLS, a member that was down during the whole upgrade comes back, leads the others, and is upgraded too":
     async (old) => {
       const cluster = await ProcessCluster.start(old, { count: 3, tls: "renewable" });
@@ -177,7 +171,7 @@ const repetitions: Tests = {
 for (const release of upgradableReleases) {
   testsWith(release, {
     ...((isLongRun || release === lastRelease) && ofLastRelease),
-    ...((isLongRun || release === previousMinor) && ofPreviousMinor),
+    ...((isLongRun || release === upgradableReleases[0]) && ofOldestUpgradable),
     ...(isLongRun && repetitions),
   });
 }
