@@ -1,5 +1,5 @@
 /** What operators ask on a bad day: what fills the store, why it is slow, and whether a deleted key can come back. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { checklistAdvice } from "../../src/diagnosis/checklist-advice.js";
 import type { ClusterView, MemberPace, Problem } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
@@ -75,6 +75,18 @@ test("undelete and size need no more permissions than the keys that they are abo
   expect(await asOne("undelete", "app/a")).toMatchObject({ exitCode: 0, error: "" });
   expect((await asOne("undelete", "app/b")).error).toContain("permission denied");
   expect((await asOne("size")).error).toContain("permission denied");
+});
+
+test("why exits with status 1 for a problem and with 0 for advice, in every format", async () => {
+  const statuses = () =>
+    Promise.all(
+      ["simple", "json", "table"].map(async (format) => (await quorate("why", "-w", format)).exitCode),
+    );
+  await expect.poll(statuses).toEqual([0, 0, 0]);
+  const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT" });
+  await fetch(`${server.endpoint}/v3/maintenance/alarm`, { method: "POST", body });
+  onTestFinished(async () => void (await server.client().maintenance.alarmDisarm()));
+  expect(await statuses()).toEqual([1, 1, 1]);
 });
 
 test("why says that nothing is wrong, or what is", async () => {

@@ -153,17 +153,21 @@ test("Ctrl-C ends top in a real terminal, which then shows what it did before", 
   expect(text).toMatch(/ icanon .* echo /s);
 });
 
-test("top ends when it is interrupted while no member answers", async () => {
+// An interrupt is the usual end of `top`. But status 0 of `why` says that nothing is wrong.
+test.each([
+  ["top", 0],
+  ["why", 5],
+])("%s exits with status %i when it is interrupted while no member answers", async (command, exitCode) => {
   const interrupted = new AbortController();
   const silent = createServer(() => interrupted.abort()).listen(0, "127.0.0.1");
   await once(silent, "listening");
   const argv = [
-    "top",
+    command,
     `--endpoints=127.0.0.1:${(silent.address() as AddressInfo).port}`,
     "--command-timeout=10m",
   ];
   const outcome = await run(argv, { program: "quorate", interrupt: interrupted.signal });
-  expect(outcome).toMatchObject({ exitCode: 0, error: "" });
+  expect(outcome).toMatchObject({ exitCode, error: "" });
   silent.close();
 });
 

@@ -29,7 +29,7 @@ test("a majority waits for the last member and says so; a member with another to
   }
   const why = await quorate(first, "why", "--user=root:secret");
   expect(why).toMatchObject({
-    code: 0,
+    code: 1,
     stdout: expect.stringMatching(/^! m1 waits: no answer from .*\n {2}A silent/),
   });
 

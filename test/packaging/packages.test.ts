@@ -268,7 +268,10 @@ else {
     });
     await container.exec(...image.config.Healthcheck.Test.slice(1));
     expect(await container.exec("etcdctl", "put", "a", "1")).toContain("OK");
-    expect(await container.exec("quorate", "why")).not.toMatch(/thread pool|native module/);
+    // On a busy host, `why` can find a problem too, such as a slow disk.
+    const why = await container.exec("quorate", "why").catch(String);
+    expect(why).toContain("Advice for production");
+    expect(why).not.toMatch(/thread pool|native module/);
     expect(await container.stop()).toEqual({ code: 0, signal: null });
     expect(readdirSync(container.volume)).toEqual(["default.etcd"]);
   });
@@ -282,7 +285,7 @@ else {
       "thread-pool-size": 16,
       "native-modules": ["@node-rs/crc32", "bcrypt"],
     });
-    const why = await container.exec("quorate", "why");
+    const why = await container.exec("quorate", "why").catch(String);
     expect(why).toMatch(/^- The native module ffi-rs is not loaded \(Cannot find module .*\) at default$/m);
     expect(why).toContain("- The size of the thread pool is only 16 at default");
   });

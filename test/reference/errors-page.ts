@@ -81,7 +81,7 @@ const advice: Record<PlainErrorCode, string> = {
 
 const commandExits: Record<keyof typeof ExitCode, string> = {
   Success: "Success.",
-  Error: "The request failed, or any other error.",
+  Error: "The request failed, `why` has found a problem, or any other error.",
   BadConnection: "No usable endpoint, or the login failed.",
   InvalidInput: "Invalid input, such as the standard input of `txn`.",
   BadFeature: "A flag has an unsupported value.",

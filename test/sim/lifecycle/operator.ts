@@ -73,8 +73,9 @@ export class Operator {
   }
 
   async problemsAt(host: Host, endpoints = host.clientUrl): Promise<readonly Problem[]> {
-    const { status, lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
-    return status === 0 ? JSON.parse(lines.join("")).problems : [];
+    const { lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
+    // A `why` that reaches nobody prints only its error.
+    return lines[0]?.startsWith("{") ? JSON.parse(lines.join("")).problems : [];
   }
 
   /** Types a subcommand of `member`, once the links count as steady. */

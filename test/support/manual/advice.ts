@@ -45,12 +45,13 @@ function patternOf(phrase: string): RegExp {
 export async function whyAt(endpoint: string, ...flags: readonly string[]): Promise<string> {
   const words = ["why", "-w", "json", `--endpoints=${endpoint}`, ...flags];
   const { exitCode, out, error } = await run(words, { program: "quorate" });
-  if (exitCode !== 0) return error;
+  if (out.length === 0) return error;
   const { problems, advice }: Record<"problems" | "advice", Problem[]> = JSON.parse(out.toString());
+  expect(exitCode).toBe(problems.length > 0 ? 1 : 0);
   return [...problems, ...advice].map((one) => `${one.text}\n${one.advice}\n`).join("");
 }
 
-/** Runs a command, which must succeed, and returns its output. `endpoint`: where it is typed, which matters if it has no --endpoints. */
+/** Runs a command, which must succeed or be a `why` that finds a problem, and returns its output. `endpoint` stands in for a missing --endpoints. */
 export async function type([program, ...words]: readonly string[], endpoint?: string): Promise<string> {
   if (program !== "quorate" && program !== "etcdctl") throw new Error(`no command: ${program}`);
   const hasOwn = words.some((word) => word.startsWith("--endpoints"));
@@ -58,7 +59,8 @@ export async function type([program, ...words]: readonly string[], endpoint?: st
   if (!hasOwn && endpoint === undefined) throw new Error(`"${words.join(" ")}" names no member`);
   const environment = hasOwn ? {} : { ETCDCTL_ENDPOINTS: endpoint! };
   const { exitCode, out, error } = await run(words, { program, environment });
-  expect(exitCode, `${words.join(" ")}: ${error}`).toBe(0);
+  const hasFoundProblem = words[0] === "why" && /^! /m.test(out.toString());
+  expect(exitCode, `${words.join(" ")}: ${error}`).toBe(hasFoundProblem ? 1 : 0);
   return out.toString();
 }
 

@@ -12,7 +12,7 @@ import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js"
 import { automaticChanges } from "../../../diagnosis/membership.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { badArguments, CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";
 import { plainTable, problemText } from "../../top/plain-table.js";
 import { showTop } from "../../top/show.js";
@@ -63,34 +63,35 @@ export const whyCommand: CommandSpec = {
 member that lags or is unreachable, a full store, a certificate that expires soon. It measures for a second. Works without a majority.
 Each member has --command-timeout to answer.
 
-It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.`,
+It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.
+
+It exits with status 1 if it has found a problem, and with 0 if it has only advice.`,
   reportsLogIn: true,
   async run({ host, session: open }) {
     const session = await open();
     const interrupted = host.untilInterrupted();
-    try {
-      const found = await untilDone(interrupted, (signal) => diagnose(session, signal));
-      const problems = found.problems.map(escaped);
-      const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
-      const changes = automaticChanges(found.members).map((change) => escapeControls(change));
-      const rows = [
-        ...problems.map((problem) => [problem.text, problem.advice]),
-        ...changes.map((change) => [`Automatic change: ${change}`, ""]),
-        ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
-      ];
-      if (session.printer.format === "simple")
-        host.out(problemText(found.problems) + changesText(changes) + adviceText(advice));
-      else
-        session.printer.print({
-          kind: "rows",
-          header: ["problem", "advice"],
-          rows,
-          data: { problems, advice, ...(changes.length > 0 && { changes }) },
-        });
-    } catch (error) {
-      if (interrupted.aborted) return;
+    const found = await untilDone(interrupted, (signal) => diagnose(session, signal)).catch((error) => {
+      if (interrupted.aborted) throw new CliExit(ExitCode.Interrupted);
       throw error instanceof CliFailure ? error : new CliFailure(ExitCode.Error, failureText(error));
-    }
+    });
+    const problems = found.problems.map(escaped);
+    const advice = [...firstRenewalNotes(found.members), ...checklistAdvice(found.members)].map(escaped);
+    const changes = automaticChanges(found.members).map((change) => escapeControls(change));
+    const rows = [
+      ...problems.map((problem) => [problem.text, problem.advice]),
+      ...changes.map((change) => [`Automatic change: ${change}`, ""]),
+      ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
+    ];
+    if (session.printer.format === "simple")
+      host.out(problemText(found.problems) + changesText(changes) + adviceText(advice));
+    else
+      session.printer.print({
+        kind: "rows",
+        header: ["problem", "advice"],
+        rows,
+        data: { problems, advice, ...(changes.length > 0 && { changes }) },
+      });
+    if (problems.length > 0) throw new CliExit(ExitCode.Error);
   },
 };
 
