@@ -1,12 +1,14 @@
-/** If these fail, a TypeScript program that compiles with an earlier release does not compile with this one. */
+/** If these fail, a TypeScript program that compiles with an earlier release does not compile with this one, and no upgrade step says so. */
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { API } from "typescript/unstable/sync";
 import { beforeEach, expect, test } from "vitest";
 import { type Entries, entriesOf } from "../reference/surface/entry-points.js";
+import { unannounced } from "../reference/surface/unannounced.js";
+import { upgradeStepsAfter } from "../support/changelog.js";
 import { findCommit, unpackSources } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { upgradableReleases } from "../support/releases.js";
+import { lastRelease, upgradableReleases } from "../support/releases.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
 import { apiReport } from "./api-report.js";
@@ -43,22 +45,25 @@ function breaksBetween(old: Entries, now: Entries): readonly string[] {
 }
 
 for (const { version, commit } of upgradableReleases) {
-  const title = `programs can read and build all that ${version} exports`;
+  const title = `programs can read and build all that ${version} exports, or an upgrade step names it`;
   const found = findCommit(commit);
   if ("missing" in found) leaveOut([title], found.missing);
   else
     test(title, async () => {
       const old = entriesOf(await unpackSources(found.hash, directory));
-      expect(breaksBetween(old, entriesOf(repositoryRoot))).toEqual([]);
+      expect(unannounced(breaksBetween(old, entriesOf(repositoryRoot)), upgradeStepsAfter(version))).toEqual(
+        [],
+      );
     });
 }
 
-// It needs no history, covers what came after the last release, and shows each change of the API in a diff. With -u, a break still fails.
+// It needs no history, covers what came after the last release, and shows each change of the API in a diff. With -u, an unannounced break still fails.
 test("programs can read and build all that the checked-in declarations have, and those are complete", async () => {
   const listFile = join(repositoryRoot, "test/reference/surface/declarations.txt");
   const report = await apiReport(directory);
   const listed = { api: saved("listed.d.ts", readFileSync(listFile, "utf8")) };
-  expect(breaksBetween(listed, { api: saved("now.d.ts", report) })).toEqual([]);
+  const breaks = breaksBetween(listed, { api: saved("now.d.ts", report) });
+  expect(unannounced(breaks, upgradeStepsAfter(lastRelease.version))).toEqual([]);
   const rewrite = "npm run build && npx vitest run released-types -t checked-in -u";
   await expect(report).toMatchFileSnapshot(listFile, `to list what is new, run: ${rewrite} #`);
 });

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { sections } from "../support/changelog.js";
 import { findCommit } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 import { compareVersions, minorOf, releases, upgradableReleases } from "../support/releases.js";
@@ -11,12 +12,7 @@ import { leaveOut } from "../support/vitest/leave-out.js";
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), "utf8");
 const versionsOf = (list: typeof releases) => list.map(({ version }) => version);
 
-/** The sections of the changelog, oldest first. The newest is that of this checkout, and "Unreleased" counts as a new minor version. */
-const sections = read("CHANGELOG.md")
-  .split(/^## /m)
-  .slice(1)
-  .map((text) => ({ version: /^\S+/.exec(text)![0], text }))
-  .reverse();
+// "Unreleased" counts as a new minor version.
 const earlier = sections.map(({ version }) => version);
 const own = earlier.pop()!;
 

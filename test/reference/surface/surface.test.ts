@@ -1,15 +1,18 @@
 /**
- * If these fail, a program that works with an earlier release breaks (docs/concepts/stability.md). With -u, the list gains what is new, and
- * loses nothing.
+ * If these fail, a program that works with the last release breaks, and no upgrade step says so (docs/concepts/stability.md). With -u, the
+ * list gains what is new, and loses only what an upgrade step names.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { API, type Project } from "typescript/unstable/sync";
 import { expect, onTestFinished, test } from "vitest";
+import { upgradeStepsAfter } from "../../support/changelog.js";
+import { lastRelease } from "../../support/releases.js";
 import { rewriteCommand } from "../markdown.js";
 import { tableEntries } from "./entries.js";
 import { entriesOf } from "./entry-points.js";
 import { jsonEntries } from "./json-output.js";
+import { unannounced } from "./unannounced.js";
 
 const root = join(import.meta.dirname, "../../..");
 const listFile = join(import.meta.dirname, "surface.txt");
@@ -25,16 +28,38 @@ function* exportedNames({ checker, program }: Project): Generator<string> {
   }
 }
 
-test("nothing has left the public surface, and the list has all of it", async () => {
+test("nothing has left the public surface without an upgrade step, and the list has all of it", async () => {
   const api = new API({ cwd: root });
   onTestFinished(() => api.close());
   const [project] = api.updateSnapshot({ openProjects: [join(root, "tsconfig.json")] }).getProjects();
   const now = new Set([...(await tableEntries()), ...jsonEntries(project!), ...exportedNames(project!)]);
   const listed = readFileSync(listFile, "utf8").split("\n").filter(Boolean);
+  const lost = listed.filter((entry) => !now.has(entry));
   expect(
-    listed.filter((entry) => !now.has(entry)),
-    "these must keep working",
+    unannounced(lost, upgradeStepsAfter(lastRelease.version)),
+    "keep these, or name them in an upgrade step of the changelog",
   ).toEqual([]);
   const text = `${[...now].sort().join("\n")}\n`;
   await expect(text).toMatchFileSnapshot(listFile, `to list what is new, run: ${rewriteCommand} #`);
+});
+
+test.each([
+  ["flag quorate export --output: string", "--output FILE", "quorate export --output-dir"],
+  ["flag quorate watch -i for --interactive", "watch -i", "watch --interactive"],
+  ["metric quorate_calls{method}", "method", "quorate_calls"],
+  ["route GET /dashboard/ at the client port", "/dashboard/", "port"],
+  ["field authpb.Permission.range_end = 3: bytes", "range_end", "bytes"],
+  ["error NotFound: etcdserver: key not found", "etcdserver: key not found", "etcdserver: user not found"],
+  ["./client.Locks.lock(name) can no longer be string", "client.locks.lock()", "string"],
+  ["./client.Options.timeoutMs became required", "timeoutMs", "Options"],
+])("%j is announced by %j as code, and not by %j", (change, name, other) => {
+  expect(unannounced([change], `Replace \`${name}\`.`)).toEqual([]);
+  expect(unannounced([change], `Replace \`${other}\`, and ${name}.`)).toEqual([change]);
+});
+
+test("only the upgrade steps of later releases count", () => {
+  const steps = upgradeStepsAfter("0.6.1");
+  expect(steps).toContain("`ETCD_JSON_CERT_AUTH=true`");
+  expect(steps).not.toContain("installs the package and the files over SSH");
+  expect(upgradeStepsAfter("0.7.0")).not.toContain("These steps lead from 0.6.0");
 });
