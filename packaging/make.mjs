@@ -1,7 +1,7 @@
 /** Makes the packages. main.mjs starts it with the Node.js that they bring. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, symlinkSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { hostArchitecture } from "./architectures.mjs";
 import { buildArchive } from "./archive.mjs";
@@ -10,7 +10,7 @@ import { buildDebianPackage } from "./debian.mjs";
 import { buildImage } from "./image.mjs";
 import { buildImageRoot } from "./image-root.mjs";
 import { pinnedNode } from "./node.mjs";
-import { describe, fillOutput } from "./output.mjs";
+import { chooseOutput, describe, fillOutput } from "./output.mjs";
 import { collectProgram } from "./program.mjs";
 import { hostSystem } from "./systems.mjs";
 
@@ -66,7 +66,7 @@ function buildFor(work) {
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    output: { type: "string", default: join(root, "dist/packages") },
+    output: { type: "string" },
     // For tests: compression takes most of the time.
     large: { type: "boolean", default: false },
   },
@@ -77,7 +77,7 @@ if (unknown !== undefined)
   throw new Error(`"${unknown}" is none of the packages: ${Object.keys(makers).join(", ")}`);
 
 const time = commitTime();
-await fillOutput(resolve(values.output), async (work, output) => {
+await fillOutput(chooseOutput(values.output, join(root, "dist/packages")), async (work, output) => {
   console.log("building the program");
   const source = buildFor(work);
   const program = join(work, "quorate");

@@ -9,7 +9,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { sha256Of } from "./checksum.mjs";
 
 /** The `version` of a built checkout, and the `help` of its command. */
@@ -19,13 +19,22 @@ export function describe(source) {
   return { version, help: execFileSync(process.execPath, command, { env: { QUORATE_ARGV0: "quorate" } }) };
 }
 
+/** Returns the folder that `--output` names. Without the flag, it is the build's `own` one, whose earlier results this deletes. */
+export function chooseOutput(named, own) {
+  if (named !== undefined) return resolve(named);
+  rmSync(own, { recursive: true, force: true });
+  return own;
+}
+
 /**
- * Replaces `output` with what `make(work, finished)` puts into `finished`, and with the `SHA256SUMS` of the files that it returns. A run that
- * is interrupted leaves nothing that looks whole.
+ * Fills `output` with what `make(work, finished)` puts into `finished`, and with the `SHA256SUMS` of the files that it returns. A run that
+ * is interrupted leaves nothing that looks whole. Throws if `output` is not empty: even earlier packages there may be the only copies.
  */
 export async function fillOutput(output, make) {
-  rmSync(output, { recursive: true, force: true });
   mkdirSync(output, { recursive: true });
+  const [present] = readdirSync(output);
+  if (present !== undefined)
+    throw new Error(`${output} is not empty: it has ${present}. Give --output a new or an empty folder`);
   const work = mkdtempSync(join(output, "unfinished-"));
   const finished = join(work, "finished");
   mkdirSync(finished);

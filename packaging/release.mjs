@@ -5,17 +5,18 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { architectures, hostArchitecture } from "./architectures.mjs";
 import { checkSupport, packagedNode, pinnedNode } from "./node.mjs";
+import { chooseOutput } from "./output.mjs";
 
 const root = dirname(import.meta.dirname);
 const git = (...args) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
 
 const { values } = parseArgs({
   options: {
-    output: { type: "string", default: join(root, "dist/release") },
+    output: { type: "string" },
     // For development: compression takes a third of the time.
     large: { type: "boolean", default: false },
   },
@@ -40,7 +41,8 @@ try {
   mkdirSync(source);
   git("-c", "core.autocrlf=false", "archive", `--output=${source}.tar`, "HEAD");
   execFileSync("tar", ["--extract", "--no-same-owner", `--file=${source}.tar`], { cwd: source });
-  const settings = { output: resolve(values.output), cache, time, isSmall: !values.large };
+  const output = chooseOutput(values.output, join(root, "dist/release"));
+  const settings = { output, cache, time, isSmall: !values.large };
   const { status } = spawnSync(
     program,
     [join(source, "packaging/make-release.mjs"), JSON.stringify(settings)],

@@ -31,7 +31,7 @@ const secure = process.argv.includes("--peer-cert-file") && {
 };
 
 // A write into allocated space needs no journal commit.
-writeFileSync(flag("data-dir"), Buffer.alloc(logBytes), { flush: true });
+writeFileSync(flag("data-dir"), Buffer.alloc(logBytes), { flag: "wx", flush: true });
 const log = openSync(flag("data-dir"), constants.O_WRONLY | constants.O_DSYNC);
 let logEnd = 0;
 
