@@ -195,16 +195,22 @@ else {
       await succeed(root, "cp", file, join(root, "quorate.deb"));
       mkdirSync(join(root, "var/lib/etcd"));
       writeFileSync(join(root, "var/lib/etcd/file"), "of etcd");
-      expect(await dpkg("--install", "/quorate.deb")).toContain('"quorate setup"');
+      expect(await dpkg("--install", "/quorate.deb")).toMatch(
+        /"quorate setup".*AUTO_COMPACTION_RETENTION=1h/s,
+      );
       for (const name of ["etcd", "etcdctl", "etcdutl"])
         expect(existsSync(join(root, "usr/bin", name))).toBe(false);
 
       const retention = (): string | undefined => serviceIn(root)[1].ETCD_AUTO_COMPACTION_RETENTION;
-      expect(retention()).toBe("1h");
-      // Without this file, the installation is one of 0.1.0: unedited settings, and no data yet.
-      rmSync(join(root, "etc/default/quorate-compaction"));
-      await dpkg("--install", "/quorate.deb");
+      // The member may join a cluster that keeps its history.
+      expect(retention()).toBeUndefined();
+      expect(await dpkg("--install", "/quorate.deb")).not.toContain("compaction");
       expect(retention(), "after an upgrade").toBeUndefined();
+      // With this file, the installation is one of 0.7.0, whose cluster would otherwise fill its quota.
+      const earlier = join(root, "etc/default/quorate-compaction");
+      writeFileSync(earlier, "ETCD_AUTO_COMPACTION_RETENTION=1h\n");
+      expect(await dpkg("--install", "/quorate.deb")).toContain("also on each host that you add");
+      expect(retention(), "after an upgrade from 0.7.0").toBe("1h");
 
       const start = (): Promise<Started> => startIn(root, ...serviceIn(root));
       const first = await start();
@@ -231,15 +237,14 @@ else {
       expect(existsSync(join(root, "usr/lib/quorate"))).toBe(false);
       await dpkg("--install", "/quorate.deb");
       expect(readFileSync(settings, "utf8")).toContain("ETCD_LOG_LEVEL=info\n");
-      expect(retention(), "after a removal and a new installation").toBeUndefined();
-      await runIn(root, ["/var/lib/dpkg/info/quorate.postinst", "configure"]);
-      expect(retention(), "after a first installation that finds data").toBeUndefined();
+      expect(retention(), "after a removal and a new installation").toBe("1h");
       const second = await start();
       expect(await runIn(root, ["quorate", `--endpoints=${second.url}`, "get", "a"])).toBe("a\n1");
       await second.stop();
 
       await dpkg("--purge", "quorate");
       expect(readdirSync(join(root, "var/lib"))).not.toContain("quorate");
+      expect(existsSync(earlier)).toBe(false);
       expect(readFileSync(join(root, "etc/passwd"), "utf8")).not.toContain("quorate");
       expect(readFileSync(join(root, "var/lib/etcd/file"), "utf8")).toBe("of etcd");
     });

@@ -276,7 +276,7 @@ function startAdvice(
   const place = leaver === undefined ? "joins" : `replaces ${titleOf(leaver)}`;
   const held = isBack ? undefined : versionToHold(members);
   const lines = [
-    `${comer.name} ${place}. Start it on its host with an empty data directory. Add its listeners, and the timeouts, tokens, TLS and --max-learners of the others:`,
+    `${comer.name} ${place}. Start it on its host with an empty data directory. Add its listeners, and the timeouts, tokens, TLS, auto-compaction and --max-learners of the others:`,
     "",
     `  ${program} ${shell`--name ${comer.name} --initial-advertise-peer-urls ${comer.peerUrls.join()}`} \\`,
     shell`    --initial-cluster-state existing --initial-cluster ${cluster.join()}`,
