@@ -46,8 +46,10 @@ export async function runCli(argv: readonly string[], host: CliHost): Promise<Ex
   if (wantsHelp || path.spec.run === undefined) {
     const { helpText } = await import("./help.js");
     host.out(helpText(path));
-    if (!wantsHelp) host.error((await hintAt(path, argv, host)) || unknownWord(path));
-    return ExitCode.Success;
+    if (wantsHelp || path.nextWord === undefined) return ExitCode.Success;
+    // etcdctl exits with 0 here, so a script takes a mistyped "snapshot save" for a backup.
+    host.error((await hintAt(path, argv, host)) || unknownWord(path, path.nextWord));
+    return ExitCode.Error;
   }
   const escapes = path.isQuorateOnly && path.spec.drawsScreen !== true;
   return runCommand(path, parsed, escapes ? withEscapedOutput(host) : host);
@@ -77,9 +79,8 @@ async function hintAt(found: CommandPath, argv: readonly string[], host: CliHost
 }
 
 /** As in etcdctl, a command that only has subcommands prints its help for any word. This says which word is wrong. */
-function unknownWord({ names, spec, nextWord }: CommandPath): string {
-  if (nextWord === undefined) return "";
-  return `${unknownCommandText(names.join(" "), spec.children ?? [], nextWord)}\n`;
+function unknownWord({ names, spec }: CommandPath, word: string): string {
+  return `${unknownCommandText(names.join(" "), spec.children ?? [], word)}\n`;
 }
 
 async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliHost): Promise<ExitCode> {

@@ -44,6 +44,8 @@ test("check perf writes as many keys as it should, and touches none of others", 
     exitCode: 3,
     error: `Error: prefix "p/" has keys. Delete with 'etcdctl del --prefix p/' first\n`,
   });
+  const interrupted = await measure(client, { ...options, signal: AbortSignal.abort() });
+  expect([...interrupted.errors.keys()]).toEqual(["interrupted"]);
   expect(await run(["check", "perf", "--load=x"])).toMatchObject({
     exitCode: 4,
     error: "Error: unknown load option x\n",

@@ -47,7 +47,10 @@ describe("finding the command", () => {
       ["etcdutl", ["snapshot", "save", "backup.db"], "etcdctl snapshot save"],
       ["etcdutl", ["compaction", "5"], "etcdctl compaction"],
     ] as const) {
-      expect((await run([...argv], { program })).error).toContain(`Run '${other}'.\n`);
+      expect(await run([...argv], { program })).toMatchObject({
+        exitCode: 1,
+        error: expect.stringContaining(`Run '${other}'.\n`),
+      });
     }
     expect((await run(["snapshot"])).error).toBe("");
   });
@@ -101,9 +104,9 @@ describe("help", () => {
     expect((await run(["options"])).out.toString()).toContain("--cacert string");
   });
 
-  test("a command that only has subcommands prints its help, whatever word follows", async () => {
+  test("a command that only has subcommands prints its help, and fails if another word follows", async () => {
     const [alone, word] = await Promise.all([run(["endpoint"]), run(["endpoint", "foo"])]);
-    expect([alone.exitCode, word.exitCode]).toEqual([0, 0]);
+    expect([alone.exitCode, word.exitCode]).toEqual([0, 1]);
     expect(alone.out.toString()).toContain("Available Commands:\n  hashkv      ");
     expect(word.out.toString()).toBe(alone.out.toString());
     expect(word.error).toBe('unknown command "foo" for "etcdctl endpoint"\n');
@@ -119,7 +122,10 @@ describe("help", () => {
   });
 
   test("of an unknown command", async () => {
-    expect((await run(["help", "nope"])).error).toContain("Unknown help topic [`nope`]\nUsage:\n");
+    expect(await run(["help", "nope"])).toMatchObject({
+      exitCode: 1,
+      error: expect.stringContaining("Unknown help topic [`nope`]\nUsage:\n"),
+    });
   });
 
   test("every command has help", async () => {

@@ -1,6 +1,7 @@
 /** `help [command]`: the same as `[command] --help`. */
 
 import type { CommandSpec } from "../command.js";
+import { CliExit, ExitCode } from "../failure.js";
 import { findCommand } from "../find-command.js";
 import { helpText, usageText } from "../help.js";
 import type { ProgramName } from "../host.js";
@@ -14,7 +15,7 @@ export const helpCommand = (rootCommand: (program: ProgramName) => CommandSpec):
     if (path.entry === undefined && positional.length > 0) {
       const topic = positional.map((word) => `\`${word}\``).join(" ");
       host.error(`Unknown help topic [${topic}]\n${usageText(path)}`);
-      return;
+      throw new CliExit(ExitCode.Error);
     }
     host.out(helpText(path));
   },

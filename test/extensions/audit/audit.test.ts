@@ -278,6 +278,8 @@ describe("quorate audit", () => {
     expect(await errorOf("--audit-log", missing, "a")).toBe(
       `Error: open ${missing}: no such file or directory\n`,
     );
+    // A folder that cannot be listed may have older files.
+    expect(await errorOf("--audit-log", join(path, "below.log"), "a")).toContain("list the older files of");
     expect(await errorOf("--audit-log", path, "--since", "soon")).toContain('"soon" is neither a time nor');
     expect(await errorOf("--audit-log", path, "-w", "table")).toContain("only the formats simple and json");
   });

@@ -167,6 +167,10 @@ async function* textLines(file: string): AsyncGenerator<string> {
 async function filesOf(path: string, sinceMs: number): Promise<readonly string[]> {
   // The name of a file has the time of its last line.
   const oldest = sinceMs > 0 ? stampOf(sinceMs) : "";
-  const rotated = await rotatedFiles(path, { withCompressed: false }).catch(() => []);
+  const rotated = await rotatedFiles(path, { withCompressed: false }).catch((error) => {
+    // Opening the file reports a wrong path.
+    if (error.code === "ENOENT") return [];
+    throw new CliFailure(ExitCode.Error, `list the older files of ${path}: ${fileErrorText(error)}`);
+  });
   return [...rotated.filter(({ stamp }) => stamp >= oldest).map((file) => file.path), path];
 }

@@ -103,6 +103,7 @@ export async function measure(
     passedMs = performance.now() - startedMs;
   }
   await Promise.all(running);
+  if (options.signal.aborted) errors.set("interrupted", 1);
   return { seconds: (performance.now() - startedMs) / 1_000, latencies, errors };
 }
 
