@@ -1,8 +1,13 @@
 /** If these fail, an import writes other keys than those of the file, because another program saved it, or because it is cut off. */
 import { expect, test } from "vitest";
-import { beginLine, type ExchangedPair, endLine, toLine } from "../../src/base/exchange/format.js";
+import { type ExchangedPair, jsonFormat } from "../../src/base/exchange/format.js";
 import { ExchangeReader, readPairs } from "../../src/base/exchange/reader.js";
-import { tableFormat, toRow } from "../../src/base/exchange/rows.js";
+import { tableFormat } from "../../src/base/exchange/rows.js";
+import { exportedFile } from "../support/exported-file.js";
+
+const { begin: beginLine, pair: toLine } = jsonFormat;
+/** Of an edited export, and of one from 0.7.0. */
+const endLine = '{"export":"end"}';
 
 /** Reads the file at once, and byte by byte. */
 function fromLines(text: string | Uint8Array): readonly ExchangedPair[] {
@@ -46,9 +51,9 @@ const pairs: readonly ExchangedPair[] = [
 const asBytes = (list: readonly ExchangedPair[]) =>
   list.map((pair) => [Buffer.from(pair.key), Buffer.from(pair.value)]);
 
-test("what the page has saved can be imported again, also as a table that Excel has saved", () => {
+test("what the page has saved can be imported again, also as a table that Excel has saved", async () => {
   expect(asBytes(fromLines(pairs.map(toLine).join("\n")))).toEqual(asBytes(pairs));
-  const table = `\ufeff${["key,value", ...pairs.map(toRow)].join("\n")}\n`;
+  const table = await exportedFile(tableFormat(";"), "", pairs);
   expect(asBytes(fromLines(table))).toEqual(asBytes(pairs));
   const saved = fromLines('key;value\r\na;1\r\n"b;c";\r\n\r\n');
   expect(asBytes(saved)).toEqual([
@@ -71,7 +76,7 @@ test.each([
   ['{"key":"a","keyBase64":"Yg==","value":""}', "Line 1: it has both key and keyBase64"],
   ['{"key":"a","value":"","lease":5}', "Line 1: the lease must be a hexadecimal ID"],
   ['{"key":"a","value":"1"}\n\n{"key":"a","value":"2"}', "Line 3: line 1 has the same key"],
-  ['{"key":"a","value":"1"}\r{"key":"b","value":"2"}', "Line 1: this is no complete JSON object"],
+  ['{"key":"a","value":"1"}\r{"key":"b","value":"2"}', "Line 1: the lines end with CR alone"],
   [" \r\n", "The input is empty"],
   ['key,value\n"a\nb",1\nc,"2"x', "Line 4: a cell does not end"],
   ["key,value\na,b,c", "Line 2: it has 3 cells"],
@@ -83,14 +88,14 @@ test.each([
   expect(() => fromLines(file)).toThrow(message);
 });
 
-test("byte-order marks and line ends in keys and values survive an export", () => {
+test("byte-order marks and line ends in keys and values survive an export", async () => {
   const pair = {
     key: Buffer.from("\ufeffk"),
     value: Buffer.from("\ufeffa\r\nb\rc\n"),
     lease: 0n,
   };
   expect(fromLines(toLine(pair))).toEqual([pair]);
-  expect(fromLines(`key,value\r\n${toRow(pair)}`)).toEqual([pair]);
+  expect(fromLines(await exportedFile(tableFormat(","), "", [pair]))).toEqual([pair]);
 });
 
 test.each([
@@ -116,7 +121,6 @@ test.each([
   ["key, value\ndb/port, 5432\n", "5432"],
   ["key     ; value\r\ndb/port ;  5432 \r\n", "5432"],
   ['"key", "value"\n"db/port", " 54, 32" \n', " 54, 32"],
-  ["key, value\ndb/port, base64:NTQzMg==\n", "5432"],
   ["key, value\ndb/port, \n", ""],
 ])("spaces around the separator are layout in %j, because its header has them", (file, value) => {
   expect(asBytes(fromLines(file)).map((pair) => pair.map(String))).toEqual([["db/port", value]]);
@@ -162,37 +166,40 @@ test("exports can follow each other, and repeat a pair", () => {
   expect(reader.exported).toEqual([Buffer.from("app/"), Buffer.of(0xff)]);
 });
 
-const stored = '"key":"YQ==","create_revision":2,"mod_revision":2,"version":1';
-
 test.each([
-  [`{${stored},"value":"MQ=="}`, "Line 1: it has create_revision and mod_revision, like etcd's JSON output"],
-  [`${pair}\n{${stored}}`, "Line 2: it has create_revision"],
-  [`{${stored},"value":"MQ==","lease":7587900032001370117}`, "like etcd's"],
-  ['{"key":"a","mod_revision":2,"value":"MQ=="}', "like etcd's"],
-  ['{"key":"YQ==","mod_revision":2,"value":"1"}', "like etcd's"],
-  [`{${stored},"value":"MQ=="}\n{"key":"b","value":"2"}`, "Line 1: it has create_revision"],
-  ['{"keyBase64":"YQ==","mod_revision":"2","value":"MQ=="}', "like etcd's"],
-  ['{"key":"YQ==","createRevision":"2","value":"MQ=="}', "like etcd's"],
-  ["key,create_revision,value\nYQ==,2,MQ==", "Line 1: it has create_revision, like etcd's"],
-  [`{"header":{},"kvs":[{${stored}}]}`, "a response of etcd"],
-  [`{"Header":{},"Events":[{"kv":{${stored}}}]}`, "a response of etcd"],
-  [`{"kv":{${stored}}}`, "a response of etcd"],
-  ['{"result":{"events":[]}}', "a response of etcd"],
-  ['{"key":"a","flags":0,"value":"MQ=="}', "use JSON lines with valueBase64 instead of value."],
-  ['{"Key":"a","Flags":0,"Value":"MQ=="}', "it has Flags, like Consul's"],
+  ['{"key":"YQ==","create_revision":2,"value":"MQ=="}', 'Line 1: the field "create_revision" is unknown'],
+  [`${pair}\n{"key":"b","value":"MQ==","base64":true}`, 'Line 2: the field "base64" is unknown'],
+  ['{"keyBase64":"YQ==","valueBase64":"MQ==","ttl":5}', 'the field "ttl" is unknown'],
+  ['{"Key":"a","Value":"MQ=="}', 'the field "Key" is unknown'],
+  ['{"header":{},"kvs":[]}', 'the field "header" is unknown'],
+  ['{"export":"begin","prefix":"","version":2}', 'the field "version" is unknown'],
+  [`${begin}\n{"export":"end","key":"a","value":"1"}\n`, 'the field "key" is unknown'],
+  ['{"key":"a","value":"1", "key" : "b","value":"2"}', "it has a field twice"],
+  ['{"key":"a","value":5,"valueBase64":"MQ=="}', "it has both value and valueBase64"],
+  ['{"key":"YQ==","value":null}', 'it has no value. An empty one is ""'],
+  ["key,value,encoding\na,MQ==,base64", 'Line 1: the column "encoding" is unknown'],
+  [",key,value\n0,a,1", "its cell 1 should be empty. Remove a column that has no name"],
+  ["key,value\na,1\0\0\n", "Line 2: it has a zero byte"],
+  ["key,value,lease,export\na,1,,", "the first row of an export is not above this one"],
+  ["key,value\n", "The input has only a header"],
+  ["key,value,export\n,,begin\nlock,1,\n,,end", "Line 2: the export has lost its column lease"],
+  ["key,value,lease,export\n,,,begin-3\n,,,end", 'the mark "begin-3" is unknown'],
   ['[\n\t{"key":"a","flags":0,"value":"MQ=="}\n]', "belongs in keyBase64 and valueBase64"],
   ['{\n  "header": {}\n}', "belongs in keyBase64 and valueBase64"],
   ["PK\x03\x04\x14\0", "a ZIP archive or a workbook"],
   [Buffer.from("28b52ffd00", "hex"), "compressed with zstd"],
   ["key,value\ra,1\r", "the lines end with CR alone"],
-  ["key,value,valueBase64\na,,/w==", "a table has no columns for base64"],
+  ["key,value,valueBase64\na,,/w==", 'the column "valuebase64" is unknown'],
   ["key,value,Value\na,1,2", "two columns named value"],
   ["sep=;\nkey,value\na,1", "Line 2: after sep=;"],
-  ["key,note,value\na,1", "Line 2: it has 2 cells, and the header has 3"],
-  ["key,value,note,owner\nhosts,a,b", "it has 3 cells, and the header has 4. Give it a cell for each column"],
+  ["key,lease,value\na,1", "Line 2: it has 2 cells, and the header has 3"],
+  [
+    "key,value,lease,export\nhosts,a,b",
+    "it has 3 cells, and the header has 4. Give it a cell for each column",
+  ],
   ["key,value,lease,export\nports,80,443", "Give it a cell for each column"],
-  ["key,value,note\nhosts,a,b,", "it has 4 cells, and the header has 3. Give it a cell for each column"],
-  ["key,value,,note\nhosts,a,b,", "its cell 3 should be empty"],
+  ["key,value,lease\nhosts,a,b,", "it has 4 cells, and the header has 3. Give it a cell for each column"],
+  ["key,value,,lease\nhosts,a,b,", "its cell 3 should be empty"],
   ["key\t\tvalue\nlonger-key\t2\t", "its cell 2 should be empty"],
   ["key,value,lease,export\ncsv,a,,b", "its cell 4 should be empty"],
 ])("another program's file %j is refused with its cause", (file, message) => {
@@ -200,17 +207,14 @@ test.each([
 });
 
 test.each([
-  '{"keyBase64":"YQ==","create_revision":2,"valueBase64":"MQ=="}',
-  '{"key":"a","value":"1","version":3,"flags":"beta","header":"x"}',
-  '{"key":"a","flags":0,"valueBase64":"MQ=="}',
-  'key,value,comment\na,1,"for the shop, mostly"',
-  "key,value,comment\na,1",
+  '{"keyBase64":"YQ==","valueBase64":"MQ=="}',
+  '{"key":"a","value":null,"valueBase64":"MQ==","lease":null}',
+  "key,value,lease\na,1",
   "key,value;\na,1",
   "\u00a0key,value\na,1",
-  "key,value,note,,\r\na,1,x,,",
-  ",,key,value\nx,0,a,1",
-  "Value;Note;Key\n1;x;a",
-  "\tkey\tvalue\tnote\n0\ta\t1\t",
+  "key,value,lease,,\r\na,1,,,",
+  ",,key,value\n,,a,1",
+  "Value;Lease;Key\n1;;a",
   "\ufeffsep=;\r\nkey;value\r\na;1\r\n",
   "sep=\t\nkey\tvalue\na\t1",
   "sep=|\nkey|value\na|1",
@@ -220,22 +224,27 @@ test.each([
 
 test.each([",", "\t"])(
   "an export as a table with %j loses nothing, and shows if it is cut off",
-  (separator) => {
+  async (separator) => {
     const format = tableFormat(separator);
     const blank = { key: Buffer.from(" "), value: Buffer.alloc(0), lease: 0n };
     const binary = { key: Buffer.of(0, 0xff), value: Buffer.from("\ta\tb\r"), lease: 0n };
     const all = [...pairs, leased, blank, binary];
     const first = format.begin(Buffer.from("=a\n"));
-    const file = Buffer.from([first, ...all.map(format.pair), format.end].join("\n"));
+    const file = (await exportedFile(format, "=a\n", all)).subarray(0, -1);
     expect(fromLines(file)).toEqual(all);
     const reader = new ExchangeReader();
     reader.read(file);
     reader.end();
     expect(reader.exported).toEqual([Buffer.from("=a\n")]);
-    for (let length = Buffer.byteLength(first); length < file.length; length++)
+    for (let length = Buffer.byteLength(first); length < file.lastIndexOf("end") + 3; length++)
       expect(() => readPairs(file.subarray(0, length))).toThrow("begins in line 2 is cut off");
   },
 );
+
+test("a value that looks like a field is no second field", () => {
+  const value = Buffer.from('{"key":"a", "value":"1"},');
+  expect(fromLines(toLine({ key, value, lease: 0n }))).toEqual([{ key, value, lease: 0n }]);
+});
 
 test("a file without line ends does not fill the memory", () => {
   const reader = new ExchangeReader();

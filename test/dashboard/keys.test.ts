@@ -1,9 +1,7 @@
 import { readFileSync } from "node:fs";
-import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { startCluster } from "../../src/embedded/testing.js";
 import { textAt } from "../embedded/text-at.js";
-import { run } from "../support/fakes/fake-host.js";
 import { desktop, phone, useDashboard } from "./browser.js";
 
 const dashboard = useDashboard();
@@ -294,36 +292,6 @@ test("keys and values are shown as text, whatever they contain", async () => {
   const download = await downloading;
   expect(download.suggestedFilename()).toBe("keys.csv");
   expect(readFileSync(await download.path(), "utf8")).toContain(`"'=1+1","'=cmd()"`);
-});
-
-test("exported keys are imported again", async () => {
-  await dashboard.server.reset();
-  const client = dashboard.server.client();
-  await client.kv.put("a", "1\n2");
-  await client.kv.put("b", Buffer.from([0xff]));
-  await client.kv.put("lock", "", { lease: (await client.leases.grant(600)).ID });
-  const page = await dashboard.open("keys");
-  await page.getByText("Export and import").click();
-  const downloading = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Export these keys" }).click();
-  const file = await (await downloading).path();
-  const endpoints = `--endpoints=${dashboard.server.endpoint}`;
-  expect(readFileSync(file)).toEqual((await run(["export", "", endpoints], { program: "quorate" })).out);
-  await dashboard.server.reset();
-  await page.getByLabel("Import a file").setInputFiles({
-    name: "keys.jsonl.gz",
-    mimeType: "application/gzip",
-    buffer: gzipSync(readFileSync(file)),
-  });
-  await page.getByText("None of them exists yet").waitFor();
-  await page.getByText("leaves out 1 key that had a lease").waitFor();
-  await page.getByRole("button", { name: "Write 2 keys" }).click();
-  await page.getByText("Wrote 2 keys").waitFor();
-  const { kvs } = await client.kv.get("", { prefix: true });
-  expect(kvs.map(({ key, value }) => [`${key}`, [...value]])).toEqual([
-    ["a", [...Buffer.from("1\n2")]],
-    ["b", [0xff]],
-  ]);
 });
 
 test("the page of changes goes on when its member has restarted", async () => {

@@ -20,7 +20,7 @@ export interface Range {
   readonly revision: string;
 }
 
-interface JsonPair {
+export interface JsonPair {
   readonly key: string;
   readonly value?: string;
   readonly create_revision: string;

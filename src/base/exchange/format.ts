@@ -3,18 +3,17 @@
  * text, or as base64 where they are none:
  *
  *     {"export":"begin","prefix":"app/"}
- *     {"key":"app/a","value":"1"}
- *     {"key":"app/b","valueBase64":"/w==","lease":"694d7b2c1f0e3a05"}
- *     {"export":"end"}
+ *     {"key":"app/config","value":"fast"}
+ *     {"key":"app/lock","valueBase64":"/w==","lease":"694d7b2c1f0e3a05"}
+ *     {"export":"end","checksum":"crc32c:73c39823"}
  *
- * The first line says that the file has all keys of a prefix, and the last that it was not cut off. Neither has a count or a revision, so
- * people can edit the lines between them, and the same keys give the same file. Other files need neither line. A file can also be a
- * table for spreadsheets (rows.ts).
+ * The first line says that the file has all keys of a prefix, and the last that it was neither cut off nor changed (checksum.ts). Neither
+ * has a time or a revision, so the same keys give the same file. Other files need neither line. A file can also be a table for
+ * spreadsheets (rows.ts).
  */
-import { base64Bytes, base64Text, utf8Bytes } from "../bytes.js";
+import { base64Bytes, base64Text } from "../bytes.js";
 import { escapeControls } from "../text/printed-text.js";
 import { readableText } from "../text/readable-text.js";
-import { otherObjectText, otherPairText } from "./other-formats.js";
 
 export interface ExchangedPair {
   readonly key: Uint8Array;
@@ -23,38 +22,49 @@ export interface ExchangedPair {
   readonly lease: bigint;
 }
 
-export type Line =
-  | { readonly kind: "begin"; readonly prefix: Uint8Array }
-  | { readonly kind: "pair"; readonly pair: ExchangedPair }
-  | { readonly kind: "end" };
+/** How the text of a key or a value stands for its bytes (readings.ts). */
+export const readings = ["text", "base64", "escaped", "escaped-0.7"] as const;
+export type Reading = (typeof readings)[number];
 
-/** A file is invalid. */
+/** Bytes if the line itself says how it is encoded. Otherwise the text, whose bytes depend on the reading. */
+export type Field = string | Uint8Array;
+
+export type Line =
+  | { readonly kind: "begin"; readonly prefix: Field; readonly reading: Reading }
+  | { readonly kind: "pair"; readonly key: Field; readonly value: Field; readonly lease: bigint }
+  | { readonly kind: "end"; readonly checksum: string | undefined };
+
+/** A file is invalid, or ambiguous. */
 export class FormatError extends Error {
   override readonly name = "FormatError";
+
+  /** `choices`: the readings of an ambiguous file, of which the user must name one. */
+  constructor(
+    message: string,
+    readonly choices: readonly Reading[] = [],
+  ) {
+    super(message);
+  }
 }
 
 export const wantedText =
-  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table whose first row names the columns key and value. Base64 belongs in keyBase64 and valueBase64 instead: etcdctl -w json encodes both, and Consul the value.';
+  'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table whose first row names the columns key and value. Base64 belongs in keyBase64 and valueBase64 instead.';
 
 /** The text of an export, without line ends. */
 export interface ExportFormat {
   begin(prefix: Uint8Array): string;
   pair(pair: ExchangedPair): string;
-  readonly end: string;
+  end(checksum: string): string;
 }
 
-export function beginLine(prefix: Uint8Array): string {
-  return `{"export":"begin",${field("prefix", prefix)}}`;
-}
-
-export const endLine = '{"export":"end"}';
-
-export function toLine({ key, value, lease }: ExchangedPair): string {
-  const leaseField = lease === 0n ? "" : `,"lease":"${leaseText(lease)}"`;
-  return `{${field("key", key)},${field("value", value)}${leaseField}}`;
-}
-
-export const jsonFormat: ExportFormat = { begin: beginLine, pair: toLine, end: endLine };
+export const jsonFormat: ExportFormat = {
+  begin: (prefix) => `{"export":"begin",${field("prefix", prefix)}}`,
+  pair({ key, value, lease }) {
+    const leaseField = lease === 0n ? "" : `,"lease":"${leaseText(lease)}"`;
+    return `{${field("key", key)},${field("value", value)}${leaseField}}`;
+  },
+  end: (checksum) => `{"export":"end","checksum":"${checksum}"}`,
+};
 
 export function leaseText(lease: bigint): string {
   return BigInt.asUintN(64, lease).toString(16);
@@ -68,26 +78,59 @@ function field(name: string, bytes: Uint8Array): string {
   return `"${name}":${text.length === bytes.length ? json : escapeControls(json)}`;
 }
 
-/** Ignores unknown fields, unless they show that another program wrote the line. Errors: FormatError. */
+const fieldNames = {
+  begin: ["export", "prefix", "prefixBase64"],
+  pair: ["key", "value", "keyBase64", "valueBase64", "lease"],
+  end: ["export", "checksum"],
+} as const;
+
+/** Errors: FormatError. */
 export function fromLine(line: string): Line {
   const object = objectOf(line);
-  if (object.key === undefined && object.keyBase64 === undefined) {
-    if (object.export === "begin")
-      return { kind: "begin", prefix: bytesOf("prefix", object.prefix, object.prefixBase64) };
-    if (object.export === "end") return { kind: "end" };
-    throw new FormatError(otherObjectText(Object.keys(object)) ?? `it has no key. ${wantedText}`);
+  const kind = object.export === "begin" || object.export === "end" ? object.export : "pair";
+  const names = Object.keys(object);
+  checkNames("field", names, fieldNames[kind]);
+  const parsed = lineOf(kind, object);
+  // JSON.parse keeps only the last of two equal names. Inside a string, a quotation mark follows a backslash, so none matches there.
+  if ((line.match(/[{,]\s*"\w+"\s*:/g)?.length ?? 0) > names.length)
+    throw new FormatError("it has a field twice. Give each key its own line");
+  return parsed;
+}
+
+function lineOf(kind: Line["kind"], object: Readonly<Record<string, unknown>>): Line {
+  switch (kind) {
+    case "begin":
+      return { kind, prefix: fieldOf("prefix", object), reading: "text" };
+    case "pair":
+      return {
+        kind,
+        key: fieldOf("key", object),
+        value: fieldOf("value", object),
+        lease: leaseOf(object.lease),
+      };
+    case "end":
+      return { kind, checksum: String(object.checksum ?? "") || undefined };
   }
-  if (object.key !== undefined || object.value !== undefined) {
-    // Consul's flags are a number, and it encodes only values. People's own files may use the word for something else.
-    const hasConsulFlags = typeof object.flags === "number" && object.value !== undefined;
-    const names = Object.keys(object).filter((name) => name !== "flags" || hasConsulFlags);
-    const refusal = otherPairText(names);
-    if (refusal !== undefined) throw new FormatError(refusal);
-  }
-  const key = bytesOf("key", object.key, object.keyBase64);
-  if (key.length === 0) throw new FormatError("it has no key");
-  const value = bytesOf("value", object.value, object.valueBase64);
-  return { kind: "pair", pair: { key, value, lease: leaseOf(object.lease) } };
+}
+
+/** An unknown name may say that the value is encoded, or that the key expires. Errors: FormatError. */
+export function checkNames(
+  what: "field" | "column",
+  names: readonly string[],
+  known: readonly string[],
+): void {
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  throw new FormatError(
+    `the ${what} ${shown(unknown)} is unknown, and may change what the others mean. Keep only ${known.join(", ")}, and check whether the file's keys or values are base64`,
+  );
+}
+
+const shownLengthMax = 80;
+
+/** For a message. */
+export function shown(text: string): string {
+  return JSON.stringify(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}…` : text);
 }
 
 function objectOf(line: string): Readonly<Record<string, unknown>> {
@@ -97,36 +140,36 @@ function objectOf(line: string): Readonly<Record<string, unknown>> {
   throw new FormatError(`this is no complete JSON object. ${wantedText}`);
 }
 
-function bytesOf(name: string, text: unknown, base64: unknown): Uint8Array {
-  if (typeof base64 === "string") {
-    if (typeof text === "string") throw new FormatError(`it has both ${name} and ${name}Base64`);
-    return fromBase64(base64, `${name}Base64`);
-  }
+function fieldOf(name: string, object: Readonly<Record<string, unknown>>): Field {
+  const [text, base64] = [object[name] ?? undefined, object[`${name}Base64`] ?? undefined];
+  if (text !== undefined && base64 !== undefined)
+    throw new FormatError(`it has both ${name} and ${name}Base64`);
+  if (typeof base64 === "string") return fromBase64(base64, `${name}Base64`);
   if (typeof text === "string") {
     // An encoder would write U+FFFD in its place.
     if (/\p{Surrogate}/u.test(text)) throw new FormatError(`the ${name} has half of a surrogate pair`);
-    return utf8Bytes(text);
+    return text;
   }
-  if (text === undefined) throw new FormatError(`it has no ${name}`);
-  const shown = JSON.stringify(text);
-  const example = shown.length > exampleLengthMax ? "" : `: ${JSON.stringify(shown)}, not ${shown}`;
+  if (text === undefined && base64 === undefined)
+    throw new FormatError(`it has no ${name}${name === "value" ? '. An empty one is ""' : ""}`);
+  const json = JSON.stringify(text ?? base64);
+  const example = json.length > shownLengthMax ? "" : `: ${JSON.stringify(json)}, not ${json}`;
   throw new FormatError(`the ${name} must be a text in quotation marks${example}`);
 }
-
-const exampleLengthMax = 80;
 
 /** Accepts what a browser's `atob` does. Node.js would skip all other characters. */
 export function fromBase64(text: string, what: string): Uint8Array {
   try {
     const bytes = base64Bytes(text);
     // The first check is many times faster, and nearly always enough.
-    if (base64Text(bytes) === text || isBase64(text.replace(/[ \t\r\n]/g, ""))) return bytes;
+    if (base64Text(bytes) === text || isBase64(text)) return bytes;
   } catch {}
   throw new FormatError(`${what} is no base64`);
 }
 
-/** The padding is optional. */
-function isBase64(digits: string): boolean {
+/** The padding is optional, and white space is skipped. */
+export function isBase64(text: string): boolean {
+  const digits = text.replace(/[ \t\r\n]/g, "");
   const rest = digits.length % 4;
   return /^[A-Za-z0-9+/]*={0,2}$/.test(digits) && (digits.endsWith("=") ? rest === 0 : rest !== 1);
 }

@@ -5,9 +5,10 @@
 import { bytesToLatin1, compareBytes, concatBytes } from "../bytes.js";
 import { Utf8Converter } from "../text/given-text.js";
 import { strictText } from "../text/readable-text.js";
-import { type ExchangedPair, endLine, FormatError, fromLine, type Line, wantedText } from "./format.js";
-import { binaryFileText } from "./other-formats.js";
+import { Contents } from "./contents.js";
+import { type ExchangedPair, FormatError, fromLine, type Line, type Reading, wantedText } from "./format.js";
 import { namedSeparator, openCellText, RowReader } from "./rows.js";
+import { binaryFileText } from "./signatures.js";
 
 export interface ReadPair extends ExchangedPair {
   /** Where it begins in the file, counted from 1. */
@@ -20,11 +21,9 @@ const entryBytesMax = 64 * 1024 * 1024;
 const encodingText = "Open it in your editor, save it as UTF-8, and import it again.";
 
 export class ExchangeReader {
-  /** The prefixes of the complete exports so far. Several can follow each other. */
-  readonly exported: Uint8Array[] = [];
   private readonly converter = new Utf8Converter({ fatal: true });
   /** Undefined before the first line with text. */
-  private kind: "json" | RowReader | undefined;
+  private file: { readonly kind: "json" | RowReader; readonly contents: Contents } | undefined;
   /** From a line before a table's header. */
   private separator: string | undefined;
   /** The parts of a line whose end has not come yet. */
@@ -32,18 +31,25 @@ export class ExchangeReader {
   private lines = 0;
   /** Of the line or the row that is being read. A row can have several lines. */
   private entry = { line: 1, bytes: 0 };
-  /** The export whose last line has not come yet. */
-  private open: { readonly prefix: Uint8Array; readonly line: number } | undefined;
-  private hasLoosePairs = false;
+
+  /** `reading`: the user's choice for a file that is no export. Without one, an ambiguous file is refused. */
+  constructor(private readonly reading?: Reading) {}
+
+  /** The prefixes of the complete exports so far. */
+  get exported(): readonly Uint8Array[] {
+    return this.file?.contents.exported ?? [];
+  }
 
   /** Returns the pairs that this part completes. Errors: FormatError that names the line. */
   read(part: Uint8Array): readonly ReadPair[] {
     return this.naming(() => this.split(this.converted(() => this.converter.convert(part))));
   }
 
-  /** Returns the last pair, if no line end follows it. Errors: FormatError, also for a file that is empty or cut off. */
+  /**
+   * Returns the last pair, if no line end follows it. No pair may be used before this has returned. Errors: FormatError, also for a file
+   * that is empty, cut off or ambiguous.
+   */
   end(): readonly ReadPair[] {
-    const { open } = this;
     let pairs: readonly ReadPair[];
     try {
       pairs = this.naming(() => {
@@ -53,11 +59,17 @@ export class ExchangeReader {
         return last;
       });
     } catch (error) {
-      throw open === undefined ? error : errorAt(this.entry.line, this.cutOffText(open.line));
+      const cutOff = this.file?.contents.cutOffText;
+      throw cutOff === undefined ? error : errorAt(this.entry.line, cutOff);
     }
-    if (this.open !== undefined) throw errorAt(this.lines, this.cutOffText(this.open.line));
-    if (this.kind === undefined)
-      throw new FormatError("The input is empty. If an export should have written it, that has failed.");
+    const contents = this.file?.contents;
+    if (contents?.cutOffText !== undefined) throw errorAt(this.lines, contents.cutOffText);
+    // A header alone is what remains of a table that is cut off early.
+    if (contents === undefined || contents.isEmpty)
+      throw new FormatError(
+        `The input ${contents === undefined ? "is empty" : "has only a header"}. If an export should have written it, that has failed.`,
+      );
+    contents.checkUnambiguous();
     return pairs;
   }
 
@@ -65,7 +77,7 @@ export class ExchangeReader {
     try {
       return read();
     } catch (error) {
-      throw error instanceof FormatError ? errorAt(this.entry.line, error.message) : error;
+      throw error instanceof FormatError ? errorAt(this.entry.line, error.message, error.choices) : error;
     }
   }
 
@@ -93,7 +105,7 @@ export class ExchangeReader {
       this.lines++;
       const line = this.lineOf(text);
       if (line === "open") continue;
-      const pair = line && this.pairOf(line);
+      const pair = line && this.file?.contents.add(line, this.entry.line);
       if (pair !== undefined)
         pairs.push({ key: pair.key, value: pair.value, lease: pair.lease, line: this.entry.line });
       this.entry = { line: this.lines + 1, bytes: 0 };
@@ -103,57 +115,32 @@ export class ExchangeReader {
 
   private textOf(bytes: Uint8Array): string {
     const text = strictText(bytes);
-    // UTF-16 without its mark has NULs.
-    if (text !== undefined && (this.kind !== undefined || !text.includes("\0"))) return text;
+    if (text !== undefined && !text.includes("\0")) return text;
     const other = this.lines === 0 ? binaryFileText(bytes) : undefined;
+    if (other === undefined && text !== undefined && this.file !== undefined)
+      throw new FormatError("it has a zero byte, so the file is damaged");
+    // UTF-16 without its mark has zero bytes from the start.
     throw new FormatError(other ?? `the file is not encoded as UTF-8. ${encodingText}`);
   }
 
   private lineOf(text: string): Line | "open" | undefined {
-    if (this.kind instanceof RowReader) return this.kind.read(text);
+    if (this.file?.kind instanceof RowReader) return this.file.kind.read(text);
     if (text.trim() === "") return undefined;
-    if (this.kind === undefined && this.separator === undefined) {
+    if (this.file === undefined && this.separator === undefined) {
       this.separator = namedSeparator(text);
       if (this.separator !== undefined) return undefined;
     }
-    this.kind ??= kindOf(text, this.separator);
-    return this.kind === "json" ? fromLine(text.trim()) : undefined;
-  }
-
-  /** The last line of an export, for messages. */
-  private get endText(): string {
-    return this.kind === "json" ? endLine : 'the row with "end" in the column export';
-  }
-
-  private cutOffText(beginLine: number): string {
-    return `the export that begins in line ${beginLine} is cut off: its last line, ${this.endText}, is missing`;
-  }
-
-  private pairOf(line: Line): ExchangedPair | undefined {
-    const { open } = this;
-    switch (line.kind) {
-      case "begin":
-        if (open !== undefined) throw new FormatError(this.cutOffText(open.line));
-        if (this.hasLoosePairs) throw new FormatError("an export begins here. Move the keys above into it");
-        this.open = { prefix: line.prefix, line: this.entry.line };
-        return undefined;
-      case "end":
-        if (open === undefined) throw new FormatError("an export ends here whose first line is missing");
-        this.exported.push(open.prefix);
-        this.open = undefined;
-        return undefined;
-      case "pair":
-        if (open === undefined && this.exported.length > 0)
-          throw new FormatError(`this key follows the end of the export. Move it above ${this.endText}`);
-        this.hasLoosePairs ||= open === undefined;
-        return line.pair;
+    if (this.file === undefined) {
+      const kind = kindOf(text, this.separator);
+      this.file = { kind, contents: new Contents(kind !== "json", this.reading) };
     }
+    return this.file.kind === "json" ? fromLine(text.trim()) : undefined;
   }
 }
 
 function kindOf(firstLine: string, separator: string | undefined): "json" | RowReader {
   const text = firstLine.trim();
-  if (text.startsWith("{")) return "json";
+  if (text.startsWith("{") && !text.includes("}\r")) return "json";
   const rows = RowReader.below(firstLine, separator);
   if (rows !== undefined) return rows;
   if (separator !== undefined)
@@ -164,8 +151,8 @@ function kindOf(firstLine: string, separator: string | undefined): "json" | RowR
   throw new FormatError(`This is ${found}. ${wantedText}`);
 }
 
-export function errorAt(line: number, text: string): FormatError {
-  return new FormatError(`Line ${line}: ${text}`);
+export function errorAt(line: number, text: string, choices: readonly Reading[] = []): FormatError {
+  return new FormatError(`Line ${line}: ${text}`, choices);
 }
 
 /** For two pairs with the same key. Errors: FormatError unless one only repeats the other. */
@@ -175,8 +162,8 @@ export function checkRepetition(first: Omit<ReadPair, "key">, second: Omit<ReadP
 }
 
 /** The pairs of a file that fits into memory, each key once. Errors: FormatError. */
-export function readPairs(file: Uint8Array): readonly ReadPair[] {
-  const reader = new ExchangeReader();
+export function readPairs(file: Uint8Array, reading?: Reading): readonly ReadPair[] {
+  const reader = new ExchangeReader(reading);
   const byKey = new Map<string, ReadPair>();
   for (const pair of [...reader.read(file), ...reader.end()]) {
     const key = bytesToLatin1(pair.key);

@@ -3,57 +3,48 @@
  * says all that the JSON lines do:
  *
  *     key,value,lease,export
- *     "","app/","","begin"
- *     "app/a","1","",""
- *     "app/b","base64:/w==","694d7b2c1f0e3a05",""
- *     "","","","end"
+ *     "","app/","","begin-2"
+ *     "app/config","fast","",""
+ *     "app/lock","base64:/w==","694d7b2c1f0e3a05",""
+ *     "","","","end crc32c:73c39823"
+ *
+ * The marks are cells, because a spreadsheet keeps nothing else. The checksum is not in the column of the values, which it must outlast.
  */
-import { base64Text, utf8Bytes } from "../bytes.js";
-import { readableText } from "../text/readable-text.js";
+import { utf8Bytes } from "../bytes.js";
 import {
-  type ExchangedPair,
+  checkNames,
   type ExportFormat,
   FormatError,
-  fromBase64,
   type Line,
   leaseOf,
   leaseText,
+  type Reading,
+  shown,
 } from "./format.js";
-import { otherPairText } from "./other-formats.js";
+import { escaped } from "./readings.js";
 import { TableReader, tableMark, tableRow } from "./table.js";
 
-/** Before the bytes of a cell that are no text. */
-const bytesMark = "base64:";
 const columnNames = ["key", "value", "lease", "export"] as const;
 
-export const headerRow = `${tableMark}key,value`;
-
-/** A row below `headerRow`. It has no lease. */
-export function toRow({ key, value }: ExchangedPair): string {
-  return tableRow([cellOf(key), cellOf(value)], ",");
-}
+/** The first row of an export says how its cells are escaped. 0.7.0 refuses the newer mark, whose cells it would misread. */
+const beginMark = "begin-2";
+const readingOfMark = new Map<string, Reading>([
+  [beginMark, "escaped"],
+  ["begin", "escaped-0.7"],
+]);
 
 export function tableFormat(separator: string): ExportFormat {
   const row = (...cells: readonly string[]): string => tableRow(cells, separator);
   return {
-    begin: (prefix) => `${tableMark}${columnNames.join(separator)}\n${row("", cellOf(prefix), "", "begin")}`,
+    begin: (prefix) =>
+      `${tableMark}${columnNames.join(separator)}\n${row("", escaped(prefix), "", beginMark)}`,
     pair: ({ key, value, lease }) =>
-      row(cellOf(key), cellOf(value), lease === 0n ? "" : leaseText(lease), ""),
-    end: row("", "", "", "end"),
+      row(escaped(key), escaped(value), lease === 0n ? "" : escaped(utf8Bytes(leaseText(lease))), ""),
+    end: (checksum) => row("", "", "", `end ${checksum}`),
   };
 }
 
-function cellOf(bytes: Uint8Array): string {
-  const text = readableText(bytes);
-  return text === undefined || text.startsWith(bytesMark) ? `${bytesMark}${base64Text(bytes)}` : text;
-}
-
-function cellBytes(cell: string): Uint8Array {
-  if (!cell.startsWith(bytesMark)) return utf8Bytes(cell);
-  return fromBase64(cell.slice(bytesMark.length), `what follows "${bytesMark}"`);
-}
-
-const quoteAdvice = "put a cell that contains the separator in quotation marks";
+const quoteAdvice = "Put a cell that contains the separator in quotation marks";
 
 export const openCellText = "a cell does not end, or has text after its quotation mark";
 
@@ -62,8 +53,10 @@ export function namedSeparator(line: string): string | undefined {
   return /^"?sep=([^"\r])"?[,;\s]*$/i.exec(line)?.[1];
 }
 
-/** Reads the rows below a header. Other columns than those of `columnNames` are ignored, as other fields of JSON are. */
+/** Reads the rows below a header. */
 export class RowReader {
+  private hasBegun = false;
+
   private constructor(
     private readonly table: TableReader,
     /** In lower case. */
@@ -84,13 +77,8 @@ export class RowReader {
     const names = used.map((cell) => cell.toLowerCase());
     if (!names.includes("key") || !names.includes("value")) return undefined;
     const twice = columnNames.find((name) => names.indexOf(name) !== names.lastIndexOf(name));
-    const refusal = twice === undefined ? otherPairText(cells) : `the table has two columns named ${twice}`;
-    if (refusal !== undefined) throw new FormatError(refusal);
-    // A converted export has empty cells in key or value where these columns have the data.
-    if (names.includes("keybase64") || names.includes("valuebase64"))
-      throw new FormatError(
-        `a table has no columns for base64. Put it in key or value, after "${bytesMark}"`,
-      );
+    if (twice !== undefined) throw new FormatError(`the table has two columns named ${twice}`);
+    checkNames("column", names.filter(Boolean), columnNames);
     const at = header.indexOf(separator);
     const isPadded = header[at - 1] === " " || header[at + 1] === " ";
     const width = cells.length + line.slice(line.indexOf(header) + header.length).split(separator).length - 1;
@@ -113,24 +101,36 @@ export class RowReader {
     const counts = `it has ${count}, and the header has ${names.length}`;
     if (key === undefined || value === undefined)
       throw new FormatError(`${counts}. An empty value needs its separator too`);
-    // Text in an unexpected cell may be the rest of a value. Only pandas' index, in the first columns, needs no name.
+    // Text in an unexpected cell may be the rest of a value.
     const others = cells.flatMap((text, at) =>
       text.trim() === "" || ["key", "value"].includes(names[at]!) ? [] : at,
     );
-    if (others.some((at) => at >= names.length))
-      throw new FormatError(`${counts}. Name each column, and ${quoteAdvice}`);
+    if (others.some((at) => at >= names.length)) throw new FormatError(`${counts}. ${quoteAdvice}`);
     const isUneven = cells.length < names.length || cells.length > this.width;
     if (isUneven && others.some((at) => at > names.indexOf("value")))
-      throw new FormatError(`${counts}. Give it a cell for each column, and ${quoteAdvice}`);
-    const stray = others.find(
-      (at) => (names[at] === "" && at > names.findIndex(Boolean)) || (names[at] === "export" && key !== ""),
-    );
+      throw new FormatError(`${counts}. Give it a cell for each column. ${quoteAdvice}`);
+    const stray = others.find((at) => names[at] === "" || (names[at] === "export" && key !== ""));
     if (stray !== undefined)
-      throw new FormatError(`its cell ${stray + 1} should be empty. Name each column, and ${quoteAdvice}`);
-    if (key === "" && cell("export") === "begin") return { kind: "begin", prefix: cellBytes(value) };
-    if (key === "" && cell("export") === "end") return { kind: "end" };
-    const pair = { key: cellBytes(key), value: cellBytes(value), lease: leaseOf(cell("lease")?.trim() || 0) };
-    if (pair.key.length === 0) throw new FormatError("it has no key");
-    return { kind: "pair", pair };
+      throw new FormatError(
+        `its cell ${stray + 1} should be empty. Remove a column that has no name. ${quoteAdvice}`,
+      );
+    const mark = cell("export")?.trim() ?? "";
+    if (mark.startsWith("end"))
+      return { kind: "end", checksum: mark.slice("end".length).trim() || undefined };
+    if (mark === "" && names.includes("export") && !this.hasBegun)
+      throw new FormatError(
+        "the table has the column export, but the first row of an export is not above this one. Put that row back, or remove the column",
+      );
+    if (mark === "")
+      return { kind: "pair", key, value, lease: leaseOf(cell("lease")?.trim().replace(/^'/, "") || 0) };
+    const reading = readingOfMark.get(mark);
+    if (reading === undefined)
+      throw new FormatError(
+        `the mark ${shown(mark)} is unknown: the export is damaged, or of a later release`,
+      );
+    if (!names.includes("lease"))
+      throw new FormatError("the export has lost its column lease, so keys with a lease would never expire");
+    this.hasBegun = true;
+    return { kind: "begin", prefix: value, reading };
   }
 }

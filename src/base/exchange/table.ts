@@ -1,17 +1,15 @@
 /**
- * Tables for spreadsheets (RFC 4180), with a mark by which Excel knows UTF-8. A cell that would be taken for a formula begins with an
- * apostrophe. Excel saves with semicolons or tabs in some countries, so a table may come back with those.
+ * Tables for spreadsheets (RFC 4180), with a mark by which Excel knows UTF-8. Excel saves with semicolons or tabs in some countries, so a
+ * table may come back with those.
  */
 
 export const tableMark = "\ufeff";
-const formula = /^'*[=+\-@\t\r]/;
 
 /** Many readers of tab-separated files know no quotation marks, so there only the cells that need them get them. */
 export function tableRow(cells: readonly string[], separator: string): string {
-  const written = cells.map((cell) => {
-    const text = formula.test(cell) ? `'${cell}` : cell;
-    return separator === "\t" && !/^\s|["\t\r\n]/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
-  });
+  const written = cells.map((cell) =>
+    separator === "\t" && !/^\s|["\t\r\n]/.test(cell) ? cell : `"${cell.replaceAll('"', '""')}"`,
+  );
   return written.join(separator);
 }
 
@@ -67,7 +65,7 @@ export class TableReader {
   }
 
   private add(cell: string, isBlank: boolean): void {
-    this.cells.push(cell.startsWith("'") && formula.test(cell) ? cell.slice(1) : cell);
+    this.cells.push(cell);
     this.isBlank &&= isBlank;
   }
 

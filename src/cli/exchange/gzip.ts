@@ -3,7 +3,7 @@ import { pipeline } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import { FormatError } from "../../base/exchange/format.js";
-import { damagedGzipText, gzipSignatureBytes, isGzip } from "../../base/exchange/other-formats.js";
+import { damagedGzipText, gzipSignatureBytes, isGzip } from "../../base/exchange/signatures.js";
 
 /** Errors: those of `parts`. */
 export function compressed(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

@@ -1,6 +1,7 @@
 /** Reads the whole input of an import, selects and renames its keys, and checks that it may be a reason to delete. */
 import { open } from "node:fs/promises";
 import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import type { Reading } from "../../base/exchange/format.js";
 import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/reader.js";
 import { fileErrorText } from "../../base/file-error.js";
 import { quoteBytes } from "../../base/go/format.js";
@@ -19,6 +20,8 @@ export interface Selection {
   readonly prefix: string;
   /** What they begin with in the cluster. */
   readonly destination: string;
+  /** Of a file that is no export. Undefined: text, unless that is ambiguous. */
+  readonly reading: Reading | undefined;
 }
 
 export interface Input {
@@ -56,10 +59,10 @@ export async function openFile(path: string): Promise<Source> {
 /** Errors: FormatError, CliFailure. */
 export async function readInput(
   parts: AsyncIterable<Uint8Array>,
-  { prefix, destination }: Selection,
+  { prefix, destination, reading }: Selection,
   { spool, onRead }: { readonly spool: Spool; readonly onRead: (bytes: number) => void },
 ): Promise<Input> {
-  const reader = new ExchangeReader();
+  const reader = new ExchangeReader(reading);
   const pairs = new SortedPairs(spool, runBytes);
   let outside = 0;
   const add = async (read: readonly ReadPair[]): Promise<void> => {

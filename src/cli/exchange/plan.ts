@@ -1,13 +1,9 @@
 /** Compares the input of an import with the cluster, and lists the changes. It writes nothing. */
+import { type ChangeKind, type KeyState, type Verdict, verdictOf } from "../../base/exchange/verdict.js";
 import { overlapped } from "./calls.js";
 import type { InputPair, SortedPairs } from "./sorted-pairs.js";
 import { type Spool, SpooledList } from "./spool.js";
-import { type KeyState, requestBytes, type Target, type Wanted } from "./target.js";
-
-export type ChangeKind = "create" | "change" | "delete";
-
-/** What becomes of a key. "hadLease": in the input. "hasLease": in the cluster. */
-export type Verdict = ChangeKind | "equal" | "hadLease" | "hasLease";
+import { requestBytes, type Target, type Wanted } from "./target.js";
 
 export interface Change extends Wanted {
   readonly kind: ChangeKind;
@@ -26,18 +22,6 @@ export interface PlanOptions {
   /** Called after each batch of verdicts. The plan waits for it. */
   readonly onBatch: () => Promise<void>;
   readonly onProgress: (step: string, done: number, total: number) => void;
-}
-
-/**
- * A lease shows that a running program owns a key, such as a lock or a registration. So by default neither an old copy of such a key is
- * written, nor a live one changed. A live one is never deleted: it ends with its lease.
- */
-function verdictOf(pair: InputPair | undefined, state: KeyState, includesLeased: boolean): Verdict {
-  if (pair !== undefined && pair.lease !== 0n && !includesLeased) return "hadLease";
-  if (state.isAsWanted) return "equal";
-  if (state.lease !== 0n && (pair === undefined || !includesLeased)) return "hasLease";
-  if (pair === undefined) return "delete";
-  return state.revision === 0n ? "create" : "change";
 }
 
 /** Keys that share a lease are seldom far apart. */

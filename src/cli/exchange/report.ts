@@ -1,9 +1,10 @@
 /** What an import prints: the list of a dry run and the totals on standard output, progress and warnings on standard error. */
 import { latin1ToBytes } from "../../base/bytes.js";
+import type { ChangeKind, Verdict } from "../../base/exchange/verdict.js";
 import { safe } from "../../base/go/format.js";
 import type { CliHost } from "../host.js";
 import { Progress } from "../progress.js";
-import type { ChangeKind, Plan, Verdict } from "./plan.js";
+import type { Plan } from "./plan.js";
 
 const listedAs: Readonly<Record<Verdict, string | undefined>> = {
   create: "create",

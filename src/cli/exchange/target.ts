@@ -1,5 +1,6 @@
 /** The cluster of an import: reads its keys as they were when the command started, and learns how much fits into a request. */
 import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
+import type { KeyState } from "../../base/exchange/verdict.js";
 import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from "../../client/index.js";
 import { isTooLarge, isTooManyOperations } from "../failure.js";
 import { answerBytes, boundedPages, fewerKeys, firstKeys, isCompacted, retried } from "./calls.js";
@@ -10,13 +11,6 @@ export interface Wanted {
   readonly key: string;
   /** Undefined: it should not exist. */
   readonly value?: Uint8Array | undefined;
-}
-
-export interface KeyState {
-  /** Of its last change. 0: it does not exist. */
-  readonly revision: bigint;
-  readonly lease: bigint;
-  readonly isAsWanted: boolean;
 }
 
 /** The key is in a condition and in an operation. The rest is the framing of both. */

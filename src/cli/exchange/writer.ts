@@ -4,12 +4,13 @@
  * that write had come after the import.
  */
 import { latin1ToBytes } from "../../base/bytes.js";
+import type { ChangeKind } from "../../base/exchange/verdict.js";
 import { safe } from "../../base/go/format.js";
 import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { QuotaGuard } from "../quota-guard.js";
 import { overlapped, retried } from "./calls.js";
-import type { Change, ChangeKind, Plan } from "./plan.js";
+import type { Change, Plan } from "./plan.js";
 import { sumOfRequestBytes, type Target } from "./target.js";
 
 /** Members may have raised limits, so up to this size a single transaction is tried. etcd recommends no larger request. */

@@ -6,9 +6,8 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, expect, test } from "vitest";
 import { compressed, decompressed } from "../../../src/cli/exchange/gzip.js";
 import { readAll } from "../../../src/cli/standard-input.js";
-import { advised } from "../../support/manual/advice.js";
 import { startQuorate } from "../one-quorate.js";
-import { exportOf, linesOf, Site } from "./site.js";
+import { linesOf, numbered, Site } from "./site.js";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-formats-"));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -39,7 +38,10 @@ test.each([
 });
 
 test.each(["old.csv", "old.gz"])("the JSON lines that 0.6.0 wrote to %s are read", async (name) => {
-  writeFileSync(join(directory, name), exportOf("app/", { "app/a": "1" }));
+  writeFileSync(
+    join(directory, name),
+    `{"export":"begin","prefix":"app/"}\n${linesOf({ "app/a": "1" })}{"export":"end"}\n`,
+  );
   await site.quorate(["import", join(directory, name)]);
   expect(await site.stored()).toEqual({ "app/a": "1" });
 });
@@ -72,24 +74,37 @@ test("an export that fails does not end as a complete gzip file", async () => {
   await expect(readAll(compressed(failing()))).rejects.toThrow("compacted");
 });
 
-test("the lines of get -w json are refused before any write, and the advice imports them", async () => {
-  await site.fill({ "app/mode": "fast" });
-  const [kv] = JSON.parse((await site.quorate(["get", "app/mode", "-w", "json"])).out).kvs;
-  await site.client.kv.delete("app/mode");
-  const line = JSON.stringify(kv);
-  const refused = await site.import(`${linesOf({ first: "1" })}${line}`);
-  expect(refused.error).toContain("keyBase64 and valueBase64 instead of key and value");
+test("the keys and values of get -w json are refused before any write, and the named flag imports them", async () => {
+  const pairs = numbered(300, "fast");
+  await site.fill(pairs);
+  const { out } = await site.quorate(["get", "app/", "--prefix", "-w", "json"]);
+  await site.client.kv.delete("app/", { prefix: true });
+  const { kvs } = JSON.parse(out) as { kvs: readonly { key: string; value: string }[] };
+  const lines = linesOf(Object.fromEntries(kvs.map(({ key, value }) => [key, value])));
+  expect((await site.import(out)).error).toContain('the field "header" is unknown');
+  const { exitCode, error } = await site.import(lines);
+  expect([exitCode, error]).toEqual([3, expect.stringContaining('could stand for "app/0000"')]);
   expect(await site.stored()).toEqual({});
-  await site.import(line.replace(/"(key|value)"/g, '"$1Base64"'));
-  expect(await site.stored()).toEqual({ "app/mode": "fast" });
+  await site.import(lines, .../(--read-as) (\S+) if they are base64/.exec(error)!.slice(1));
+  expect(await site.stored()).toEqual(pairs);
 });
 
-test("the whole output of get -w json is refused, and the advised export imports its keys", async () => {
-  await site.fill({ "app/mode": "fast" });
-  const refused = await site.import((await site.quorate(["get", "app/mode", "-w", "json"])).out);
-  await advised(refused.error, "Use quorate export, which also works with etcd");
-  const { out } = await site.quorate(["export", "app/"]);
-  await site.client.kv.delete("app/mode");
-  await site.import(out);
-  expect(await site.stored()).toEqual({ "app/mode": "fast" });
+test.each([
+  ["as they stand", "'+x7Q"],
+  ["0.7.0 or earlier", "+x7Q"],
+])("a table without a mark is refused, and the flag for %j stores %s", async (words, value) => {
+  const table = "key,value\na,1\npassword,'+x7Q\n";
+  const { error } = await site.import(table);
+  expect(await site.stored()).toEqual({});
+  await site.import(table, ...new RegExp(`(--read-as) (\\S+) if [^,]*${words}`).exec(error)!.slice(1));
+  expect(await site.stored()).toEqual({ a: "1", password: value });
+});
+
+test("an edited export is refused until its last line is replaced as advised", async () => {
+  await site.fill({ "app/a": "old", "app/b": "old" });
+  const edited = (await site.quorate(["export", "app/"])).out.replace("old", "new");
+  const { error } = await site.import(edited);
+  const [, last] = /replace this line with (\S+)\. /.exec(error)!;
+  expect((await site.import(edited.replace(/.*\n$/, last!), "--prefix=app/", "--delete")).exitCode).toBe(0);
+  expect(await site.stored()).toEqual({ "app/a": "new", "app/b": "old" });
 });

@@ -14,6 +14,7 @@ test.each([
   [["--delete", "--prefix=a/new/", "--dest-prefix=a/"], "would delete the keys of --prefix too"],
   [["--dest-prefix=b/"], "--dest-prefix needs --prefix"],
   [["a", "b"], "needs one file"],
+  [["--read-as="], "--read-as must be one of text, base64"],
 ])("%j is refused before it connects", async (words, message) => {
   const outcome = await run(["import", "--endpoints=127.0.0.1:1", ...words], { program: "quorate" });
   expect(outcome).toMatchObject({ exitCode: 128, error: expect.stringContaining(message) });
@@ -48,6 +49,18 @@ describe.each(servers)("at a member of %s", (_name, start) => {
     ["a file that may be cut", linesOf({ "app/a": "1" }), [], "add --assume-complete"],
     ["an export of less", exportOf("app/a", { "app/a": "1" }), [], 'an export of "app/a"'],
     ["another prefix", linesOf({ "b/a": "1" }), ["--assume-complete"], "no key of the input"],
+    [
+      "a changed export",
+      exportOf("app/", numbered(300)).replace("0299", "0399"),
+      ["--assume-complete"],
+      "its checksum",
+    ],
+    [
+      "a late unknown field",
+      `${linesOf(numbered(300))}{"key":"app/z","value":"","ttl":5}`,
+      ["--assume-complete"],
+      "Line 301: ",
+    ],
     ["a late error", `${linesOf(numbered(300))}{`, ["--assume-complete"], "Line 301: "],
     ["two values", linesOf(numbered(300)) + linesOf({ "app/0299": "" }), ["--assume-complete"], "Line 301: "],
   ])("%s writes and deletes nothing", async (_what, file, flags, message) => {
@@ -209,7 +222,7 @@ describe.each(servers)("at a member of %s with low limits", (name, start) => {
   // etcd reports its quota since 3.6.
   if (name === "quorate")
     test("an import that would fill the store does not begin", async () => {
-      const { exitCode, error } = await site.import(linesOf(numbered(200, "x".repeat(10_000))));
+      const { exitCode, error } = await site.import(linesOf(numbered(200, "-".repeat(10_000))));
       expect([exitCode, error]).toEqual([1, expect.stringContaining("the store lacks space")]);
       expect(await site.stored()).toEqual({});
     });

@@ -1,5 +1,6 @@
 /** A member for the tests of export and import, of quorate or of etcd. */
 import { afterAll, beforeAll, beforeEach } from "vitest";
+import { Checksum } from "../../../src/base/exchange/checksum.js";
 import { connect, put, type QuorateClient } from "../../../src/client/index.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "../../client/real-etcd.js";
 import { type RunOptions, run } from "../../support/fakes/fake-host.js";
@@ -68,7 +69,10 @@ export function linesOf(pairs: Readonly<Record<string, string>>): string {
 }
 
 export function exportOf(prefix: string, pairs: Readonly<Record<string, string>>): string {
-  return `{"export":"begin","prefix":"${prefix}"}\n${linesOf(pairs)}{"export":"end"}\n`;
+  const checksum = new Checksum(Buffer.from(prefix));
+  for (const [key, value] of Object.entries(pairs))
+    checksum.add({ key: Buffer.from(key), value: Buffer.from(value), lease: 0n });
+  return `{"export":"begin","prefix":"${prefix}"}\n${linesOf(pairs)}{"export":"end","checksum":"${checksum.text}"}\n`;
 }
 
 /** app/0000, app/0001 and so on. */

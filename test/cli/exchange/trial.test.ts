@@ -45,7 +45,7 @@ function drawBytes(random: Random, partsMax: number): string {
   return Array.from({ length: random.below(partsMax) }, part).join("");
 }
 
-/** The same keys, as people and their programs save them. */
+/** The same keys, as people and their programs edit and save them. */
 function resaved(random: Random, file: string): Buffer {
   const [begin, ...rest] = file.trimEnd().split("\n");
   const lines = rest.slice(0, -1);
@@ -54,7 +54,7 @@ function resaved(random: Random, file: string): Buffer {
     .sort((a, b) => a.rank - b.rank)
     .map(({ line }) => line);
   const end = pick(random, ["\n", "\r\n"]);
-  const text = [begin, ...mixed, rest.at(-1)].join(end) + pick(random, ["", end]);
+  const text = [begin, ...mixed, '{"export":"end"}'].join(end) + pick(random, ["", end]);
   const wide = Buffer.from(`\ufeff${text}`, "utf16le");
   return pick(random, [Buffer.from(text), Buffer.from(`\ufeff${text}`), wide, Buffer.from(wide).swap16()]);
 }

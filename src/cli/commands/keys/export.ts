@@ -2,7 +2,8 @@
 import { randomUUID } from "node:crypto";
 import { fstatSync, realpathSync, rmSync, type Stats, statSync } from "node:fs";
 import { utf8Bytes } from "../../../base/bytes.js";
-import type { ExportFormat } from "../../../base/exchange/format.js";
+import { exportText } from "../../../base/exchange/export-text.js";
+import type { ExchangedPair, ExportFormat } from "../../../base/exchange/format.js";
 import { fileErrorText } from "../../../base/file-error.js";
 import { type FlagValues, intFlag, textFlag } from "../../../base/go/flags.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
@@ -100,16 +101,17 @@ async function* chunksOf(
   format: ExportFormat,
   onProgress: (done: number) => void,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  yield utf8Bytes(`${format.begin(prefix)}\n`);
-  let done = 0;
-  for await (const pairs of keys.pages()) {
-    if (pairs.length > 0) yield utf8Bytes(`${pairs.map(format.pair).join("\n")}\n`);
-    done += pairs.length;
-    onProgress(done);
+  async function* counted(): AsyncGenerator<readonly ExchangedPair[], void, undefined> {
+    let done = 0;
+    for await (const pairs of keys.pages()) {
+      yield pairs;
+      done += pairs.length;
+      onProgress(done);
+    }
+    if (done !== keys.count)
+      throw new CliFailure(ExitCode.Error, `the prefix has ${keys.count} keys, but ${done} were read`);
   }
-  if (done !== keys.count)
-    throw new CliFailure(ExitCode.Error, `the prefix has ${keys.count} keys, but ${done} were read`);
-  yield utf8Bytes(`${format.end}\n`);
+  for await (const text of exportText(format, prefix, counted())) yield utf8Bytes(text);
 }
 
 interface Output {

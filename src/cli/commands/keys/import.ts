@@ -1,7 +1,8 @@
 /** `import`: reads the whole input, compares it with the cluster, and only then writes what differs. */
 import { tmpdir } from "node:os";
 import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
-import { FormatError } from "../../../base/exchange/format.js";
+import { FormatError, readings } from "../../../base/exchange/format.js";
+import { readingTexts } from "../../../base/exchange/readings.js";
 import { type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
 import { safe } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
@@ -23,6 +24,9 @@ export const importCommand: CommandSpec = {
 columns key and value, each also compressed with gzip. It checks the whole input first, and writes only the keys that differ.
 A large input needs its size in TMPDIR.
 
+An export must match the checksum in its last line, so remove that checksum if you edit the file. In any other file, keys and
+values are text as they stand. If they could also be base64 or the escaped cells of an export, the command asks for --read-as.
+
 The changes are one transaction if they fit into one. Otherwise the command says so, and if it is interrupted, running it again
 completes it. A key that somebody changes meanwhile is not overwritten: the command names it, writes the others, and exits with 7.
 
@@ -40,6 +44,10 @@ then keep the lease that they have, or get the one that they had. If that has en
     textFlag("dest-prefix", "write the keys with this in place of --prefix"),
     switchFlag("delete", "delete the keys that the input lacks, below --dest-prefix or else --prefix"),
     switchFlag("assume-complete", "allow --delete for an input that has no keys, or is not an export"),
+    textFlag(
+      "read-as",
+      `how to read the keys and values of a file that is no export: ${readings.join(", ")}`,
+    ),
     switchFlag("with-leased", "also write keys that had or have a lease"),
   ],
   drawsScreen: true,
@@ -60,7 +68,7 @@ then keep the lease that they have, or get the one that they had. If that has en
       await importKeys(context, selection, { source, spool, report });
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
-      throw new CliFailure(ExitCode.InvalidInput, escapeControls(error.message));
+      throw new CliFailure(ExitCode.InvalidInput, escapeControls(refusalText(error)));
     } finally {
       report.endProgress();
       await spool.close();
@@ -68,6 +76,12 @@ then keep the lease that they have, or get the one that they had. If that has en
     }
   },
 };
+
+function refusalText({ message, choices }: FormatError): string {
+  if (choices.length === 0) return message;
+  const flags = choices.map((reading) => `--read-as ${reading} if they are ${readingTexts[reading]}`);
+  return `${message}. Say how to read the keys and values: ${flags.join(", or ")}`;
+}
 
 /** Errors: CliFailure. */
 function selectionOf(flags: FlagValues): Selection {
@@ -84,7 +98,10 @@ function selectionOf(flags: FlagValues): Selection {
     throw badArguments(
       "--delete would delete the keys of --prefix too, which is inside --dest-prefix: move them out of it first",
     );
-  return { prefix, destination };
+  const reading = readings.find((each) => each === flags.string("read-as"));
+  if (reading === undefined && flags.changed("read-as"))
+    throw badArguments(`--read-as must be one of ${readings.join(", ")}`);
+  return { prefix, destination, reading };
 }
 
 async function importKeys(
