@@ -7,6 +7,7 @@ import {
   hostText,
   type Plan,
   parseHost,
+  type Restore,
   type Rotation,
   rotationPhases,
 } from "./plan.js";
@@ -22,7 +23,7 @@ interface Stored {
   readonly leaving?: readonly string[] | undefined;
   readonly users?: Readonly<Record<string, readonly string[]>> | undefined;
   readonly generations?: readonly string[] | undefined;
-  readonly restore?: { readonly source: readonly string[]; readonly before: readonly string[] } | undefined;
+  readonly restore?: (Omit<Restore, "before"> & { readonly before: readonly string[] }) | undefined;
   readonly rotation?: Rotation | undefined;
 }
 
@@ -69,7 +70,7 @@ export function parsePlan(text: string): Plan {
     leaving: hostsOf(leaving),
     users: new Map(Object.entries(users)),
     generations,
-    restore: restore && { source: restore.source, before: hostsOf(restore.before) },
+    restore: restore && { ...restore, before: hostsOf(restore.before) },
     rotation,
   };
   checkPlan(plan);

@@ -39,6 +39,8 @@ export interface Plan {
 export interface Restore {
   /** The arguments of `snapshot restore` that choose the state. */
   readonly source: readonly string[];
+  /** Set if the location comes from the settings, and not from --from. */
+  readonly isAssumed?: true | undefined;
   /** The hosts before it. */
   readonly before: readonly Host[];
 }

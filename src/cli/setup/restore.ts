@@ -44,7 +44,11 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
     ...withHosts(draft, plan, hosts.length > 0 ? hosts : plan.hosts),
     isNew: false,
     generations: [...earlier, newTag()],
-    restore: { source, before: plan.restore?.before ?? plan.hosts },
+    restore: {
+      source,
+      ...(!flags.changed("from") && { isAssumed: true as const }),
+      before: plan.restore?.before ?? plan.hosts,
+    },
   };
   checkPlan(next);
   return next;

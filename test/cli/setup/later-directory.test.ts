@@ -65,7 +65,12 @@ test("a restore onto other hosts keeps the CAs and the backup key, and can be ca
     "setup.json",
   ]);
   expect(certificate("hosts/10.0.1.1/server.crt").checkIssued(certificate("ca.crt"))).toBe(true);
-  expect(planned().restore.source).toContain("--to-revision=7");
+  expect(planned().restore).toMatchObject({
+    source: expect.arrayContaining(["--to-revision=7"]),
+    isAssumed: true,
+  });
+  await succeeds("restore", "--from=/backups");
+  expect(planned().restore.isAssumed).toBeUndefined();
   await succeeds("restore", "--cancel");
   expect([planned().hosts, planned().generations]).toEqual([plan.hosts, undefined]);
   expect(changedSince(before).filter((path) => path in before && !path.endsWith("history"))).toEqual([

@@ -129,6 +129,11 @@ do_set_aside() {
   if [ -e $work/with-files ] && [ -d $etc ]; then mv -T $etc $etc.set-aside-$now; fi
 }
 do_restore() {
+  # The assumed location has old backups if this host has saved its own elsewhere.
+  local own; own=$(settings=/dev/null setting ETCD_BACKUP_DIR)
+  if [ -e $work/assumed ] && [ -n "$own" ] && [ "$own" != "$(input assumed)" ]; then
+    fail "/etc/default/quorate saves backups to $own, not to $(input assumed); choose one with "quorate setup restore --from""
+  fi
   set --
   while IFS= read -r option; do set -- "$@" "$option"; done <$work/options
   # The key then has no name, so it is gone when the restore ends in any way.

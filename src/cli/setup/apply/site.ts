@@ -195,6 +195,7 @@ export class Site {
     ];
     return {
       options: `${[...member, ...plan.restore!.source].join("\n")}\n`,
+      ...(plan.restore!.isAssumed && { assumed: plan.restore!.source[0]! }),
       seconds: String(Math.ceil(this.context.flags.durationMs("wait") / 1_000)),
       ...(draft.has(backupKeyFile) && { key: draft.read(backupKeyFile).bytes }),
     };
