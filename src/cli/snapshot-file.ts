@@ -62,5 +62,11 @@ export async function printFromFile(
   read: (file: EtcdFile) => Printable,
 ): Promise<void> {
   const printer = await loadPrinter(flags.string("write-out"), flags.bool("hex"), (text) => host.out(text));
-  printer.print(await withSnapshotFile(path, read));
+  const checked = (file: EtcdFile): Printable => {
+    // Etcd's messages about the structure come first.
+    const found = read(file);
+    file.checkAnySha256();
+    return found;
+  };
+  printer.print(await withSnapshotFile(path, checked));
 }

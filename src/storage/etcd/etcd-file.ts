@@ -75,7 +75,14 @@ export class EtcdFile implements FileBytes {
     finish(this.sha256Check());
   }
 
-  /** The same in steps, for a process that has other work. */
+  /** As `checkSha256`, but accepts the copy of a database, which has no hash. */
+  checkAnySha256(): void {
+    if (hasSha256(this.sizeBytes)) this.checkSha256();
+    else if (this.sizeBytes % sectorBytes !== 0)
+      throw new SnapshotError(`the file is truncated: no database or snapshot has ${this.sizeBytes} bytes`);
+  }
+
+  /** `checkSha256` in steps, for a process that has other work. */
   *sha256Check(): Steps<void> {
     if (!hasSha256(this.sizeBytes)) {
       throw new SnapshotError("snapshot missing hash but --skip-hash-check=false");
