@@ -72,7 +72,7 @@ backup:
   verify:
     # Such as "0 4 * * *". Empty: none.
     schedule: ""
-    # The job fails if the backups end longer ago. Those of an idle cluster do not age. Empty: it only warns.
+    # The job fails if the backups end longer ago. Those of an idle cluster do not age. Empty: any age.
     maxAge: 1h
     # Has a private key of age as "identity". Only this job mounts it.
     identitySecret: ""

@@ -79,11 +79,11 @@ test("verify prints the hash that it has compared", async () => {
   const recorded = await member.hashKeys();
   member.archiver.record(recorded);
   put();
-  const { out } = await backup("verify", directory.path, "-w", "json");
+  const { out } = await backup("verify", directory.path, "-w", "json", "--max-age=0");
   expect(JSON.parse(out)).toMatchObject({ revision: 4, hashRevision: 3, hash: recorded.hash });
 });
 
-test("verify warns of old backups and fails by --max-age, but not for an idle cluster", async () => {
+test("verify fails for old backups, but not for an idle cluster", async () => {
   member.archiver.record(await member.hashKeys());
   put();
   member.nowMs += 86_400_000;
@@ -96,10 +96,10 @@ test("verify warns of old backups and fails by --max-age, but not for an idle cl
   const outcome = (exitCode: number, text: string) => ({ exitCode, error: expect.stringContaining(text) });
   expect(await verifyAfter(4, "--max-age=5m")).toMatchObject(outcome(0, `"revision":4,"time":"${time}"`));
   expect(await verifyAfter(6, "--max-age=5m")).toMatchObject(outcome(1, `revision 4 of ${time}`));
-  expect(await verifyAfter(61)).toMatchObject(outcome(0, "more than an hour ago"));
+  expect(await verifyAfter(61)).toMatchObject(outcome(1, "pass --max-age 0"));
+  expect(await verifyAfter(61, "--max-age", "0")).toMatchObject({ exitCode: 0 });
   expect(await verifyAfter(-0.5, "--max-age=5m")).toMatchObject({ exitCode: 0 });
-  expect(await verifyAfter(-2, "--max-age=5m")).toMatchObject(outcome(1, "in the future"));
-  expect(await verifyAfter(-2)).toMatchObject(outcome(0, "in the future"));
+  expect(await verifyAfter(-2)).toMatchObject(outcome(1, "in the future"));
 });
 
 test.each<[string, () => Promise<unknown>, RegExp]>([

@@ -31,9 +31,7 @@ spec:
                 - backup
                 - verify
                 - {{ include "quorate.backupLocation" . | quote }}
-                {{- with $verify.maxAge }}
-                - --max-age={{ . }}
-                {{- end }}
+                - --max-age={{ $verify.maxAge | default "0" }}
                 {{- if $verify.identitySecret }}
                 - --backup-identity-file=/etc/quorate/verify/identity
                 {{- end }}

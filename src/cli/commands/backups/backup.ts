@@ -8,22 +8,16 @@ import { isDatedAhead } from "../../../storage/backups/backup-files.js";
 import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
-import { log, loggerOf } from "../../global-flags.js";
+import { loggerOf } from "../../global-flags.js";
 import type { Rows } from "../../printers/printable.js";
 import { loadPrinter } from "../../printers/printer.js";
 import { explain, ScratchMember } from "./scratch-member.js";
 
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
-const usualAgeMsMax = 3_600_000;
+const usualAgeSecondsMax = 3_600;
 const ageTexts = {
-  old: {
-    error: "that is older than --max-age",
-    warning: "the backups end more than an hour ago, so later writes are missing",
-  },
-  ahead: {
-    error: "that is in the future, so its age is unknown; check the clocks of this host and of the members",
-    warning: "the backups end in the future, so their age is unknown",
-  },
+  old: "that is older than --max-age, so later writes may be missing. To check backups of any age, pass --max-age 0",
+  ahead: "that is in the future, so its age is unknown; check the clocks of this host and of the members",
 };
 
 const listCommand: Subcommand = {
@@ -53,7 +47,7 @@ The backups of an idle cluster do not age. TMPDIR needs twice the size of the st
 $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
   flags: [
     textFlag("backup-identity-file", "file with the age private keys of encrypted backups"),
-    durationFlag("max-age", 0, "fail if the backups end longer ago than this (default: only warn, after 1h)"),
+    durationFlag("max-age", usualAgeSecondsMax, "fail if the backups end longer ago than this; 0: any age"),
   ],
   async run(context) {
     const { positional, flags, host } = context;
@@ -77,11 +71,8 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     if (verified === undefined)
       throw failure(`${restored}, but the cluster has recorded no hash since its last snapshot`);
     const isAhead = isDatedAhead(state.timeMs, Date.now());
-    if (isAhead || startedMs - state.timeMs > (ageMsMax || usualAgeMsMax)) {
-      const { error, warning } = ageTexts[isAhead ? "ahead" : "old"];
-      if (ageMsMax > 0) throw failure(`${restored}, but ${error}`);
-      log(host, "warn", warning, pointOf(state));
-    }
+    if (ageMsMax > 0 && (isAhead || startedMs - state.timeMs > ageMsMax))
+      throw failure(`${restored}, but ${ageTexts[isAhead ? "ahead" : "old"]}`);
     const header = ["restored to", "revision", "verified hash", "at revision"];
     const row = [...cellsOf(state), String(verified.hash), String(verified.hashRevision)];
     print({ header, rows: [row] }, { ...pointOf(state), ...verified });
@@ -96,7 +87,7 @@ export const backupCommand: CommandSpec = {
 function rowsOf({ location, isDefault, ranges }: SeriesRanges): Rows["rows"] {
   return ranges.flatMap(({ from, to, gap, rough }, at) => {
     const notes = [
-      ...(isDefault && at === ranges.length - 1 ? ["restored by default"] : []),
+      ...(isDefault && at === ranges.length - 1 && gap === undefined ? ["restored by default"] : []),
       ...(gap === undefined ? [] : [`then a gap: ${gap}`]),
     ];
     // The last row is the newest state.
