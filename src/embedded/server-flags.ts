@@ -55,6 +55,8 @@ export interface ServerFlags {
   readonly clusterSizeFile?: string | undefined;
   /** With the state auto: backup directory, URL or snapshot file to restore if all members are empty. Not in etcd. */
   readonly restoreFrom?: string | undefined;
+  /** Lets --restore-from restore the state of this revision, if the archived log is damaged or missing after it. Not in etcd. */
+  readonly restoreAcceptRevision?: string | undefined;
   /** Lets --restore-from restore the state of this revision, although it names a standby or another primary. Not in etcd. */
   readonly restoreAsPrimary?: string | undefined;
   /** Without --restore-from: directory whose files "from" and "identity" give a waiting member that location and its private key. Not in etcd. */

@@ -10,6 +10,8 @@ import { waitingMethods } from "../../src/net/peer/waiting.js";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
 import { processOf } from "../core/start/heard.js";
 import { connectTo } from "../net/peer/link-member.js";
+import { BucketCluster, tempPath } from "../replication/backups/bucket-cluster.js";
+import { makeAgeKey } from "../support/certificates/age-keys.js";
 import { advised } from "../support/manual/advice.js";
 import { startServer as startGrpcServer } from "../support/network/grpc-server.js";
 import { freePorts } from "../support/network/ports.js";
@@ -152,6 +154,34 @@ test("a lost primary restores itself only if an operator names the revision, bec
   expect(advice.flags).toEqual([`--restore-as-primary=${revision}`]);
   await create(0, { ...flags, restoreAsPrimary: String(revision) }).start();
 });
+
+test.each([false, true])(
+  "a damaged log is restored only up to the revision that an operator accepts (encrypted: %s)",
+  async (isEncrypted) => {
+    const { create, reason, path } = await planEmbedded(1);
+    const key = isEncrypted ? await makeAgeKey(await tempPath(), "key") : undefined;
+    const lost = await BucketCluster.create();
+    for (let segments = 0; segments < 2; segments++)
+      await (await lost.start({ isDirectory: true, recipientsFile: key?.recipientsFile ?? "" })).write(2);
+    const segment = (await lost.paths(/\.log/)).at(-1)!;
+    const intact = await readFile(segment);
+    await writeFile(segment, intact.with(-9, intact.at(-9)! ^ 1));
+    const flags = { restoreFrom: lost.log.directory, backupIdentityFile: key?.identityFile };
+    expect(await reason({ ...flags, restoreAcceptRevision: "4" })).toContain("accept-revision=5");
+    const said = await reason(flags);
+    expect(said).toContain(segment);
+    expect(/start all with (--restore-accept\S+)/.exec(said)?.[1]).toBe("--restore-accept-revision=5");
+    const restoredRevision = async (): Promise<bigint> => {
+      await using server = await create(0, { ...flags, restoreAcceptRevision: "5" }).start();
+      await using client = server.client();
+      return (await client.kv.get("k")).kvs[0]!.modRevision;
+    };
+    expect(await restoredRevision()).toBe(5n);
+    // A flag that stays drops nothing from an intact log.
+    await Promise.all([rm(path("m0"), { recursive: true }), writeFile(segment, intact)]);
+    expect(await restoredRevision()).toBe(6n);
+  },
+);
 
 test("only the call of another process at its stored URL makes a member ignore --force-new-cluster", async () => {
   const { create, urls } = await planEmbedded(2);

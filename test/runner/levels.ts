@@ -44,6 +44,7 @@ const secondWithoutProcesses = [
   "net/api/json/full-memory.test.ts",
   "regular-expressions.test.ts",
   "replication/backups/bulk-load.test.ts",
+  "replication/backups/damage.property.test.ts",
   "replication/backups/objects.test.ts",
   "replication/backups/shared-directory.test.ts",
   "replication/standby/copied-backups.test.ts",

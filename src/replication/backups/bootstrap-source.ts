@@ -9,21 +9,54 @@ import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { positionOf } from "../../storage/etcd/snapshot-position.js";
 import { Catalog } from "./catalog.js";
 import { parseLocation, restorablesOf } from "./choose-series.js";
+import { LogEndsEarly } from "./find-state.js";
 import { findRestore, hasBackups, type RestoreOptions } from "./restore.js";
+
+interface StateOptions extends RestoreOptions {
+  /** As --restore-accept-revision. */
+  readonly acceptedRevision?: string | undefined;
+}
 
 /** `from`: as for `snapshot restore`. `backupDir`: where the new cluster will save; "" if nowhere. */
 export async function newestState(
   from: string,
   backupDir: string,
-  options: RestoreOptions,
+  options: StateOptions,
 ): Promise<RestorableState> {
   const isFile = statSync(from, { throwIfNoEntry: false })?.isFile();
-  const state = isFile ? stateOfFile(from) : await findRestore(from, { kind: "newest" }, options);
+  const state = isFile ? stateOfFile(from) : await stateOfBackups(from, options);
   if (await isOutdated(state, from, backupDir))
     throw new SnapshotError(
       `--backup-dir has a later state than ${from}; restore from ${backupDir}, or choose another --backup-dir`,
     );
   return state;
+}
+
+/** The accepted revision counts only if the log breaks off there. So a flag that stays cannot drop the writes of a later cluster. */
+async function stateOfBackups(from: string, options: StateOptions): Promise<RestorableState> {
+  const { acceptedRevision } = options;
+  try {
+    const found = await findRestore(
+      from,
+      { kind: "newest" },
+      { ...options, readsObjects: Boolean(acceptedRevision) },
+    );
+    return { ...found, restore: (flags) => found.restore(flags).catch(adviseMember) };
+  } catch (error) {
+    if (!(error instanceof LogEndsEarly) || String(error.last.revision) !== acceptedRevision)
+      adviseMember(error);
+    const { revision } = error.last;
+    const found = await findRestore(from, { kind: "revision", revision }, options);
+    return { ...found, ...error.last, id: `${found.id} up to revision ${revision}` };
+  }
+}
+
+function adviseMember(error: unknown): never {
+  if (!(error instanceof LogEndsEarly)) throw error;
+  throw new SnapshotError(
+    `${error.problem}. To accept the loss of the later writes, start all with --restore-accept-revision=${error.last.revision} ` +
+      '(with the Helm chart: add the key "accept-revision" with that number to the Secret)',
+  );
 }
 
 function stateOfFile(path: string): RestorableState {

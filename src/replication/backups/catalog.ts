@@ -48,7 +48,7 @@ export class Catalog {
 
   constructor(private readonly archive: Archive) {}
 
-  /** In the order of their beginnings. Errors: SnapshotError for a segment of a newer release, and those of the system. */
+  /** In the order of their beginnings. Errors: those of the system. */
   async list(nowMs: EpochMs): Promise<readonly Series[]> {
     const listed = await this.archive.backups(nowMs);
     const names = new Set(listed.map(({ name }) => name));

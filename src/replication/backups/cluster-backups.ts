@@ -43,7 +43,7 @@ export interface OwnSeries {
   readonly backups: readonly BackupFiles[];
   /** Set if the archive had stopped, and the log in memory continues it. */
   readonly end?: EndOfLog;
-  /** Set if it had stopped, and the log in memory no longer has the next entry. */
+  /** Set if it had stopped, and the log in memory no longer has the next entry, or the archived one is damaged. */
   readonly gapAfter?: EndOfLog | undefined;
 }
 
@@ -82,7 +82,9 @@ export class ClusterBackups {
       const end = await endOfLog(series.backups, archive);
       const verdict = end && (await this.compare(end.last));
       if (verdict === "unsure") return undefined;
-      if (verdict === "known") return { ...this.continuing(series, own), end: end! };
+      // No restore would reach what is appended after damage.
+      if (verdict === "known" && end?.damage === undefined)
+        return { ...this.continuing(series, own), end: end! };
       if (series === related[0]) isFork = verdict === "missing";
       if (series === related[0]) gapAfter = end;
     }

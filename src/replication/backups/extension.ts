@@ -39,8 +39,12 @@ export const archives: Extension = {
     const usualIdentityFile = values.text("backup-identity-file");
     return {
       exist: async () => location !== "" && (await import("./restore.js")).hasBackups(location),
-      newest: async (from, logger, identityFile = usualIdentityFile) =>
-        (await import("./bootstrap-source.js")).newestState(from, location, { identityFile, logger }),
+      newest: async (from, logger, { identityFile = usualIdentityFile, acceptedRevision }) =>
+        (await import("./bootstrap-source.js")).newestState(from, location, {
+          identityFile,
+          acceptedRevision,
+          logger,
+        }),
     };
   },
   configure: (values) => {

@@ -7,9 +7,7 @@ import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { branchPointOf, startOf as startOfTimeline } from "../../core/replication/timelines.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
-import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
-import { isUnreadable } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { type Candidate, Candidates, type RestoreTarget } from "./candidates.js";
 import { Catalog } from "./catalog.js";
@@ -30,7 +28,7 @@ export type { RestoreTarget };
 export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
   readonly snapshot: string;
-  /** For the newest state: why the log ends early, if a crash has cut it or a later series has no snapshot. */
+  /** For the newest state: why the log ends early, if its end is torn, or the operator has passed over an unreadable series. */
   readonly warning: string | undefined;
   /** The log after it, up to a time, or at least up to a revision. Errors: SnapshotError, and those of the system. */
   batches(archive: Archive, onRough?: (interval: RoughInterval) => void): AsyncIterable<Batch>;
@@ -47,7 +45,18 @@ interface Reach {
   readonly problem: string | undefined;
 }
 
-/** `choice`: the id of a series. Errors: SnapshotError, also SeveralSeries, and those of the system. */
+/** The backups have had later writes than a restore can reach. */
+export class LogEndsEarly extends SnapshotError {
+  /** `last`: the last state that can be restored. `problem` has no advice. */
+  constructor(
+    readonly problem: string,
+    readonly last: RestorePoint,
+  ) {
+    super(`${problem}. To accept the loss of the later writes, restore with --to-revision ${last.revision}`);
+  }
+}
+
+/** `choice`: the id of a series. Errors: SnapshotError, also SeveralSeries and LogEndsEarly, and those of the system. */
 export async function findState(
   archive: Archive,
   target: RestoreTarget,
@@ -64,20 +73,23 @@ export async function findState(
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
       if (target.kind === "revision") refuseAbandoned(target.revision, candidate, line, archive);
-      const unreadable = target.kind === "newest" ? unreadableAfter(candidate, all) : undefined;
-      if (unreadable !== undefined && choice === undefined) throw unreadable;
+      const isNewest = target.kind === "newest";
+      const unreadable = isNewest ? unreadableAfter(candidate, all) : undefined;
+      // A backup without an id may belong to the chosen series.
+      const rivals = all.filter(({ ids }) => isNewest && (choice === undefined || ids.length === 0));
+      const later =
+        (choice === undefined && unreadable) || (await orphanedLog(rivals, candidate, reach, archive));
+      if (later !== undefined) throw unreachable(target, { ...reach, problem: later });
       const batches: FoundState["batches"] = (from, onRough = () => {}) => {
         if (reach.rough !== undefined) onRough(reach.rough);
         const log = batchesTo(target, candidate, chainOf(candidate, from), reach);
         return target.kind === "time" ? batchesUntil(target.timeMs, startOf(candidate), log, onRough) : log;
       };
-      const rivals = target.kind === "newest" && choice === undefined ? all : [];
       return {
         ...reach,
         files: candidate.files,
         snapshot: candidate.snapshot,
-        warning:
-          reach.problem ?? unreadable?.message ?? (await orphanedLog(rivals, candidate, reach, archive)),
+        warning: reach.problem ?? unreadable,
         batches,
       };
     }
@@ -91,7 +103,7 @@ export async function findState(
   const why = isAcross
     ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
     : "";
-  throw new SnapshotError(unreachable(target, best, next) + why);
+  throw unreachable(target, best, next && `. The next backup is ${describeBackup(next)}${why}`);
 }
 
 /** After a restore, two timelines have the same revisions with other data. The earlier one must not stand in for the later one. */
@@ -115,8 +127,9 @@ function refuseAbandoned(
 }
 
 /** A later backup whose heads cannot be read may continue the log. */
-function unreadableAfter({ files }: Candidate, all: readonly Series[]): Error | undefined {
-  return all.find(({ unreadable, backups }) => unreadable && backups[0]!.savedMs > files.savedMs)?.unreadable;
+function unreadableAfter({ files }: Candidate, all: readonly Series[]): string | undefined {
+  const later = all.find(({ unreadable, backups }) => unreadable && backups[0]!.savedMs > files.savedMs);
+  return later && `the later backup ${later.backups[0]!.name} cannot be read: ${later.unreadable!.message}`;
 }
 
 /** Describes a log that continued after `reach` in a series whose only snapshot has failed or is lost. */
@@ -130,7 +143,7 @@ async function orphanedLog(
     if (backups.some((files) => hasSnapshot(files) || candidate.backups.includes(files))) continue;
     const end = await endOfLog(backups, archive);
     if (end?.revision !== undefined && end.timeMs > reach.timeMs)
-      return `the later backup ${end.backup} reaches revision ${end.revision}, but its series has no snapshot`;
+      return `the later backup ${end.backup} reaches revision ${end.revision}, but ${end.damage ?? "its series has no snapshot"}`;
   }
   return undefined;
 }
@@ -144,19 +157,15 @@ async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTar
   let point = startOf(candidate);
   const repeated = new RepeatedTimes(point);
   let reach: Reach | undefined;
-  try {
-    for await (const batch of chain.outline()) {
-      point = pointAfter(point, batch);
-      if (target.kind === "revision" && point.revision > target.revision) break;
-      if (target.kind !== "time") continue;
-      repeated.add(batch);
-      if (!reaches(point, target)) continue;
-      // The rest shows whether the clock came by this time again.
-      reach ??= reachAt(point, chain, target);
-      chain.endWithThisBackup();
-    }
-  } catch (error) {
-    if (reach === undefined || !(isUnreadable(error) || error instanceof SnapshotError)) throw error;
+  for await (const batch of chain.outline()) {
+    point = pointAfter(point, batch);
+    if (target.kind === "revision" && point.revision > target.revision) break;
+    if (target.kind !== "time") continue;
+    repeated.add(batch);
+    if (!reaches(point, target)) continue;
+    // The rest shows whether the clock came by this time again.
+    reach ??= reachAt(point, chain, target);
+    chain.endWithThisBackup();
   }
   reach ??= reachAt(point, chain, target);
   return target.kind === "time" ? { ...reach, rough: repeated.around(target.timeMs) } : reach;
@@ -170,26 +179,21 @@ async function* batchesTo(
   found: Reach,
 ): AsyncGenerator<Batch> {
   let point = startOf(candidate);
-  try {
-    for await (const batch of chain.batches()) {
-      // The log has grown since it was found, and members that have agreed on its end must all stop there.
-      if (target.kind === "newest" && chain.lastIndex > found.index) {
-        const entries = batch.entries.filter(({ index }) => index <= found.index);
-        yield { ...batch, entries, revision: undefined };
-        return;
-      }
-      point = pointAfter(point, batch);
-      yield batch;
+  for await (const batch of chain.batches()) {
+    // The log has grown since it was found, and members that have agreed on its end must all stop there.
+    if (target.kind === "newest" && chain.lastIndex > found.index) {
+      const entries = batch.entries.filter(({ index }) => index <= found.index);
+      yield { ...batch, entries, revision: undefined };
+      return;
     }
-  } catch (error) {
-    // The recipients may have changed right after the target.
-    if (!(error instanceof BackupKeyError && reaches(point, target))) throw error;
+    point = pointAfter(point, batch);
+    yield batch;
   }
   const reach = reachAt(point, chain, target);
-  if (!reach.isEnough) throw new SnapshotError(unreachable(target, reach));
+  if (!reach.isEnough) throw unreachable(target, reach);
   if (target.kind === "newest" && reach.revision < found.revision) {
     const problem = `its segments up to revision ${found.revision} were deleted meanwhile, or do not continue it`;
-    throw new SnapshotError(unreachable(target, { ...reach, problem }));
+    throw unreachable(target, { ...reach, problem });
   }
 }
 
@@ -211,14 +215,15 @@ function reachAt(
   return { ...point, index: lastIndex, isEnough, problem };
 }
 
-function unreachable(target: RestoreTarget, { revision, timeMs, problem }: Reach, next?: Candidate): string {
+/** `next`: a sentence about the backup after the target, if there is one. */
+function unreachable(target: RestoreTarget, reach: Reach, next = ""): SnapshotError {
+  const { revision, timeMs, problem } = reach;
   const end = `revision ${revision} of ${textOf(timeMs)}`;
+  if (next === "" && problem === undefined)
+    return new SnapshotError(`${describe(target)} is newer than the backups, which end with ${end}`);
   const reason = problem === undefined ? "" : `: ${problem}`;
-  if (next === undefined && problem === undefined) {
-    return `${describe(target)} is newer than the backups, which end with ${end}`;
-  }
-  const later = next === undefined ? "" : `. The next backup is ${describeBackup(next)}`;
-  return `${describe(target)} cannot be restored, because the log ends with ${end}${reason}${later}`;
+  const text = `${describe(target)} cannot be restored, because the log ends with ${end}${reason}${next}`;
+  return target.kind === "newest" ? new LogEndsEarly(text, { revision, timeMs }) : new SnapshotError(text);
 }
 
 function describe(target: RestoreTarget): string {

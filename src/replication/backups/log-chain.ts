@@ -2,15 +2,18 @@
  * The log after a snapshot, joined from the segments of a backup directory. Segments may overlap, because two members can write
  * for a moment. They may belong to another timeline: a cluster that was restored begins its log again. A segment is used only if
  * it has the last entry that is known so far, or begins just after it.
+ *
+ * The chain ends at the first entry that it cannot read. It is whole unless something shows that the log went on: a later segment, or damage.
  */
 
 import type { ClusterId, Index } from "../../base/brand.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { Archive } from "../../storage/backups/archive.js";
-import type { BackupFiles } from "../../storage/backups/backup-files.js";
+import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
+import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
 import type { LogSummary } from "../../storage/backups/object-names.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
-import { type SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
+import { isUnreadable, type SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
 import { startIndexOf } from "./log-order.js";
 
 export class LogChain {
@@ -18,8 +21,10 @@ export class LogChain {
   private clusterId: ClusterId | undefined;
   /** What is wrong with the files that could not be used. Undefined if the log just ends. */
   problem: string | undefined;
-  /** True if only the end of the last file cannot be read. A crash leaves it like that. */
+  /** True if the log just ends, or has a torn end. */
   isWhole = true;
+  /** The files show that the log had this entry. */
+  private shownIndex: Index = 0;
   private isEnding = false;
 
   /** `start`: the last entry in the snapshot. `backups`: that of the snapshot first. A chain can be read once. */
@@ -41,7 +46,7 @@ export class LogChain {
     this.isEnding = true;
   }
 
-  /** Errors: SnapshotError, and those of the archive. */
+  /** Errors: those of an archive that is unavailable. */
   batches(): AsyncGenerator<Batch> {
     return this.read({ opensObjects: true });
   }
@@ -59,7 +64,6 @@ export class LogChain {
       if (first && this.endsBefore(startIndexOf(files)!, first.path)) continue;
       for (const [segment, open] of this.archive.inOrder(await this.archive.logOf(files))) {
         const { path, firstIndex, summary } = segment;
-        this.isWhole &&= this.problem === undefined;
         if (summary !== undefined) {
           if (summary.last.index < this.last.index || this.endsBefore(firstIndex - 1, path)) continue;
           if (!opensObjects) yield* this.summarized(summary);
@@ -69,20 +73,36 @@ export class LogChain {
           await using reader = await open();
           yield* this.newIn(reader, path);
         } catch (error) {
-          if (!(error instanceof TruncatedSegment)) throw error;
-          // The next segment often begins at this position.
-          this.problem ??= error.message;
-          // No crash leaves half an object.
-          if (summary !== undefined && summary.last.index > this.last.index) this.isWhole = false;
+          await this.noteFailure(segment, error);
         }
       }
     }
   }
 
+  /** The next segment may still continue the log. Throws an error that does not concern this segment alone. */
+  private async noteFailure(segment: ArchiveSegment, error: unknown): Promise<void> {
+    const { path, firstIndex, summary } = segment;
+    const isTruncated = error instanceof TruncatedSegment;
+    if (!isTruncated && !(error instanceof BackupKeyError) && !isUnreadable(error)) throw error;
+    if (this.endsBefore(firstIndex - 1, path)) return;
+    const damage = isTruncated ? await this.archive.damageOf(segment, error) : { last: summary?.last };
+    // Some errors of a disk or a bucket name no file.
+    const problem = error.message.includes(path) ? error.message : `${path}: ${error.message}`;
+    if (damage === undefined) this.problem ??= problem;
+    else if (damage.last === undefined) this.noteLoss(problem, this.last.index);
+    else if (damage.last.index > this.last.index) this.noteLoss(problem, damage.last.index);
+  }
+
+  private noteLoss(problem: string, shownIndex: Index): void {
+    this.problem ??= problem;
+    this.isWhole = false;
+    this.shownIndex = Math.max(this.shownIndex, shownIndex);
+  }
+
   private *summarized({ last, revision, timeMs, isRough }: LogSummary): Generator<Batch> {
     if (last.index === this.last.index && !isSameEntry(last, this.last)) return;
     this.last = last;
-    this.nothingIsMissing();
+    this.noteContinued();
     if (revision > 0 || isRough)
       yield { revision: revision || undefined, timeMs, earliestMs: isRough ? 0 : undefined, entries: [] };
   }
@@ -90,8 +110,10 @@ export class LogChain {
   /** Notes a gap before the segment at `path`, which continues after the entry `previous`. */
   private endsBefore(previous: Index, path: string): boolean {
     if (previous <= this.last.index) return false;
-    this.problem ??= `the log from entry ${this.last.index + 1} to ${previous} is missing before ${path}`;
-    this.isWhole = false;
+    this.noteLoss(
+      `the log from entry ${this.last.index + 1} to ${previous} is missing before ${path}`,
+      previous,
+    );
     return true;
   }
 
@@ -100,7 +122,7 @@ export class LogChain {
     if (clusterId !== (this.clusterId ?? clusterId) || this.endsBefore(previous.index, path)) return;
     let follows = isSameEntry(previous, this.last);
     if (!follows && previous.index === this.last.index) return;
-    if (follows) this.nothingIsMissing();
+    if (follows) this.noteContinued();
     for await (const batch of segment.batches()) {
       const known = follows ? undefined : batch.entries.find(({ index }) => index === this.last.index);
       if (known !== undefined) {
@@ -109,15 +131,18 @@ export class LogChain {
       }
       if (!follows) continue;
       this.clusterId = clusterId;
-      this.nothingIsMissing();
       const entries = batch.entries.filter(({ index }) => index > this.last.index);
-      const newest = entries.at(-1);
-      if (newest !== undefined) this.last = idOf(newest);
+      if (entries.length > 0) {
+        if (this.endsBefore(entries[0]!.index - 1, `a record of ${path}`)) return;
+        this.last = idOf(entries.at(-1)!);
+      }
+      this.noteContinued();
       yield { ...batch, entries };
     }
   }
 
-  private nothingIsMissing(): void {
+  private noteContinued(): void {
+    if (this.last.index < this.shownIndex) return;
     this.problem = undefined;
     this.isWhole = true;
   }

@@ -1,10 +1,10 @@
-/** Finds where an archived log ends. All functions fail with the errors of the system. */
+/** Finds where an archived log ends, which may be after damage. All functions fail with the errors of the system. */
 
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
-import { isUnfinished, isUnreadable } from "../../storage/backups/segment-reader.js";
+import { isUnfinished, isUnreadable, TruncatedSegment } from "../../storage/backups/segment-reader.js";
 import { inLogOrder, LaterWriters, lastPlain, writerKey } from "./log-order.js";
 
 export interface EndOfLog {
@@ -18,11 +18,13 @@ export interface EndOfLog {
   readonly timeMs: EpochMs;
   /** The entry at the index `sought`, if it is in one of the last segments. */
   readonly found: EntryId | undefined;
+  /** Set if one of the last segments is damaged, so that no restore may reach this end. */
+  readonly damage: string | undefined;
 }
 
 interface Search {
   readonly sought?: Index;
-  /** Called for a file that cannot be read, in which the log may go further. */
+  /** Called for a file that is unreadable or damaged, in which the log may go further. */
   readonly onUnreadable?: () => void;
 }
 
@@ -72,6 +74,7 @@ async function endOfBackup(
     revision: Math.max(...ends.map(({ revision }) => revision)) || undefined,
     timeMs: Math.max(earliestMs, ...ends.map(({ timeMs }) => timeMs)),
     found: ends.find(({ found }) => found !== undefined)?.found,
+    damage: ends.find(({ damage }) => damage !== undefined)?.damage,
   };
 }
 
@@ -81,9 +84,10 @@ interface SegmentEnd {
   revision: Revision;
   timeMs: EpochMs;
   found: EntryId | undefined;
+  damage?: string;
 }
 
-/** Undefined if the file has not even its head. */
+/** Undefined if the file has neither its head nor an entry. */
 async function endOfSegment(
   stored: ArchiveSegment,
   archive: Archive,
@@ -103,6 +107,15 @@ async function endOfSegment(
       end.timeMs = timeMs;
     }
   } catch (error) {
+    if (error instanceof TruncatedSegment) {
+      const after = await archive.damageOf(stored, error);
+      if (after === undefined) return end;
+      onUnreadable?.();
+      const last = after.last ?? end?.last;
+      const revision = Math.max(after.revision, end?.revision ?? 0);
+      const timeMs = after.timeMs || (end?.timeMs ?? 0);
+      return last && { last, revision, timeMs, found: end?.found, damage: error.message };
+    }
     if (isUnreadable(error)) onUnreadable?.();
     else if (!isUnfinished(error)) throw error;
   }

@@ -2,7 +2,6 @@
 import type { ClusterId, EpochMs } from "../../base/brand.js";
 import { type Archive, readEach } from "../../storage/backups/archive.js";
 import { openArchive } from "../../storage/backups/open-archive.js";
-import { isUnreadable } from "../../storage/backups/segment-reader.js";
 import { Catalog } from "./catalog.js";
 import {
   chooseSeries,
@@ -98,22 +97,11 @@ async function rangesOf(
   return { snapshots, ranges };
 }
 
-/** An unreadable segment ends it as a gap does. */
-async function* readableOutline(chain: LogChain): ReturnType<LogChain["outline"]> {
-  try {
-    yield* chain.outline();
-  } catch (error) {
-    if (!isUnreadable(error)) throw error;
-    chain.problem = error.message;
-    chain.isWhole = false;
-  }
-}
-
 async function follow(chain: LogChain, start: RestorePoint) {
   const all: RoughInterval[] = [];
   const repeated = new RepeatedTimes(start);
   let to = start;
-  for await (const batch of readableOutline(chain)) {
+  for await (const batch of chain.outline()) {
     repeated.add(batch);
     const before = to;
     to = pointAfter(before, batch);

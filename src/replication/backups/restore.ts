@@ -32,6 +32,8 @@ export interface RestoreOptions {
   readonly logger: Pick<Logger, "info" | "warn">;
   /** Compare the keys with each hash that the cluster has recorded. */
   readonly checksHashes?: boolean;
+  /** Read the log's objects before a restore begins. Their damage shows only then. */
+  readonly readsObjects?: boolean;
 }
 
 export interface Restored extends RestoredCluster, RestorePoint, Pick<Replayed, "verified"> {
@@ -83,6 +85,7 @@ export async function findRestore(
   const { directory, choice } = parseLocation(from);
   using archive = await openArchive(directory, options);
   const found = await findState(archive, until, clock.nowMs(), choice);
+  if (options.readsObjects) for await (const _ of found.batches(archive));
   const { snapshot, index, revision, timeMs, warning } = found;
   return {
     id: `${basename(snapshot)} ${index}`,

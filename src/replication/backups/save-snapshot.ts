@@ -73,9 +73,8 @@ function announce({ backups, origin, gapAfter }: OwnSeries, logger: Logger): voi
   if (backups.length === 0)
     logger.info(caller, "starting a series of backups for this timeline", { series: origin.series });
   if (gapAfter === undefined) return;
-  const fields = {
-    "after-revision": gapAfter.revision,
-    "after-time": new Date(gapAfter.timeMs).toISOString(),
-  };
+  const { revision, timeMs, damage } = gapAfter;
+  const end = { "after-revision": revision, "after-time": new Date(timeMs).toISOString() };
+  const fields = damage === undefined ? end : { reason: damage };
   logger.warn(caller, "the archived log has a gap, which ends with the next snapshot", fields);
 }

@@ -30,7 +30,8 @@ import {
   restorablesOf,
   timelinesOf,
 } from "../backups/choose-series.js";
-import { hasSnapshot, isSameSeries, type Series } from "../backups/series.js";
+import { endOfLog } from "../backups/log-end.js";
+import { backupsIn, hasSnapshot, isSameSeries, type Series } from "../backups/series.js";
 import { followedSeries, nextSeries, type StandbyStore, storedTimelines } from "./followed-series.js";
 import { standbyLimits } from "./limits.js";
 import { LogTail } from "./log-tail.js";
@@ -105,6 +106,7 @@ export class DirectorySource implements Source {
     let series: Series | undefined;
     const tail = new LogTail(from, this.archive);
     let missingSinceMs: number | undefined;
+    let quietSinceMs = clock.monotonicMs();
     for (let pauseMs = lookMs; !signal.aborted; await pause(clock, pauseMs)) {
       const all = await this.list();
       const before = series ?? this.seriesOf(store, await this.survey(all));
@@ -115,6 +117,12 @@ export class DirectorySource implements Source {
         for await (const batch of tail.next(series?.backups ?? [])) {
           yield tail.followed(batch);
           missingSinceMs = undefined;
+          quietSinceMs = clock.monotonicMs();
+        }
+        if (series !== undefined && pauseMs === lookMs && clock.monotonicMs() - quietSinceMs >= copyMsMax) {
+          missingSinceMs = quietSinceMs;
+          await this.checkDamage(series, tail);
+          quietSinceMs = clock.monotonicMs();
         }
         // A primary that still runs beside the other cluster soon says so in its log.
         const younger = all.slice(all.indexOf(series!) + 1);
@@ -175,6 +183,16 @@ export class DirectorySource implements Source {
     const { location } = this;
     const followed = followedSeries(store, all, location);
     return location.choice === undefined || chooseSeries(all, location) === followed ? followed : undefined;
+  }
+
+  /** The tail waits at damage in a plain file as at a torn end. Errors: LogGone if entries follow it. */
+  private async checkDamage(series: Series, tail: LogTail): Promise<void> {
+    const { savedMs } = series.backups.at(-1)!;
+    const headless = (await this.catalog.list(this.deps.clock.nowMs())).filter(
+      ({ clusterId, sinceMs }) => clusterId === undefined && sinceMs > savedMs,
+    );
+    const end = await endOfLog(backupsIn([series, ...headless]), this.archive);
+    if (end?.damage !== undefined && end.last.index > tail.lastIndex) throw new LogGone(end.damage);
   }
 
   /** Errors: why no snapshot makes up for the log. */

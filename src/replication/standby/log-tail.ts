@@ -3,7 +3,7 @@
  * so each look opens them again, and continues after the last record that was read. Objects never change, so each is read once.
  */
 
-import type { EpochMs, Revision } from "../../base/brand.js";
+import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import { leavesTimeline, storeEntryKind } from "../../core/replication/store-entries.js";
@@ -53,6 +53,10 @@ export class LogTail {
   /** Everything was read that the primary wrote until then. */
   get timeMs(): EpochMs {
     return this.knownMs;
+  }
+
+  get lastIndex(): Index {
+    return this.last.index;
   }
 
   /**
@@ -166,8 +170,8 @@ export class LogTail {
       const reading = await this.readingOf(segment, path);
       for await (const batch of segment.batches()) {
         reading.follows ||= batch.entries.some((entry) => this.isLast(idOf(entry)));
-        reading.position = segment.position;
         const news = reading.follows ? this.newIn(batch) : undefined;
+        reading.position = segment.position;
         if (news !== undefined) yield news;
         if (this.hasEnded) throw this.gone();
       }
@@ -193,8 +197,10 @@ export class LogTail {
     return true;
   }
 
+  /** Errors: LogGone if a record is missing before this one. */
   private newIn(batch: Batch): Batch | undefined {
     const all = batch.entries.filter(({ index }) => index > this.last.index);
+    if (all.length > 0 && all[0]!.index > this.last.index + 1) throw this.gone();
     const end = all.findIndex(leavesTimeline);
     this.hasEnded = end >= 0;
     const entries = this.hasEnded ? all.slice(0, end) : all;

@@ -37,6 +37,7 @@ export async function loadAgreement(config: ServerConfig): Promise<BootstrapReco
   return undefined;
 }
 
-function flagsOf({ name, bootstrap: { initialCluster, token, restoreFrom } }: ServerConfig): string {
-  return JSON.stringify([name, initialCluster, token, restoreFrom]);
+function flagsOf({ name, bootstrap }: ServerConfig): string {
+  const { initialCluster, token, restoreFrom, restoreAcceptRevision } = bootstrap;
+  return JSON.stringify([name, initialCluster, token, restoreFrom + restoreAcceptRevision]);
 }

@@ -6,8 +6,15 @@ import type { Logger } from "../../base/logger.js";
 export interface StoredBackups {
   /** True if --backup-dir has any. */
   exist(): Promise<boolean>;
-  /** Also rejects if `location` has no state to restore, or those of several clusters. `identityFile` overrides the flag. */
-  newest(location: string, logger: Logger, identityFile: string | undefined): Promise<RestorableState>;
+  /** Also rejects if `location` has no state to restore, or those of several clusters. */
+  newest(location: string, logger: Logger, settings: RestoreSettings): Promise<RestorableState>;
+}
+
+export interface RestoreSettings {
+  /** Undefined: that of --backup-identity-file. */
+  readonly identityFile: string | undefined;
+  /** As --restore-accept-revision. */
+  readonly acceptedRevision?: string | undefined;
 }
 
 export interface RestorableState {

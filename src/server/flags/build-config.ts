@@ -87,6 +87,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
       serviceUrls: values.urls("peer-service-url"),
       sizeFile: values.text("cluster-size-file"),
       restoreFrom: values.text("restore-from"),
+      restoreAcceptRevision: values.text("restore-accept-revision"),
       restoreAsPrimary: values.text("restore-as-primary"),
       restoreRequestDir: values.text("restore-request-dir"),
       token: values.text("discovery-token") || values.text("initial-cluster-token"),
@@ -138,9 +139,13 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
 function clusterState(values: FlagValues): "new" | "existing" | "auto" {
   const state = values.text("initial-cluster-state");
   if (state === "auto") return state;
-  const needsAuto = ["restore-from", "restore-as-primary", "restore-request-dir", "cluster-size-file"].filter(
-    (name) => values.text(name) !== "",
-  );
+  const needsAuto = [
+    "restore-from",
+    "restore-accept-revision",
+    "restore-as-primary",
+    "restore-request-dir",
+    "cluster-size-file",
+  ].filter((name) => values.text(name) !== "");
   if (values.urls("peer-service-url").length > 0) needsAuto.push("peer-service-url");
   if (needsAuto.length > 0) throw new ConfigError(`--${needsAuto[0]} needs --initial-cluster-state=auto`);
   return state === "new" ? state : "existing";

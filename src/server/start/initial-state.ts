@@ -18,9 +18,12 @@ export function initialState(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Pick<StartPorts, "readState" | "restore"> {
   const { name, dataDir, walDir, bootstrap } = config;
-  const newest = async ({ location, identityFile }: RestoreRequest) => {
+  const newest = async ({ location, identityFile, acceptedRevision }: RestoreRequest) => {
     if (config.backups === undefined) throw new Error("this program was built without backups");
-    return config.backups.newest(location, logger, identityFile);
+    return config.backups.newest(location, logger, {
+      identityFile,
+      acceptedRevision: acceptedRevision ?? bootstrap.restoreAcceptRevision,
+    });
   };
   /** By backup. They show only at the end of its log, which is not replayed again while the process waits. */
   const sitesOf = new Map<string, readonly string[]>();

@@ -3,12 +3,11 @@ import { existsSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { privateKeyPrefix } from "../../base/text/shown-arguments.js";
+import type { RestoreSettings } from "../data-dir/stored-backups.js";
 import type { ServerConfig } from "../flags/server-config.js";
 
-export interface RestoreRequest {
+export interface RestoreRequest extends RestoreSettings {
   readonly location: string;
-  /** Undefined: that of --backup-identity-file. */
-  readonly identityFile: string | undefined;
   /** As --restore-as-primary. */
   readonly asPrimary?: string | undefined;
 }
@@ -29,13 +28,21 @@ export async function readRestoreRequest({
   const read = async (name: string) =>
     names.includes(name) ? (await readFile(join(directory, name), "utf8")).trim() : undefined;
   const location = await read("from");
-  if (!location || names.some((name) => !["from", "identity", "as-primary"].includes(name)))
+  if (
+    !location ||
+    names.some((name) => !["from", "identity", "as-primary", "accept-revision"].includes(name))
+  )
     throw new Error(
-      `${directory} needs a location in the file "from", and at most "identity" and "as-primary" beside it, but has: ${names.join(", ")}`,
+      `${directory} needs a location in the file "from", and at most "identity", "as-primary" and "accept-revision" beside it, but has: ${names.join(", ")}`,
     );
   // Later errors quote the location, and /readyz shows them to anybody.
   if (privateKeyPrefix.test(location))
     throw new Error(`${directory} has a private key in the file "from"; it belongs in "identity"`);
   const identityFile = names.includes("identity") ? join(directory, "identity") : undefined;
-  return { location, identityFile, asPrimary: await read("as-primary") };
+  return {
+    location,
+    identityFile,
+    asPrimary: await read("as-primary"),
+    acceptedRevision: await read("accept-revision"),
+  };
 }

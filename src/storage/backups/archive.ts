@@ -6,7 +6,7 @@
 import { rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { assert } from "../../base/assert.js";
-import { inParts } from "../../base/async/next-turn.js";
+import { inParts, inSteps } from "../../base/async/next-turn.js";
 import type { EpochMs } from "../../base/brand.js";
 import { concatBytes } from "../../base/bytes.js";
 import { DamageError } from "../../base/etcd/errors.js";
@@ -15,7 +15,7 @@ import { EtcdFile } from "../etcd/etcd-file.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
 import { positionOf, type SnapshotPosition } from "../etcd/snapshot-position.js";
 import { saveStream } from "../write-parts.js";
-import { type BackupDisk, memoryFile } from "./backup-disk.js";
+import { type BackupDisk, memoryFile, type ReadableFile } from "./backup-disk.js";
 import { type ArchiveSegment, type BackupFiles, backupOf, backupsAmong, hasObjects } from "./backup-files.js";
 import type { ObjectCodec } from "./object-codec.js";
 import {
@@ -27,7 +27,8 @@ import {
   segmentEnding,
 } from "./object-names.js";
 import type { ObjectStore } from "./object-store.js";
-import { SegmentReader, TruncatedSegment } from "./segment-reader.js";
+import { damageIn, type SegmentDamage } from "./segment-damage.js";
+import { isUnfinished, readAt, SegmentReader, TruncatedSegment } from "./segment-reader.js";
 
 export type SegmentObject = ArchiveSegment & Span;
 
@@ -103,6 +104,28 @@ export class Archive implements Disposable {
       throw error instanceof DamageError ? new TruncatedSegment(error.message) : error;
     }
     return SegmentReader.open(path, memoryFile(concatBytes(chunks)));
+  }
+
+  /** Undefined if `error` comes from a torn end. It reads the rest of a plain file. */
+  async damageOf(
+    { path, summary }: ArchiveSegment,
+    { rest }: TruncatedSegment,
+  ): Promise<SegmentDamage | undefined> {
+    // No crash leaves half an object.
+    if (summary !== undefined) return summary;
+    if (rest === undefined) return undefined;
+    let file: ReadableFile | undefined;
+    try {
+      file = await this.disk!.open(path);
+      // Not what was appended since: that may complete the record.
+      const bytes = await readAt(file, rest.at, rest.sizeBytes - rest.at);
+      return await inSteps(damageIn(bytes, rest.at), processLoop.nextStep);
+    } catch (error) {
+      if (isUnfinished(error)) return undefined;
+      throw error;
+    } finally {
+      await file?.close();
+    }
   }
 
   /** Pairs each segment with its `openSegment`, and fetches the next objects meanwhile. */

@@ -12,7 +12,7 @@
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
  *           4: hash of the keys   5: its revision   6: its compacted revision, plus 1   7: earliest time in ms, plus 1
  *
- * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
+ * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete (segment-damage.ts).
  */
 
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
@@ -30,6 +30,8 @@ export const formatVersion = 1;
 const magic = utf8Bytes("quoralog");
 export const fileHeadBytes = magic.length + 4;
 export const recordHeadBytes = 8;
+/** The tag of the time, with which the content of each batch begins. */
+export const batchFirstByte = 8;
 
 /** Names one entry of one history of a cluster: after a restore, other entries have the same indexes. */
 export interface EntryId {

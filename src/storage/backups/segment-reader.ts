@@ -6,7 +6,6 @@
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
-import { SnapshotError } from "../etcd/snapshot-error.js";
 import type { ReadableFile } from "./backup-disk.js";
 import {
   type Batch,
@@ -20,9 +19,23 @@ import {
   type SegmentHead,
 } from "./segment-format.js";
 
-/** The rest of a segment cannot be read. At the end of a segment this is normal after a crash. */
+/** A part of a file, from a record that cannot be read to the end that the file had then. */
+export interface UnreadRest {
+  readonly at: number;
+  readonly sizeBytes: number;
+}
+
+/** The rest of a segment cannot be read. `Archive.damageOf` tells whether that is a torn end, which is normal after a crash. */
 export class TruncatedSegment extends Error {
   override readonly name = "TruncatedSegment";
+
+  /** `rest`: undefined for an object, and for a file that has got shorter meanwhile. */
+  constructor(
+    message: string,
+    readonly rest?: UnreadRest,
+  ) {
+    super(message);
+  }
 }
 
 /**
@@ -66,16 +79,17 @@ export class SegmentReader implements AsyncDisposable {
     private readonly path: string,
   ) {}
 
-  /** Takes over `file`. Errors: TruncatedSegment; SnapshotError if a newer release has written the file; those of the system. */
+  /** Takes over `file`. Errors: TruncatedSegment, also if a newer release has written the file; those of the system. */
   static async open(path: string, file: ReadableFile): Promise<SegmentReader> {
     try {
       const { size } = await file.stat();
       const version = size < fileHeadBytes ? undefined : decodeFileHead(await readAt(file, 0, fileHeadBytes));
+      const rest = { at: 0, sizeBytes: size };
       if (version === undefined)
-        throw new TruncatedSegment(`${path} is not a log of quorate, or is truncated`);
+        throw new TruncatedSegment(`${path} is not a log of quorate, or is truncated`, rest);
       if (version > formatVersion) {
         const text = `${path} has format ${version}, and this release reads formats up to ${formatVersion}`;
-        throw new SnapshotError(`${text}. Use the release that wrote it`);
+        throw new TruncatedSegment(`${text}: it is damaged, or needs the release that wrote it`, rest);
       }
       const { content, position } = await readRecord(
         (at, length) => readAt(file, at, length),
@@ -83,7 +97,8 @@ export class SegmentReader implements AsyncDisposable {
         size,
         path,
       );
-      return new SegmentReader(decoded(decodeHead, content, path), file, position, size, path);
+      const head = decoded(decodeHead, content, path, { ...rest, at: fileHeadBytes });
+      return new SegmentReader(head, file, position, size, path);
     } catch (error) {
       await file.close();
       throw error;
@@ -117,7 +132,7 @@ export class SegmentReader implements AsyncDisposable {
     while (this.read.at < this.sizeBytes) {
       const { content, position } = await readRecord(read, this.read.at, this.sizeBytes, this.path);
       this.read = position;
-      yield decoded(decodeBatch, content, this.path);
+      yield decoded(decodeBatch, content, this.path, { at: position.recordAt, sizeBytes: this.sizeBytes });
     }
   }
 
@@ -143,13 +158,14 @@ async function readRecord(
   path: string,
 ): Promise<{ readonly content: Uint8Array; readonly position: SegmentPosition }> {
   const start = at + recordHeadBytes;
-  const text = `${path} is damaged or truncated at byte ${at} of ${sizeBytes}`;
-  if (start > sizeBytes) throw new TruncatedSegment(text);
+  const failure = (): Error =>
+    new TruncatedSegment(`${path} is damaged or truncated at byte ${at} of ${sizeBytes}`, { at, sizeBytes });
+  if (start > sizeBytes) throw failure();
   const { length, checksum } = decodeRecordHead(await read(at, recordHeadBytes));
   // Some tools give a copy its size first. No record is empty, but zeros would look like one.
-  if (length === 0 || start + length > sizeBytes) throw new TruncatedSegment(text);
+  if (length === 0 || start + length > sizeBytes) throw failure();
   const content = await read(start, length);
-  if (crc32c(content) !== checksum) throw new TruncatedSegment(text);
+  if (crc32c(content) !== checksum) throw failure();
   return { content, position: { recordAt: at, checksum, at: start + length } };
 }
 
@@ -157,17 +173,19 @@ function decoded<Content>(
   decode: (bytes: Uint8Array) => Content,
   content: Uint8Array,
   path: string,
+  rest: UnreadRest,
 ): Content {
   try {
     return decode(content);
   } catch (error) {
     if (error instanceof ProtoError)
-      throw new TruncatedSegment(`${path} has a malformed record: ${error.message}`);
+      throw new TruncatedSegment(`${path} has a malformed record: ${error.message}`, rest);
     throw error;
   }
 }
 
-async function readAt(file: ReadableFile, position: number, length: number): Promise<Uint8Array> {
+/** Errors: TruncatedSegment, and those of the system. */
+export async function readAt(file: ReadableFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = allocateBytes(length);
   for (let read = 0; read < length; ) {
     const { bytesRead } = await file.read(bytes, read, length - read, position + read);

@@ -4,16 +4,17 @@
  */
 
 import { existsSync } from "node:fs";
-import { readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
-import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { LeaseGrantRequest, PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
-import { formatVersion } from "../../../src/storage/backups/segment-format.js";
+import { segmentName } from "../../../src/storage/backups/backup-files.js";
+import { encodeSegmentStart, formatVersion } from "../../../src/storage/backups/segment-format.js";
 import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
 import { run } from "../../support/fakes/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
@@ -51,6 +52,10 @@ async function segments(): Promise<readonly string[]> {
 
 async function change(path: string, edit: (bytes: Buffer) => Buffer): Promise<void> {
   await writeFile(path, edit(await readFile(path)));
+}
+
+async function newestRevision(): Promise<number> {
+  return (await restored(directory.path, { kind: "newest" })).mvcc.revision;
 }
 
 async function revisionAt(revision: number): Promise<number> {
@@ -125,6 +130,56 @@ test("a missing or damaged segment is named, with the next state that can be res
   expect(await revisionAt(8)).toBe(8);
   await writeFile(second!, bytes);
   expect(await revisionAt(6)).toBe(6);
+});
+
+test("damage counts until another segment has all the entries after it", async () => {
+  await member.snapshot();
+  put(member, 2);
+  await member.archiver.flush();
+  const [first] = await segments();
+  const { size } = await stat(first!);
+  put(member, 3);
+  await member.restart();
+  const bytes = await readFile(first!);
+  await writeFile(first!, bytes.with(size + 9, 0));
+  // Release 0.7 continues before the damage. This one crashes before its first record.
+  const [files] = await member.archive.backups(member.nowMs);
+  const head = { clusterId: member.clusterId, previous: member.idOf(2)!, ...member.label };
+  const second = join(directory.path, segmentName(files!.name, 3, 1n));
+  await writeFile(second, encodeSegmentStart(head));
+  await expect(newestRevision()).rejects.toThrow(/--to-revision 3$/);
+  await appendFile(second, bytes.subarray(size));
+  expect(await newestRevision()).toBe(6);
+});
+
+test("a missing record is noticed although it has changed no revision", async () => {
+  await member.snapshot();
+  const [segment] = await segments();
+  const sizeBytes = async () => (await member.archiver.flush().then(() => stat(segment!))).size;
+  const from = await sizeBytes();
+  member.apply(
+    "LeaseGrant",
+    LeaseGrantRequest.encode(newMessage(LeaseGrantRequest, { ID: 5n, TTL: 9n })).finish(),
+  );
+  const to = await sizeBytes();
+  put(member, 1);
+  await member.archiver.stop();
+  await change(segment!, (bytes) => Buffer.concat([bytes.subarray(0, from), bytes.subarray(to)]));
+  await expect(newestRevision()).rejects.toThrow("entry 1 to 1 is missing");
+});
+
+test("a record that is completed while it is read is no damage", async () => {
+  await member.snapshot();
+  put(member, 3);
+  await member.archiver.stop();
+  const [segment] = await segments();
+  const bytes = await readFile(segment!);
+  const { archive } = member;
+  const damageOf = archive.damageOf.bind(archive);
+  archive.damageOf = (...what) => writeFile(segment!, bytes).then(() => damageOf(...what));
+  await writeFile(segment!, bytes.subarray(0, -3));
+  const [files] = await archive.backups(member.nowMs);
+  expect(await endOfLog([files!], archive)).toMatchObject({ revision: 3, damage: undefined });
 });
 
 test("a cluster that an earlier release has restored in the same directory has its own history", async () => {

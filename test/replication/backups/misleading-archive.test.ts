@@ -1,5 +1,5 @@
 /** If these fail, a wrong clock or an unreadable file makes a restore give another state without a word, or retention delete too much. */
-import { rename, rm, truncate } from "node:fs/promises";
+import { readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
@@ -107,6 +107,64 @@ describe("an unreadable segment", () => {
     await cluster.start({ ...plain, kept: 1 });
     expect(await cluster.paths(/\.log/)).toContain(denied);
   });
+});
+
+describe("a damaged segment", () => {
+  /** `atEnd`: false for its head, and true for its last record. */
+  async function damageLastSegment(cluster: BucketCluster, atEnd: boolean): Promise<string> {
+    const path = (await cluster.paths(/\.log/)).at(-1)!;
+    const bytes = await readFile(path);
+    await writeFile(path, bytes.with(atEnd ? -9 : 22, bytes.at(atEnd ? -9 : 22)! ^ 1));
+    return path;
+  }
+
+  test.each([false, true])(
+    "is not continued: the next saver saves a snapshot (at its end: %s)",
+    async (atEnd) => {
+      const cluster = await running(plain);
+      await (await cluster.start(plain)).write(2);
+      await damageLastSegment(cluster, atEnd);
+      await expect(cluster.find()).rejects.toThrow(`--to-revision ${atEnd ? 4 : 3}`);
+      await (await cluster.start(plain)).write(1);
+      expect(cluster.warnings).toEqual([expect.stringContaining("has a gap")]);
+      expect(await cluster.restore()).toMatchObject({ revision: 6 });
+    },
+  );
+
+  test("stays, because it may have writes that a forced cluster has lost", async () => {
+    const cluster = await running(plain);
+    await cluster.write(1);
+    const path = await damageLastSegment(cluster, true);
+    branchAt(cluster, 3);
+    await cluster.start({ ...plain, kept: 1 });
+    expect(await cluster.paths(/\.log/)).toContain(path);
+  });
+
+  test("after an unfinished snapshot is not taken for the end of the log, although it names no series", async () => {
+    const cluster = await running(plain);
+    const [series] = await listRestorable(cluster.log.directory, Date.now());
+    await cluster.pass(hourMs);
+    await cluster.write(1);
+    await rm((await cluster.paths(snapshots))[1]!);
+    const path = await damageLastSegment(cluster, false);
+    for (const from of [cluster.log.directory, series!.location])
+      await expect(findRestore(from, newest, { identityFile: "", logger: silentLogger })).rejects.toThrow(
+        new RegExp(`${path} is damaged.*--to-revision 3$`),
+      );
+  });
+});
+
+test("an earlier timeline does not stand in for one that has lost its only snapshot", async () => {
+  const earlier = await running(plain);
+  const cluster = await BucketCluster.create(earlier.log.directory);
+  cluster.log.nowMs += hourMs;
+  branchAt(cluster, 2);
+  await (await cluster.start(plain)).write(2);
+  await rm((await cluster.paths(snapshots))[1]!);
+  await expect(cluster.find()).rejects.toThrow(
+    /reaches revision 4, but its series has no snapshot.*--to-revision 3$/,
+  );
+  expect(await cluster.restore({ kind: "revision", revision: 3 })).toMatchObject({ revision: 3 });
 });
 
 test("a revision that the current timeline cannot restore is not taken from the abandoned one", async () => {

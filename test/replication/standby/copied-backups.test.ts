@@ -38,13 +38,15 @@ class CopiedBackups {
   /** Called while the source waits for its next look. */
   change = async (): Promise<void> => {};
   store: StandbyStore = { timelines: [], revision: 1, logPosition: nowhere };
+  /** Each wait of the source takes this many times as long. */
+  slowness = 1;
   private waitedMs = 0;
   private readonly clock: Clock = {
     ...nodeClock,
     nowMs: () => this.member.nowMs,
     monotonicMs: () => this.waitedMs,
     after: (delayMs, fire) => {
-      this.waitedMs += delayMs;
+      this.waitedMs += delayMs * this.slowness;
       void this.change().then(fire);
       return () => {};
     },
@@ -104,6 +106,11 @@ class CopiedBackups {
     const bytes = await readFile(join(this.original, file));
     const end = Math.floor(bytes.length * shown);
     await writeFile(join(this.copy, file), hasFullSize ? bytes.fill(0, end) : bytes.subarray(0, end));
+  }
+
+  async damage(file: string, at: number): Promise<void> {
+    const bytes = await readFile(join(this.original, file));
+    await writeFile(join(this.copy, file), bytes.with(at, bytes[at]! ^ 1));
   }
 
   async remove(file: string): Promise<void> {
@@ -296,4 +303,24 @@ test("the log of a restored cluster is another one, also where it has entries wi
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
   await expect(backups.follow(reached, () => 13)).rejects.toThrow(LogGone);
   expect((await backups.take()).site.index).toBe(3);
+});
+
+test.each([
+  ["a record", 0, 300],
+  ["the head of a later backup", 1, 22],
+])("the standby reports damage in %s, and continues with an intact copy", async (_, segment, at) => {
+  const backups = await CopiedBackups.open();
+  await backups.member.snapshot();
+  await backups.put(10);
+  await backups.replace(await backups.files(""));
+  const { site } = await backups.take();
+  if (segment > 0) await backups.member.snapshot();
+  await backups.put(2);
+  const logs = await backups.files(".log");
+  await backups.replace(logs);
+  await backups.damage(logs[segment]!, at);
+  backups.slowness = 100;
+  await expect(backups.follow(site, () => 12)).rejects.toThrow(`${logs[segment]} is damaged`);
+  await backups.replace(logs);
+  expect(await backups.follow(site, () => 12)).toEqual(numbers(1, 12));
 });

@@ -17,10 +17,16 @@ test("the volume of a missing Secret requests nothing", async () => {
 });
 
 test("the files name the backups and their key, unless --restore-from is given", async () => {
-  const files = { from: "\ufeffs3://bucket/a prefix\r\n", identity: "key", "as-primary": "7\n" };
+  const files = {
+    from: "\ufeffs3://bucket/a prefix\r\n",
+    identity: "key",
+    "as-primary": "7\n",
+    "accept-revision": "6",
+  };
   expect(await requestIn(files)).toEqual({
     location: "s3://bucket/a prefix",
     asPrimary: "7",
+    acceptedRevision: "6",
     identityFile: expect.stringMatching(/\/identity$/),
   });
   expect(await requestIn(files, "/backups")).toEqual({ location: "/backups" });

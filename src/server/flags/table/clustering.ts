@@ -40,6 +40,12 @@ export const clusteringFlags: FlagGroup = {
       "With the state auto: backup directory, URL or snapshot file to restore if all members are empty. Not in etcd.",
     ),
     flag(
+      "restore-accept-revision",
+      "string",
+      "",
+      "Lets --restore-from restore the state of this revision, if the archived log is damaged or missing after it. Not in etcd.",
+    ),
+    flag(
       "restore-as-primary",
       "string",
       "",
