@@ -92,7 +92,12 @@ export async function emptyStore({ requests, leases, access, upkeep }: Member): 
   const removals = [
     propose(RequestField.AuthDisable, pb.AuthDisableRequest.encode({}).finish()),
     ...leaseIds.map((id) =>
-      propose(RequestField.LeaseRevoke, pb.LeaseRevokeRequest.encode({ ID: id }).finish()),
+      Promise.resolve(
+        propose(RequestField.LeaseRevoke, pb.LeaseRevokeRequest.encode({ ID: id }).finish()),
+      ).catch((error: unknown) => {
+        // It has just expired.
+        if (!isStoreError(error, "LeaseNotFound")) throw error;
+      }),
     ),
     ...auth
       .userNames()
