@@ -66,7 +66,7 @@ export class QuorateClient implements AsyncDisposable {
     this.records = new Records(connection);
     this.standby = new StandbyCalls(connection);
     this.timelines = new Timelines(connection);
-    this.watches = new Watches(connection);
+    this.watches = new Watches(connection, this.kv, this.timelines);
     this.lockService = new LockService(connection);
     this.electionService = new ElectionService(connection);
     this.copies = new LiveCopies(clientSource(this.kv, this.watches, this.maintenance, this.timelines));

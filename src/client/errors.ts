@@ -150,13 +150,13 @@ export function isTokenProblem(problem: AuthProblem | undefined): boolean {
   return problem === "invalid-token" || problem === "old-token" || problem === "no-user-name";
 }
 
-const compactedText = "etcdserver: mvcc: required revision has been compacted";
+export const compactedText = "etcdserver: mvcc: required revision has been compacted";
 
 /**
  * The server ended a watch.
  *
  * `compactRevision` is set if the events that the watch needed next were compacted (code OutOfRange): the
- * history below this revision is gone. To continue, read the keys again and watch from the revision after
+ * history below this revision is gone. It is also set if a restore has lost revisions that the watch has seen. To continue, read the keys again and watch from the revision after
  * that read.
  */
 export class WatchCanceledError extends QuorateClientError {

@@ -1,9 +1,11 @@
 /**
  * A connection without a network. The test sees the requests, and decides about responses and broken streams.
  */
+import { QuorateClient } from "../../src/client/client.js";
 import type { Connection, DuplexHandlers, DuplexStream } from "../../src/client/connection/connection.js";
 import type { ClientMethod } from "../../src/client/connection/method.js";
 import { GrpcCode, isTokenProblem, QuorateClientError } from "../../src/client/errors.js";
+import type { Watches } from "../../src/client/watch/watch.js";
 
 export function failure(code: GrpcCode, text = "it broke"): QuorateClientError {
   return new QuorateClientError(code, text, false, undefined);
@@ -96,4 +98,8 @@ export class FakeConnection<Request, Response> implements Connection {
   close(): Promise<void> {
     return Promise.resolve();
   }
+}
+
+export function watchesOn(connection: Connection): Watches {
+  return new QuorateClient(connection).watches;
 }

@@ -1,9 +1,10 @@
 /** A server whose data directory can be saved and put back, behind a proxy that keeps its clients away meanwhile. */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { onTestFinished } from "vitest";
-import { connect } from "../../src/client/index.js";
+import { expect, onTestFinished } from "vitest";
+import { type ConnectOptions, connect } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
+import { run } from "../support/fakes/fake-host.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { startProxy } from "./breaking-proxy.js";
 
@@ -11,6 +12,7 @@ export async function startRestorableServer() {
   const directory = await makeTempDir("restore");
   const [dataDir, backup] = [join(directory.path, "data"), join(directory.path, "backup")];
   let server = await startServer({ dataDir });
+  const snapshot = join(directory.path, "snapshot.db");
   const listenClientUrls = server.endpoint;
   const proxy = await startProxy(server.endpoint.replace("http://", ""));
   const timeouts = { dialMs: 60_000, callMs: 60_000 };
@@ -21,12 +23,17 @@ export async function startRestorableServer() {
     await server.stop();
     await directory.remove();
   });
+  async function restore(): Promise<void> {
+    proxy.pause();
+    await server.stop();
+    server = await startServer({ dataDir: backup, listenClientUrls });
+  }
   return {
     proxy,
     /** A client behind the proxy. */
     far,
     /** A client of the present server. */
-    near: () => server.client({ timeouts }),
+    near: (options: Partial<ConnectOptions> = {}) => server.client({ timeouts, ...options }),
     /** Restarts the server, and saves its data in between. */
     async save(): Promise<void> {
       await server.stop();
@@ -34,10 +41,18 @@ export async function startRestorableServer() {
       server = await startServer({ dataDir, listenClientUrls });
     },
     /** Starts the server with the saved data. `far` reaches it after `proxy.resume()`. */
-    async restore(): Promise<void> {
-      proxy.pause();
-      await server.stop();
-      server = await startServer({ dataDir: backup, listenClientUrls });
+    restore,
+    async saveSnapshot(): Promise<void> {
+      const outcome = await run(["snapshot", "save", snapshot, `--endpoints=${server.endpoint}`]);
+      expect(outcome).toMatchObject({ exitCode: 0 });
+    },
+    /** As `restore`, but the store starts a new timeline. */
+    async restoreSnapshot(...flags: readonly string[]): Promise<void> {
+      const outcome = await run(["snapshot", "restore", snapshot, `--data-dir=${backup}`, ...flags], {
+        program: "etcdutl",
+      });
+      expect(outcome).toMatchObject({ exitCode: 0 });
+      await restore();
     },
   };
 }

@@ -4,10 +4,9 @@ import { expect, test } from "vitest";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { connect, type Watcher } from "../../src/client/index.js";
-import { Watches } from "../../src/client/watch/watch.js";
 import { ResponseHeader, type WatchRequest, WatchResponse } from "../../src/gen/etcdserver.js";
 import { Event, KeyValue } from "../../src/gen/kv.js";
-import { FakeConnection } from "./fake-connection.js";
+import { FakeConnection, watchesOn } from "./fake-connection.js";
 import { etcdVersion, startEtcd, startEtcdProxy } from "./real-etcd.js";
 
 async function firstKeyOf(watcher: Watcher): Promise<string> {
@@ -64,7 +63,7 @@ test("behind a proxy that answers in any order, each watch gets its own events o
   for (let seed = 1; seed <= 200; seed++) {
     const random = seededRandom(seed);
     const proxy = proxyInDisorder(random);
-    const watches = new Watches(proxy.connection);
+    const watches = watchesOn(proxy.connection);
     const keys = Array.from({ length: 6 }, (_, at) => `${random.fraction() < 0.2 ? "secret" : "open"}${at}`);
     const firsts = Promise.all(keys.map((key) => firstKeyOf(watches.watch(key)).catch(() => "refused")));
     await proxy.settle();

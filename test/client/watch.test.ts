@@ -2,11 +2,10 @@ import { describe, expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import { GrpcCode, TlsError, WatchCanceledError } from "../../src/client/errors.js";
 import { clientLimits } from "../../src/client/limits.js";
-import { Watches } from "../../src/client/watch/watch.js";
 import type { WatchBatch, Watcher } from "../../src/client/watch/watcher.js";
 import { RangeResponse, ResponseHeader, type WatchRequest, WatchResponse } from "../../src/gen/etcdserver.js";
 import { Event, KeyValue } from "../../src/gen/kv.js";
-import { FakeConnection, failure } from "./fake-connection.js";
+import { FakeConnection, failure, watchesOn } from "./fake-connection.js";
 import { FakeWatchServer } from "./fake-watch-server.js";
 
 /** Returns "revision:key key" for each batch until `last` was delivered. */
@@ -42,7 +41,7 @@ describe("a stream that breaks", () => {
           Object.assign(server, { revisionsPerAnswer, eventsPerFragment });
           fill(server);
           server.breaksAfter = (answers) => answers === point;
-          const watcher = new Watches(server.connection).watch("", { prefix: true, startRevision: 2 });
+          const watcher = watchesOn(server.connection).watch("", { prefix: true, startRevision: 2 });
           expect(await readUntil(watcher, 7n)).toEqual(history);
         }
       }
@@ -56,7 +55,7 @@ describe("a stream that breaks", () => {
       server.eventsPerFragment = 2;
       fill(server);
       server.breaksAfter = (answers) => answers === point;
-      const watches = new Watches(server.connection);
+      const watches = watchesOn(server.connection);
       const reads = [2, 4, 6].map((startRevision) => readUntil(watches.watch("", { startRevision }), 7n));
       expect(await Promise.all(reads)).toEqual([history, history.slice(2), history.slice(4)]);
     },
@@ -68,7 +67,7 @@ describe("a stream that breaks", () => {
     fill(server);
     // The largest transaction needs its four fragments and the response to the create request.
     server.breaksAfter = (answers) => answers % 5 === 0;
-    const watcher = new Watches(server.connection).watch("", { startRevision: 1 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 1 });
     expect(await readUntil(watcher, 7n)).toEqual(history);
     expect(server.connection.streams.length).toBeGreaterThan(3);
   });
@@ -79,7 +78,7 @@ describe("a stream that breaks", () => {
       const server = new FakeWatchServer();
       server.put(["before"]);
       server.breaksAfter = (answers) => answers === point;
-      const watcher = new Watches(server.connection).watch("");
+      const watcher = watchesOn(server.connection).watch("");
       expect(await watcher.ready()).toBe(3n);
       for (const key of ["a", "b", "c", "d"]) server.put([key]);
       expect(await readUntil(watcher, 6n)).toEqual(["3:a", "4:b", "5:c", "6:d"]);
@@ -88,7 +87,7 @@ describe("a stream that breaks", () => {
 
   test("a watch that starts at a future revision gets no earlier event, even after a break", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 4 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 4 });
     await watcher.ready();
     server.put(["early"]);
     server.connection.latest.break();
@@ -99,7 +98,7 @@ describe("a stream that breaks", () => {
 
   test("a move to another endpoint has the same effect as a break", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 2 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 2 });
     await watcher.ready();
     server.put(["a"]);
     server.connection.move();
@@ -112,15 +111,18 @@ describe("a stream that breaks", () => {
     const server = new FakeWatchServer();
     server.put(["a"]);
     server.put(["b"]);
-    const watcher = new Watches(server.connection).watch("", { startRevision: 4 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 4 });
     await watcher.ready();
-    let answer = (_: unknown): void => {};
-    server.connection.unary = () =>
-      new Promise((resolve) => {
-        answer = resolve as typeof answer;
-      });
     // The next member is behind.
     server.revision = 2n;
+    let answer = (_: unknown): void => {};
+    const { unary } = server.connection;
+    server.connection.unary = () =>
+      server.created < 2
+        ? unary()
+        : new Promise((resolve) => {
+            answer = resolve as typeof answer;
+          });
     server.connection.latest.break();
     await expect.poll(() => server.created).toBe(2);
     server.revision = 3n;
@@ -133,7 +135,7 @@ describe("a stream that breaks", () => {
 
   test("while the client does not accept the server's certificate, the watch waits for a renewed one", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 2 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 2 });
     await watcher.ready();
     const expired = new TlsError(GrpcCode.Unavailable, "certificate has expired", "expired", true);
     const refusals = [expired, expired, expired, expired];
@@ -146,7 +148,7 @@ describe("a stream that breaks", () => {
 
   test("while the log-in has no answer in time, the watch tries again", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 2 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 2 });
     await watcher.ready();
     const refusals = [failure(GrpcCode.DeadlineExceeded), failure(GrpcCode.DeadlineExceeded)];
     Object.defineProperty(server.connection, "refusal", { get: () => refusals.pop() });
@@ -158,7 +160,7 @@ describe("a stream that breaks", () => {
 
   test("a member that has lost its vote sends the watch to another one", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 2 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 2 });
     await watcher.ready();
     const { latest } = server.connection;
     latest.break(failure(GrpcCode.FailedPrecondition, "etcdserver: rpc not supported for learner"));
@@ -169,7 +171,7 @@ describe("a stream that breaks", () => {
 
   test("if the history was compacted meanwhile, the watch fails with the revision after its earlier events", async () => {
     const server = new FakeWatchServer();
-    const watcher = new Watches(server.connection).watch("", { startRevision: 2 });
+    const watcher = watchesOn(server.connection).watch("", { startRevision: 2 });
     await watcher.ready();
     server.put(["a"]);
     server.connection.latest.break();
@@ -201,7 +203,7 @@ describe("a watch without a server", () => {
     const server = new FakeWatchServer();
     const start = withoutServer(server);
     const changes: (string | undefined)[] = [];
-    const watcher = new Watches(server.connection).watch("", {
+    const watcher = watchesOn(server.connection).watch("", {
       onConnectionChange: (problem) => changes.push(problem?.message),
     });
     const first = await watcher.ready().catch((error: unknown) => error);
@@ -224,7 +226,7 @@ describe("a watch without a server", () => {
   test("says so when it is cut off, and when it goes on", async () => {
     const server = new FakeWatchServer();
     const changes: (string | undefined)[] = [];
-    const watcher = new Watches(server.connection).watch("", {
+    const watcher = watchesOn(server.connection).watch("", {
       onConnectionChange: (problem) => changes.push(problem?.message),
     });
     await watcher.ready();
@@ -238,7 +240,7 @@ describe("a watch without a server", () => {
   });
 
   test("is not ready in time if a server takes the request and never answers", async () => {
-    const watcher = new Watches(new FakeConnection<WatchRequest, WatchResponse>()).watch("k");
+    const watcher = watchesOn(new FakeConnection<WatchRequest, WatchResponse>()).watch("k");
     await expect(watcher.ready({ timeoutMs: 20 })).rejects.toMatchObject({ code: GrpcCode.DeadlineExceeded });
   });
 });
@@ -246,7 +248,7 @@ describe("a watch without a server", () => {
 /** A connection on which the test sends the responses. */
 function byHand() {
   const connection = new FakeConnection<WatchRequest, WatchResponse>();
-  const watches = new Watches(connection);
+  const watches = watchesOn(connection);
   const answer = (response: Partial<WatchResponse>): void =>
     connection.latest.answer(
       newMessage(WatchResponse, { header: newMessage(ResponseHeader, { revision: 9n }), ...response }),
@@ -485,7 +487,7 @@ test("requested progress reaches every watch but does not move its resume point,
 
 test("a slow reader has a bounded backlog, is taken off the stream, and still gets every event", async () => {
   const server = new FakeWatchServer();
-  const watches = new Watches(server.connection);
+  const watches = watchesOn(server.connection);
   const slow = watches.watch("", { startRevision: 2 });
   const quick = watches.watch("", { startRevision: 2 });
   const mebibyte = "v".repeat(2 ** 20);

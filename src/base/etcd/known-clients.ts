@@ -34,6 +34,8 @@ const traits = {
   hasOtherEndpoint: [optedIn],
   /** It reopens a watch or keep-alive stream after Unavailable. Python's and npm's clients end their watches for good. */
   reopensStreams: [go, optedIn, quorateStream],
+  /** It checks on a new stream that no restore has lost what its watches have seen, so a proxy must not resume them for it. */
+  checksTimeline: [quorateStream],
   /** It reopens a stream at the next endpoint in its rotation, which may be the one that has just refused it. */
   rotatesEndpoints: [go],
   /** It closes its watches after "no leader", and after a timeout of the login that precedes a new stream. */

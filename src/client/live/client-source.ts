@@ -1,6 +1,5 @@
 /** Live copies of the gRPC client. */
 import { latin1ToBytes } from "../../base/bytes.js";
-import { TimelineVerdict } from "../../gen/timeline.js";
 import type { Kv } from "../services/kv.js";
 import type { Maintenance } from "../services/maintenance.js";
 import type { Timelines } from "../services/timelines.js";
@@ -9,6 +8,7 @@ import type { Watches } from "../watch/watch.js";
 import type { Watcher } from "../watch/watcher.js";
 import type { StoredPair } from "./key-store.js";
 import { textOf } from "./key-text.js";
+import { timelineSource } from "./known-timeline.js";
 import type { LiveSource } from "./live-source.js";
 
 /** Makes the values of a copy from what is stored. If it throws, the last good value stays. */
@@ -25,15 +25,6 @@ export function decoderOf<Value>({
   if (decode !== undefined) return ({ value }) => decode(textOf(value));
   // Then the type of the values is string.
   return ({ value }) => textOf(value) as Value;
-}
-
-export function timelineSource(timelines: Timelines): Pick<LiveSource, "timeline"> {
-  return {
-    async timeline(position, options) {
-      const { header, timeline, verdict } = await timelines.check(position, options);
-      return { timeline, header: header!, includes: verdict === TimelineVerdict.INCLUDED };
-    },
-  };
 }
 
 export function clientSource(

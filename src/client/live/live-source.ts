@@ -72,8 +72,8 @@ export interface SourceTimeline {
   /** The id of the store's timeline. Empty if it has none yet. */
   readonly timeline: string;
   readonly header: SourceHeader;
-  /** True if the position in the request is part of the store's history. */
-  readonly includes: boolean;
+  /** The store has the history of the position in the request up to this revision. 0: that is unknown, or it lags. */
+  readonly sharedRevision: bigint;
 }
 
 export interface LiveSource {

@@ -18,6 +18,7 @@ import { GrpcCode, isClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { pagesOf } from "../services/pages.js";
 import type { KeyStore, StoredChange } from "./key-store.js";
+import { KnownTimeline } from "./known-timeline.js";
 import type { LiveSource, SourceAnswer, SourceHeader, SourceRead, SourceTimeline } from "./live-source.js";
 
 /** What a follower has of its range. */
@@ -30,15 +31,9 @@ export interface FollowedState {
 /** "open": nothing differs so far, and `compareRest` decides. */
 export type Continuity = "same" | "other" | "open";
 
-/** Answers of a server that does not have the call, or keeps it from this client. */
-const refusalCodes = [GrpcCode.Unimplemented, GrpcCode.PermissionDenied];
-
 export class TimelineGuard {
-  /** The timeline of the keys. Empty: unknown. */
-  private timeline = "";
+  private readonly timeline: KnownTimeline;
   private clusterId = 0n;
-  /** `nameLate` does nothing before this time, as `performance.now()`. */
-  private nextNamingMs = 0;
   /** The first key that an unfinished comparison has not reached. */
   private cursor: Uint8Array | undefined;
   /** A part of the keys was last compared before the connection broke again. */
@@ -53,16 +48,18 @@ export class TimelineGuard {
     private readonly source: Pick<LiveSource, "get" | "timeline">,
     private readonly range: KeyRange,
     private readonly state: FollowedState,
-  ) {}
+  ) {
+    this.timeline = new KnownTimeline(source);
+  }
 
   /** Call this before all keys are read, or old keys could get the id of a new timeline. Undefined if the server does not say it. */
   currentTimeline(signal: AbortSignal | undefined): Promise<SourceTimeline | undefined> {
-    return this.ask("", signal).catch(() => undefined);
+    return this.timeline.current(signal);
   }
 
   /** All keys were read, with this header. `current`: from `currentTimeline`. */
   begin({ clusterId }: SourceHeader, current: SourceTimeline | undefined): void {
-    this.timeline = current?.header.clusterId === clusterId ? current.timeline : "";
+    this.timeline.id = current?.header.clusterId === clusterId ? current.timeline : "";
     this.clusterId = clusterId;
     this.cursor = undefined;
     this.isPartlyOld = false;
@@ -73,32 +70,22 @@ export class TimelineGuard {
    * `confirm` resolves if the watch is still connected afterwards, so that the answer is about its store.
    */
   nameLate(confirm: () => Promise<void>, signal: AbortSignal): void {
-    if (this.timeline !== "" || this.isPartlyOld || this.isSmall || performance.now() < this.nextNamingMs)
-      return;
-    this.nextNamingMs = performance.now() + clientLimits.clientLiveCheckMs;
-    const name = async (): Promise<void> => {
-      const timeline = (await this.ask("", signal))?.timeline ?? "";
-      if (timeline === "") return;
-      await confirm();
-      if (!this.isPartlyOld) this.timeline ||= timeline;
-    };
-    name().catch(() => {
-      // The next event asks again.
-    });
+    if (this.isPartlyOld || this.isSmall) return;
+    this.timeline.nameLate(() => confirm().then(() => !this.isPartlyOld), signal);
   }
 
   /** Call this when a new watch is accepted, before its events are applied. Errors: those of a read. */
   async check(signal: AbortSignal | undefined): Promise<Continuity> {
-    this.nextNamingMs = 0;
-    if (this.isSmall || this.timeline === "") return this.compareFirstPage(signal);
-    // First the read: a standby refuses it and so leads the client to the primary, but would answer for its own timeline.
+    const { timeline } = this;
+    timeline.reconnected();
+    if (this.isSmall || timeline.id === "") return this.compareFirstPage(signal);
     const reader = await this.readNewestPair(signal);
     if (reader === undefined) return "other";
-    const answer = await this.ask(this.timeline, signal);
-    // The client may have moved on to a standby that lags.
-    if (answer?.includes !== true)
-      return answer?.header.memberId === reader.memberId ? "other" : this.compareFirstPage(signal);
-    this.timeline = answer.timeline;
+    const revision = this.state.revision();
+    const answer = await timeline.locate(revision, reader, signal);
+    if (answer === undefined) return this.compareFirstPage(signal);
+    if (answer.sharedRevision < revision) return "other";
+    timeline.id = answer.timeline;
     this.clusterId = reader.clusterId;
     return "same";
   }
@@ -166,17 +153,6 @@ export class TimelineGuard {
     return false;
   }
 
-  /** Undefined if the server cannot tell. */
-  private async ask(timeline: string, signal: AbortSignal | undefined): Promise<SourceTimeline | undefined> {
-    try {
-      return await this.source.timeline?.({ timeline, revision: this.state.revision() }, { signal });
-    } catch (error) {
-      if (!refusalCodes.some((code) => isClientError(error, code))) throw error;
-      this.nextNamingMs = Number.POSITIVE_INFINITY;
-      return undefined;
-    }
-  }
-
   /** Returns the header of the answer if the server has as many keys, and the same newest pair. */
   private async readNewestPair(signal: AbortSignal | undefined): Promise<SourceHeader | undefined> {
     const store = this.state.store();
@@ -194,7 +170,7 @@ export class TimelineGuard {
     const page = await this.readAtRevision({ limit: clientLimits.clientFirstPageKeys, signal });
     if (page?.header?.clusterId !== this.clusterId || !page.kvs.every((kv) => store.has(kv))) return "other";
     // The keys may be equal on another timeline.
-    this.timeline = "";
+    this.timeline.id = "";
     this.isPartlyOld = page.more && this.cursor !== undefined;
     if (!page.more) return page.kvs.length === store.size ? "same" : "other";
     this.cursor ??= concatBytes([page.kvs.at(-1)!.key, zeroByte]);

@@ -14,8 +14,8 @@ import {
   type WatchEvent,
   type Watcher,
 } from "../index.js";
-import { timelineSource } from "../live/client-source.js";
 import { KeyStore } from "../live/key-store.js";
+import { timelineSource } from "../live/known-timeline.js";
 import type { SourceTimeline } from "../live/live-source.js";
 import { TimelineGuard } from "../live/timeline-guard.js";
 import { readPatiently } from "./patient-reads.js";
@@ -32,6 +32,8 @@ export interface FollowOptions extends ConnectionListener {
   readonly from?: State | undefined;
   /** True: the loop throws if no server answers the first read. Default: it waits for a server. */
   readonly needsServer?: boolean;
+  /** Longest time in ms of the first read. */
+  readonly timeoutMs?: number | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -48,7 +50,7 @@ const retryPauseMsMax = 200;
 export async function* follow(
   client: QuorateClient,
   key: BytesLike,
-  { prefix = false, from, needsServer = false, signal, onConnectionChange }: FollowOptions,
+  { prefix = false, from, needsServer = false, timeoutMs, signal, onConnectionChange }: FollowOptions,
 ): AsyncGenerator<Update, never, undefined> {
   const keys = new Keys(client, key, prefix, signal);
   let problem: QuorateClientError | undefined;
@@ -61,7 +63,7 @@ export async function* follow(
     if (signal?.aborted === true) throw canceledBy(signal);
     let watch: Watcher | undefined;
     try {
-      const state = mustRead ? await keys.read() : undefined;
+      const state = mustRead ? await keys.read(keys.revision === 0n ? timeoutMs : undefined) : undefined;
       mustRead = false;
       watch = client.watches.watchOneServer(key, {
         prefix,
@@ -124,11 +126,11 @@ class Keys {
     this.guard = new TimelineGuard(source, toKeyRange(key, { prefix }), state);
   }
 
-  async read(): Promise<State> {
+  async read(timeoutMs: number | undefined): Promise<State> {
     const { prefix, signal } = this;
     const [timeline, { header, kvs }] = await Promise.all([
       this.guard.currentTimeline(signal),
-      readPatiently(this.client, this.key, { prefix, signal }),
+      readPatiently(this.client, this.key, { prefix, timeoutMs, signal }),
     ]);
     const state = { header: header!, kvs };
     this.take(state, timeline);

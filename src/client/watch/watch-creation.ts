@@ -15,7 +15,7 @@ import type { WatchResponse } from "../../gen/etcdserver.js";
 import type { Watcher } from "./watcher.js";
 
 export interface WatchCreationDeps {
-  /** Returns false if there is no stream. */
+  /** Returns false if there is no stream, or if it takes no requests yet. */
   readonly create: (watcher: Watcher) => boolean;
   readonly cancel: (watchId: bigint) => void;
 }
@@ -74,7 +74,8 @@ export class WatchCreation {
     if (!canceled) this.deps.cancel(watchId);
   }
 
-  private requestNext(): void {
+  /** Call this when `create` works again. */
+  requestNext(): void {
     while (this.strays === 0 && (this.isInOrder || this.requested.length === 0)) {
       const [next] = this.waiting;
       if (next === undefined || !(next.hasEnded || this.deps.create(next))) return;

@@ -1,9 +1,6 @@
 import { zeroByte } from "../../base/bytes.js";
-import { newMessage } from "../../base/protobuf/new-message.js";
-import { setTimeout } from "../../base/timers.js";
+import { pause, setTimeout } from "../../base/timers.js";
 import {
-  RangeRequest,
-  RangeResponse,
   type ResponseHeader,
   WatchCreateRequest,
   WatchCreateRequest_FilterType,
@@ -23,13 +20,16 @@ import {
   watchCanceled,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
+import { timelineSource } from "../live/known-timeline.js";
 import type { ConnectionListener } from "../options.js";
+import type { Kv } from "../services/kv.js";
+import type { Timelines } from "../services/timelines.js";
 import { checkOptions } from "../unknown-options.js";
+import { type HistorySource, type LostHistory, SeenHistory } from "./seen-history.js";
 import { WatchCreation } from "./watch-creation.js";
 import { Watcher, type WatcherOwner } from "./watcher.js";
 
 const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
-const rangeMethod = clientMethod("/etcdserverpb.KV/Range", "read", RangeRequest, RangeResponse);
 
 export interface WatchOptions extends RangeOptions, ConnectionListener {
   /**
@@ -48,6 +48,8 @@ export interface WatchOptions extends RangeOptions, ConnectionListener {
    * `header.revision` shows how far the watch has come.
    */
   readonly progressNotify?: boolean | undefined;
+  /** Longest time in ms until a server accepts the watch. Then the loop throws DeadlineExceeded. Default: no limit. */
+  readonly timeoutMs?: number | undefined;
   /** Aborting it ends the watch: the loop throws `QuorateClientError` Canceled. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -76,17 +78,27 @@ export class Watches implements WatcherOwner {
   /** The highest revision of the store that a server has named. */
   private storeRevision = 0n;
   private isCheckingStore = false;
+  private readonly source: HistorySource;
+  /** What the watches that continue at other servers have seen. */
+  private seen: SeenHistory;
+  /** Aborted with the end of the stream. */
+  private connected = new AbortController();
+  /** No watch is requested until `seen` is checked on a new stream. */
+  private isCheckingHistory = false;
   private readonly stream: ReconnectingStream<WatchRequest, WatchResponse>;
 
   readonly callMs: number;
 
-  constructor(private readonly connection: Connection) {
+  constructor(connection: Connection, kv: Kv, timelines: Timelines) {
+    this.source = { get: kv.get.bind(kv), ...timelineSource(timelines) };
+    this.seen = new SeenHistory(this.source);
     this.callMs = connection.callMs;
     this.stream = new ReconnectingStream(connection, watchMethod, {
       onOpen: () => this.askForAll(),
       onMessage: (response) => this.receive(response),
       // `askForAll` comes after it, and also after a move to another endpoint.
       onBroken: (error) => {
+        this.connected.abort();
         for (const watcher of this.bound()) watcher.fail(error);
         this.eachConnected((watcher) => watcher.interrupted(error));
       },
@@ -132,6 +144,8 @@ export class Watches implements WatcherOwner {
     this.all.add(watcher);
     this.creation.request(watcher);
     this.stream.start();
+    const { timeoutMs } = options;
+    if (timeoutMs !== undefined) watcher.ready({ timeoutMs }).catch((error) => watcher.fail(error));
     return watcher;
   }
 
@@ -165,10 +179,13 @@ export class Watches implements WatcherOwner {
     this.parked.delete(watcher);
     this.wantProgress.delete(watcher);
     this.cancelAtServer(watcher);
-    if (this.all.size === 0) this.stream.stop();
+    if (this.all.size > 0) return;
+    this.stream.stop();
+    this.connected.abort();
   }
 
   private create(watcher: Watcher): boolean {
+    if (this.isCheckingHistory) return false;
     const { request } = watcher.options;
     const value = { ...request, startRevision: watcher.nextRevision, watchId: 0n };
     return this.stream.send({ requestUnion: { $case: "createRequest", value } });
@@ -194,7 +211,47 @@ export class Watches implements WatcherOwner {
     this.idOf.clear();
     this.progressRequests = 0;
     this.wantProgress.clear();
+    this.connected.abort();
+    this.connected = new AbortController();
+    this.isCheckingHistory = true;
     this.eachConnected((watcher) => this.creation.request(watcher));
+    void this.resume(this.connected.signal);
+  }
+
+  /** Fails the watches that have seen a lost revision, and requests the others. The stream is open, so no store is replaced unnoticed. */
+  private async resume(connected: AbortSignal): Promise<void> {
+    const { seen } = this;
+    const resuming = () => [...this.all].filter(({ hasStarted }) => hasStarted);
+    for (;;) {
+      const [first] = resuming();
+      try {
+        const lost = first && (await seen.check(first.options.request.key, connected));
+        if (connected.aborted) return;
+        if (first === undefined || lost !== undefined) this.seen = new SeenHistory(this.source);
+        if (lost?.isReported === false) this.failAfter(lost, resuming());
+        break;
+      } catch (error) {
+        if (connected.aborted) return;
+        this.eachConnected((watcher) => watcher.interrupted(error as QuorateClientError));
+        await pause(Math.random() * clientLimits.clientReopenPauseMsMax, connected);
+        if (connected.aborted) return;
+      }
+    }
+    this.isCheckingHistory = false;
+    this.creation.requestNext();
+  }
+
+  /** Revision 1 is the empty store on each timeline. */
+  private failAfter(lost: LostHistory, watchers: readonly Watcher[]): void {
+    const { sharedRevision, header } = lost;
+    this.storeRevision = header.revision;
+    const error = historyLost("a restore or a failover has lost revisions that the watch has seen", header);
+    for (const watcher of watchers) {
+      const last = watcher.nextRevision - 1n;
+      if (last <= sharedRevision || last <= 1n) continue;
+      watcher.reconnected();
+      watcher.fail(error);
+    }
   }
 
   /** Those that must not continue at another server. */
@@ -225,12 +282,17 @@ export class Watches implements WatcherOwner {
     // A late response to a watch that has ended.
     if (watcher === undefined) return;
     if (!response.canceled) {
+      this.see(watcher, response);
       watcher.receive(response);
       return;
     }
     this.live.delete(response.watchId);
     this.idOf.delete(watcher);
     watcher.fail(watchCanceled(response));
+  }
+
+  private see({ options }: Watcher, response: WatchResponse): void {
+    if (!options.isForOneServer) this.seen.add(response, this.connected.signal);
   }
 
   private progressed(header: ResponseHeader): void {
@@ -252,6 +314,7 @@ export class Watches implements WatcherOwner {
     this.tokenRefusals = 0;
     this.live.set(response.watchId, watcher);
     this.idOf.set(watcher, response.watchId);
+    this.see(watcher, response);
     if (watcher.hasEnded) this.cancelAtServer(watcher);
     else watcher.created(response.header!.revision);
     if (response.header!.revision < this.storeRevision) void this.checkStore();
@@ -260,7 +323,7 @@ export class Watches implements WatcherOwner {
   /**
    * A member can be behind the others for a moment. But a store that was restored from a backup, or began empty, counts its
    * revisions again. A watch would wait in silence until the store reaches the revision that the watch wants next, so it fails as
-   * after a compaction.
+   * after a compaction. This is for new watches, and for a stream that a proxy has kept open.
    */
   private async checkStore(): Promise<void> {
     if (this.isCheckingStore) return;
@@ -268,13 +331,11 @@ export class Watches implements WatcherOwner {
     // Newer events may arrive before the answer.
     const earlier = this.storeRevision;
     try {
-      const request = newMessage(RangeRequest, { key: zeroByte, countOnly: true });
-      const { header } = await this.connection.unary(rangeMethod, request, {});
+      const { header } = await this.source.get(zeroByte, { countOnly: true });
       const { revision } = header!;
       if (revision >= earlier) return;
       this.storeRevision = revision;
-      const text = `the store went back from revision ${earlier} to ${revision}`;
-      const error = new WatchCanceledError(GrpcCode.OutOfRange, text, revision + 1n, header, "");
+      const error = historyLost(`the store went back from revision ${earlier} to ${revision}`, header!);
       for (const watcher of [...this.all]) {
         const { nextRevision } = watcher;
         if (nextRevision > revision + 1n && nextRevision <= earlier + 1n) watcher.fail(error);
@@ -306,6 +367,11 @@ export class Watches implements WatcherOwner {
       if (!watcher.hasEnded) this.unpark(watcher);
     }, clientLimits.clientReopenPauseMsMax);
   }
+}
+
+/** As after a compaction, the program must read its keys again. */
+function historyLost(text: string, header: ResponseHeader): WatchCanceledError {
+  return new WatchCanceledError(GrpcCode.OutOfRange, text, header.revision + 1n, header, "");
 }
 
 /** On the stream, a request that cannot be encoded would end the other watches too, again and again. */

@@ -63,7 +63,7 @@ export interface WatcherOptions extends ConnectionListener {
  * end of an `await using` block ends the watch.
  *
  * The loop throws, after all earlier events, `WatchCanceledError` if the server ended the watch (history
- * compacted, no permission). It throws `QuorateClientError` Canceled if the signal was aborted or the client
+ * compacted, no permission), or if a restore has lost revisions that the watch has seen. It throws `QuorateClientError` Canceled if the signal was aborted or the client
  * closed.
  */
 export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
@@ -169,10 +169,15 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
     // A watch without a start revision begins after the revision in the response header (etcd's watch API).
     if (this.next === 0n) this.next = revision + 1n;
     this.first ??= this.next;
-    if (this.problem !== undefined) this.report(undefined);
+    this.reconnected();
     // A new stream sends a response again as a whole if the last one broke in the middle of it.
     this.fragments = [];
     this.wake();
+  }
+
+  /** A server answers. */
+  reconnected(): void {
+    if (this.problem !== undefined) this.report(undefined);
   }
 
   /** The stream broke, or could not be opened. It is tried again. */

@@ -84,6 +84,20 @@ test("it resumes when there is a connection again", async () => {
   await expect.poll(() => seen).toEqual(["created", "1", "2"]);
 });
 
+test("quorate's client hears of the lost connection, so that it can check for a restore, and misses nothing", async () => {
+  await using client = connect({ endpoints: [proxy.endpoint], auth });
+  const problems: unknown[] = [];
+  const watcher = client.watch("c", { onConnectionChange: (problem) => problems.push(problem?.code) });
+  const batches = watcher[Symbol.asyncIterator]();
+  await watcher.ready();
+  for (const value of ["1", "2"]) {
+    if (value === "2") wire.cut();
+    await root.kv.put("c", value);
+    expect(String((await batches.next()).value?.events[0]?.kv.value)).toBe(value);
+  }
+  expect([problems[0], problems.at(-1)]).toEqual([StatusCode.Unavailable, undefined]);
+});
+
 test("its call ends if its token is no longer valid, so that the client comes with a new one", async () => {
   const seen = await watch("b");
   await root.auth.userChangePassword(auth.user, auth.password);

@@ -5,7 +5,7 @@ import { GrpcCode, isClientError, unsent } from "../../../src/client/errors.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
-import { TimelineGuard } from "../../../src/client/live/timeline-guard.js";
+import { KnownTimeline } from "../../../src/client/live/known-timeline.js";
 import { KeyNames } from "../../../src/client/recipes/key-names.js";
 import type { Waiter } from "../../../src/client/recipes/queue-key.js";
 import type { Session } from "../../../src/client/recipes/session.js";
@@ -110,7 +110,7 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
     case "endless-clean-up":
       return replaceMethod(StrayKeys.prototype, "settle", () => async () => {});
     case "unproved-timeline":
-      return replaceMethod(TimelineGuard.prototype, "ask", () => async () => undefined);
+      return replaceMethod(KnownTimeline.prototype, "ask", () => async () => undefined);
     case "repeated-write":
       return replaceMethod(
         GrpcConnection.prototype,

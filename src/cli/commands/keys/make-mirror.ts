@@ -4,7 +4,7 @@ import { concatBytes } from "../../../base/bytes.js";
 import { type FlagValues, intFlag, parseArguments, switchFlag, textFlag } from "../../../base/go/flags.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { setInterval } from "../../../base/timers.js";
-import { del, put, type QuorateClient, type WatchEvent } from "../../../client/index.js";
+import { del, put, type QuorateClient, type WatchEvent, type Watcher } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments, onlyArgument } from "../../failure.js";
 import { globalFlags } from "../../global-flags.js";
@@ -51,8 +51,7 @@ changes every 30 seconds. Leases are not copied.`,
     try {
       await other.logIn();
       void reportSilence(other, host, over.signal);
-      const from = flags.int("rev");
-      await mirror.follow(from > 1n ? from : (await mirror.copyAll()) + 1n);
+      await mirror.run(flags.int("rev"));
     } finally {
       clearInterval(report);
       over.abort();
@@ -98,8 +97,19 @@ class Mirror {
     private readonly options: MirrorOptions,
   ) {}
 
+  /** Copies the changes from a revision on, or all keys and then their changes. */
+  async run(from: bigint): Promise<void> {
+    const { source, options } = this;
+    if (from > 1n)
+      return this.follow(source.watch(options.prefix, { prefix: true, startRevision: from }), 0n);
+    // The watch begins first, so that it also fails for a restore during the copy.
+    const watcher = source.watch(options.prefix, { prefix: true });
+    await watcher.ready(patient);
+    await this.follow(watcher, await this.copyAll());
+  }
+
   /** Copies the keys as of one revision, which it returns. */
-  async copyAll(): Promise<bigint> {
+  private async copyAll(): Promise<bigint> {
     const { prefix, rename } = this.options;
     let revision = 0n;
     for await (const page of this.source.kv.pages(prefix, { pageKeysMax: pageKeys, ...patient })) {
@@ -110,10 +120,11 @@ class Mirror {
     return revision;
   }
 
-  /** Copies all changes from a revision on. Each transaction of the source is one at the destination, if it is small enough. */
-  async follow(startRevision: bigint): Promise<void> {
-    const { prefix, opsMax } = this.options;
-    for await (const { events } of this.source.watch(prefix, { prefix: true, startRevision })) {
+  /** Copies all changes after a revision. Each transaction of the source is one at the destination, if it is small enough. */
+  private async follow(watcher: Watcher, after: bigint): Promise<void> {
+    const { opsMax } = this.options;
+    for await (const batch of watcher) {
+      const events = batch.events.filter(({ kv }) => kv.modRevision > after);
       let from = 0;
       for (let to = 1; to <= events.length; to++) {
         const isSame = events[to]?.kv.modRevision === events[from]!.kv.modRevision;

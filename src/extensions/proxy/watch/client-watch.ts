@@ -31,6 +31,8 @@ export interface EventSource {
 /** The call of a client, with all its watches (watch-call.ts). */
 export interface WatchClient {
   readonly metadata: CallMetadata;
+  /** It must learn that its member is lost, because the next one may have a restored store. */
+  readonly checksTimeline: boolean;
   /** Returns false if the client is behind. */
   send(response: Uint8Array | readonly Uint8Array[]): boolean;
   /** Resolves when the client has caught up. Rejects if it has gone. */

@@ -1,6 +1,7 @@
 /** The Watch service of the proxy. One call of a client has many watches, as at a member. */
 
 import { bytesToLatin1 } from "../../../base/bytes.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import { newMessage } from "../../../base/protobuf/new-message.js";
 import {
   ResponseHeader,
@@ -44,6 +45,7 @@ export function watchMethod(
 
 export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
   readonly metadata: CallMetadata;
+  readonly checksTimeline: boolean;
   private readonly watches = new Map<bigint, ClientWatch>();
   private nextId = 0n;
   /** Watches that have not said yet how far they are. */
@@ -60,6 +62,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     private readonly deps: { readonly hub: WatchHub; readonly watches: Translation | undefined },
   ) {
     this.metadata = metadataOf(call, performance.now());
+    this.checksTimeline = clientHas({ way: "grpc", metadata: (key) => call.metadata(key) }, "checksTimeline");
   }
 
   /** Rejects when the call is over. A client that has ended its requests still gets events. */

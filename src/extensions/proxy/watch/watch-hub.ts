@@ -7,7 +7,7 @@
  *
  * A client with a token keeps a stream without watches at the member, which ends when its user is deleted (token-stream.ts).
  *
- * After the loss of a member, each watch continues at the next member, from its own revision.
+ * After the loss of a member, each watch continues at the next member, from its own revision. quorate's client does that itself.
  */
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
@@ -114,7 +114,10 @@ export class WatchHub implements WatchOwner {
       : status;
     if (!isDenial && cannotServe(reason)) this.deps.link.leave(source.channel);
     const mayGoOn = source.next > 0n && !source.isPartial;
-    const [going, failing] = split(watches, ({ next }) => mayGoOn && next > 0n);
+    const [going, failing] = split(
+      watches,
+      ({ next, client }) => mayGoOn && next > 0n && !client.checksTimeline,
+    );
     // The member checks if the user of a token may watch. Its answer must not concern the clients of other users.
     for (const group of byToken(going)) void this.open(group);
     for (const { client } of failing) client.fail(reason);
