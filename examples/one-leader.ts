@@ -24,7 +24,7 @@ const observing = observe().catch(() => {});
 try {
   await using session = await openSession(client, { ttlSeconds: 10 });
   await using leadership = await election.campaign(session, me, { signal: stopping.signal });
-  await Promise.race([interrupted, once(leadership.lost, "abort")]);
+  if (!leadership.lost.aborted) await Promise.race([interrupted, once(leadership.lost, "abort")]);
 } catch (error) {
   if (!stopping.signal.aborted) throw error;
 }

@@ -70,6 +70,10 @@ export const clientLimits = {
   clientLiveCheckMs: 3_000,
   /** Longest pause, in ms, before a live copy that lost its watch tries again. */
   clientLivePauseMsMax: 5_000,
+  /** A lock's key is watched after so many ms. A watch costs more than a lock that is released sooner, and needs about as long to start. */
+  clientLockWatchDelayMs: 10,
+  /** The end of an `await using` block waits so many ms for a release. A cluster that needs longer has an outage. */
+  clientDisposeMsMax: 1_000,
   /** Names of released locks that a session remembers one by one (recipes/key-names.ts). About 150 bytes each. */
   clientReleasedLockNamesMax: 10_000,
   /** Deletions of keys that no task wants, which a session sends at once. */

@@ -25,6 +25,7 @@ type Granted = Pick<KeptLease, "id" | "stop" | "revoke">;
 export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSucceeded: [renewal: Renewal] }> {
   private readonly granted: Promise<Granted>;
   private hasEnded = false;
+  private kept: KeptLease | undefined;
 
   constructor(
     private readonly space: KeySpace,
@@ -65,7 +66,7 @@ export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSuccee
 
   /** True after its end, also if the program ended it. */
   revoked(): boolean {
-    return this.hasEnded;
+    return this.kept?.lost.aborted === true || this.hasEnded;
   }
 
   /** The put may be awaited later, or never. */
@@ -80,6 +81,7 @@ export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSuccee
       onRenewed: ({ header, ID, TTL }) =>
         this.emit("keepaliveSucceeded", { header: headerOf(header), ID: String(ID), TTL: String(TTL) }),
     });
+    this.kept = lease;
     const { lost } = lease;
     lost.addEventListener("abort", () => {
       const reason = lost.reason as LeaseLostError;

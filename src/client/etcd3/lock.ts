@@ -1,7 +1,9 @@
 /** The lock of npm's `etcd3`. */
 import { compare, put } from "../index.js";
+import { clientLimits } from "../limits.js";
+import { awaitRelease } from "../loss.js";
 import type { Text } from "./answers.js";
-import { EtcdLockFailedError } from "./errors.js";
+import { EtcdLeaseInvalidError, EtcdLockFailedError } from "./errors.js";
 import type { KeySpace } from "./key-space.js";
 import { Lease } from "./lease.js";
 
@@ -9,6 +11,7 @@ import { Lease } from "./lease.js";
 export class Lock {
   private ttlSeconds = 30;
   private lease: Lease | undefined;
+  private released: Lease | undefined;
 
   constructor(
     private readonly space: KeySpace,
@@ -23,6 +26,11 @@ export class Lock {
 
   /** Errors: `EtcdLockFailedError` if the lock is taken. */
   async acquire(): Promise<this> {
+    await this.take();
+    return this;
+  }
+
+  private async take(): Promise<Lease> {
     const key = this.space.inStore(this.key);
     const lease = new Lease(this.space, this.ttlSeconds, {});
     this.lease = lease;
@@ -35,7 +43,7 @@ export class Lock {
       await lease.revoke().catch(() => {});
       throw error;
     }
-    return this;
+    return lease;
   }
 
   /** The id of the lease that holds the lock, or null before `acquire`. */
@@ -45,13 +53,28 @@ export class Lock {
 
   release(): Promise<void> {
     if (this.lease === undefined) throw new Error("Attempted to release a lock which was not acquired");
+    this.released = this.lease;
     return this.lease.revoke();
   }
 
+  /** Errors: those of `acquire` and of `work`; `EtcdLeaseInvalidError` if the lock was lost before the work was done. */
   async do<T>(work: () => T | Promise<T>): Promise<T> {
-    await this.acquire();
-    return Promise.resolve()
-      .then(work)
-      .finally(() => this.release());
+    const lease = await this.take();
+    try {
+      const result = await work();
+      if (lease === this.released || (await this.isHeldBy(lease))) return result;
+      throw new EtcdLeaseInvalidError(`The lock on ${this.key} was lost during the work`);
+    } finally {
+      // Without an answer, the lease expires.
+      await awaitRelease(lease.revoke()).catch(() => {});
+    }
+  }
+
+  /** If no server answers soon, the renewals decide. */
+  private async isHeldBy(lease: Lease): Promise<boolean> {
+    if (lease.revoked()) return false;
+    const options = { timeoutMs: clientLimits.clientDisposeMsMax };
+    const read = await this.space.client.kv.get(this.space.inStore(this.key), options).catch(() => undefined);
+    return read === undefined || read.kvs[0]?.lease === BigInt(await lease.grant());
   }
 }

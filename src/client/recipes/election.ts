@@ -23,6 +23,7 @@ import { readPatiently } from "./patient-reads.js";
 import { frontOptions, ifStillQueued, type QueueEntry, queuePrefix, type WaitOptions } from "./queue-key.js";
 import { RecipeError } from "./recipe-error.js";
 import type { Session } from "./session.js";
+import { withWaitLimit } from "./wait-limit.js";
 import { waitersOf } from "./waiters.js";
 
 /** The current leader of an election. */
@@ -87,10 +88,17 @@ export class Election {
    */
   async campaign(session: Session, value: BytesLike, options: WaitOptions = {}): Promise<Leadership> {
     checkOptions(options);
-    const { signal } = options;
     // The session writes the key, so the election would have a leader in each namespace.
     if (session.client !== this.client && !equalBytes(session.client.keyPrefix, this.client.keyPrefix))
       throw unsent(GrpcCode.InvalidArgument, "the session belongs to another namespace than the election");
+    return withWaitLimit(options, (signal) => this.lead(session, value, signal));
+  }
+
+  private async lead(
+    session: Session,
+    value: BytesLike,
+    signal: AbortSignal | undefined,
+  ): Promise<Leadership> {
     const waiters = waitersOf(session);
     // One request at a time, because the campaigns of a session share a waiter.
     const { entry, existing } = await waiters.serialized(`campaign ${this.prefix}`, signal, () =>
@@ -122,10 +130,11 @@ export class Election {
    */
   async *observe(options: WaitOptions & ConnectionListener = {}): AsyncGenerator<Leader, void, undefined> {
     checkOptions(options);
-    const { signal, onConnectionChange } = options;
+    const { signal, timeoutMs, onConnectionChange } = options;
     const updates = follow(this.client, this.prefix, {
       prefix: true,
       needsServer: true,
+      timeoutMs,
       signal,
       onConnectionChange,
     });

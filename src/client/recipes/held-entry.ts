@@ -1,65 +1,87 @@
 /** An entry at the front of a queue, the way to it, and its loss. */
 
-import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/async/on-abort.js";
+import { setTimeout, type Timer } from "../../base/timers.js";
+import { isTransient } from "../connection/reconnecting-stream.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
+import { clientLimits } from "../limits.js";
+import { awaitRelease, lossController } from "../loss.js";
 import { type State, untilGone } from "./follow.js";
 import { persistently, readPatiently } from "./patient-reads.js";
-import { frontOptions, type QueueEntry } from "./queue-key.js";
-import { entryLost, sessionLost } from "./recipe-error.js";
+import { frontOptions, type QueueEntry, type Waiter } from "./queue-key.js";
+import { entryLost, RecipeError, sessionLost } from "./recipe-error.js";
 import type { Session } from "./session.js";
 import { waitersOf } from "./waiters.js";
 
+/** The reason for other leaderships of the same key. One error serves all, because its stack would be a large part of the cost of a lock. */
+const givenUp = new RecipeError("session-lost", "this session has given up its key");
+
 /** Notices when an entry is lost: with its session, or because its key was deleted or is missing on another timeline. */
 class EntryGuard {
-  private readonly losing = new AbortController();
-  private readonly over = new AbortController();
+  /** Undefined while the key may still be there. */
+  loss: { readonly reason: unknown } | undefined;
+  readonly listeners = new Set<(reason: unknown) => void>();
+  private watching: AbortController | undefined;
+  private readonly timer: Timer;
   private stopListening: () => void = () => {};
 
   constructor(
     private readonly session: Session,
-    private readonly entry: QueueEntry,
-    /** The key as it was just read. */
-    from: State | undefined,
+    readonly entry: QueueEntry,
   ) {
-    setMaxListeners(0, this.losing.signal);
+    this.timer = setTimeout(() => this.watch(), clientLimits.clientLockWatchDelayMs).unref();
     this.stopListening = onAbort(session.lost, () => this.lose(session.lost.reason));
+  }
+
+  /** Watches the key from now on. `from`: the key as it was just read. */
+  watch(from?: State): void {
+    if (this.watching !== undefined || this.loss !== undefined) return;
+    this.watching = new AbortController();
+    const { signal } = this.watching;
     // Without a server, the session ends in time.
-    void persistently(this.over.signal, () => this.follow(from));
-  }
-
-  get lost(): AbortSignal {
-    return this.losing.signal;
-  }
-
-  end(): void {
-    this.stopListening();
-    this.over.abort();
-  }
-
-  private lose(reason: unknown): void {
-    this.end();
-    this.losing.abort(reason);
-  }
-
-  private async follow(from: State | undefined): Promise<void> {
-    await untilGone(this.session.client, this.entry.key, this.entry.revision, {
-      from,
-      signal: this.over.signal,
+    void persistently(signal, async () => {
+      await untilGone(this.session.client, this.entry.key, this.entry.revision, { from, signal });
+      this.lose(entryLost());
     });
-    if (!this.over.signal.aborted) this.lose(entryLost());
   }
+
+  /** Ends the guard. `reason` is for its listeners. */
+  lose(reason: unknown): void {
+    if (this.loss !== undefined) return;
+    this.loss = { reason };
+    clearTimeout(this.timer);
+    this.stopListening();
+    this.watching?.abort();
+    for (const listener of this.listeners) listener(reason);
+  }
+}
+
+/** A leader can campaign again and again to change its value. Those leaderships have one key, and share its guard. */
+const guards = new WeakMap<Waiter, EntryGuard>();
+
+function guardOf(session: Session, entry: QueueEntry): EntryGuard {
+  const known = guards.get(entry.waiter);
+  if (known?.entry.revision === entry.revision && known.loss === undefined) return known;
+  const guard = new EntryGuard(session, entry);
+  guards.set(entry.waiter, guard);
+  return guard;
 }
 
 /** An entry at the front of the queue: a lock, or the lead of an election. */
 export abstract class HeldEntry implements AsyncDisposable {
-  private guard: EntryGuard | undefined;
-  private isGivenUp = false;
+  private readonly guard: EntryGuard;
+  /** Made when `lost` is first read. */
+  private losing: AbortController | undefined;
+  /** Set once this object has given the entry up, with the loss that came before that. */
+  private end: Pick<EntryGuard, "loss"> | undefined;
+  private readonly lose = (reason: unknown): void => this.losing?.abort(reason);
 
   constructor(
     protected readonly session: Session,
     protected readonly entry: QueueEntry,
-  ) {}
+  ) {
+    this.guard = guardOf(session, entry);
+  }
 
   /** It exists while the session holds the lock or leads. */
   get key(): Uint8Array {
@@ -73,12 +95,16 @@ export abstract class HeldEntry implements AsyncDisposable {
 
   /**
    * Aborted when the lock or the lead is lost: with the session, because somebody deleted its key, or because a restore or a failover
-   * lost the key. Not aborted once this object has given it up.
+   * lost the key. Not aborted by what happens after this object has given it up.
    */
   get lost(): AbortSignal {
-    if (this.guard === undefined && this.isGivenUp) return new AbortController().signal;
-    this.guard ??= new EntryGuard(this.session, this.entry, undefined);
-    return this.guard.lost;
+    if (this.losing !== undefined) return this.losing.signal;
+    this.losing = lossController(() => this.session.lost.aborted);
+    const { loss } = this.end ?? this.guard;
+    if (loss !== undefined) this.lose(loss.reason);
+    else if (this.end === undefined) this.guard.listeners.add(this.lose);
+    this.guard.watch();
+    return this.losing.signal;
   }
 
   protected isHeld(): Compare {
@@ -86,15 +112,30 @@ export abstract class HeldEntry implements AsyncDisposable {
   }
 
   protected async leave(options: CallOptions = {}): Promise<void> {
-    this.isGivenUp = true;
-    this.guard?.end();
+    const { session, guard } = this;
+    const seemsHeld = !session.lost.aborted && guard.loss === undefined;
+    this.end ??= { loss: guard.loss };
+    guard.listeners.delete(this.lose);
+    guard.lose(givenUp);
     const { waiter, revision } = this.entry;
     // Somebody may have deleted the key, and a later campaign has the waiter again.
-    if (waiter.revision === revision) await waitersOf(this.session).leave(waiter, options);
+    const wasThere = waiter.revision === revision && (await waitersOf(session).leave(waiter, options));
+    if (wasThere || !seemsHeld || session.lost.aborted) return;
+    // The guard had not noticed it yet.
+    const reason = entryLost();
+    this.end = { loss: { reason } };
+    this.lose(reason);
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.leave();
+  /**
+   * Gives the entry up, but waits for at most a second. In an outage it does not throw: the key goes as soon as a server answers, or
+   * with the lease. Errors: `QuorateClientError` if a server refuses to delete the key of a live session.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { lost } = this.session;
+    await awaitRelease(this.leave(), lost).catch((error: unknown) => {
+      if (!lost.aborted && !isTransient(error)) throw error;
+    });
   }
 }
 
@@ -127,8 +168,9 @@ export async function waitForFront(
       if (own?.createRevision !== entry.revision) throw entryLost();
       if (next === undefined) return header!;
       if (guard === undefined) {
-        guard = new EntryGuard(session, entry, { header: header!, kvs: [own] });
-        onAbort(guard.lost, () => over.abort());
+        guard = new EntryGuard(session, entry);
+        guard.listeners.add(() => over.abort());
+        guard.watch({ header: header!, kvs: [own] });
       }
       await untilGone(client, next.key, next.createRevision, {
         from: { header: header!, kvs: [next] },
@@ -137,9 +179,10 @@ export async function waitForFront(
     }
   } catch (error) {
     if (session.lost.aborted) throw sessionLost(session.lost.reason);
-    throw guard?.lost.aborted === true ? entryLost() : error;
+    throw guard?.loss === undefined ? error : entryLost();
   } finally {
     for (const stop of stops) stop();
-    guard?.end();
+    guard?.listeners.clear();
+    guard?.lose(givenUp);
   }
 }

@@ -11,6 +11,7 @@ import { checkOptions } from "../unknown-options.js";
 import { HeldEntry, waitForFront } from "./held-entry.js";
 import { frontOptions, type QueueEntry, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
 import type { Session } from "./session.js";
+import { withWaitLimit } from "./wait-limit.js";
 import { waitersOf } from "./waiters.js";
 
 /** A lock that the session holds. `await using held = await mutex.lock()` unlocks at the end of the block. */
@@ -56,29 +57,30 @@ export class Mutex {
    */
   lock(options: WaitOptions = {}): Promise<HeldLock> {
     checkOptions(options);
-    const { signal } = options;
-    return waitersOf(this.session).serialized(this.prefix, signal, async () => {
-      const { entry, isFront } = await this.queue(signal);
-      const isAborted = signal?.aborted === true;
-      if (isFront && !isAborted) return new HeldLock(this.session, entry, entry.header);
-      try {
-        const header = await waitForFront(this.session, this.prefix, entry, signal);
-        return new HeldLock(this.session, entry, header);
-      } catch (error) {
-        await waitersOf(this.session).giveUp(entry.waiter);
-        throw error;
-      }
-    });
+    return withWaitLimit(options, (signal) =>
+      waitersOf(this.session).serialized(this.prefix, signal, () => this.acquire(signal)),
+    );
   }
 
   /** Returns the lock, or undefined if somebody else holds it or waits for it. Errors: those of `lock`. */
   async tryLock(options: WaitOptions = {}): Promise<HeldLock | undefined> {
     checkOptions(options);
-    const { signal } = options;
-    const { entry, isFront } = await this.queue(signal);
+    const { entry, isFront } = await withWaitLimit(options, (signal) => this.queue(signal));
     if (isFront) return new HeldLock(this.session, entry, entry.header);
     await waitersOf(this.session).giveUp(entry.waiter);
     return undefined;
+  }
+
+  private async acquire(signal: AbortSignal | undefined): Promise<HeldLock> {
+    const { entry, isFront } = await this.queue(signal);
+    if (isFront && signal?.aborted !== true) return new HeldLock(this.session, entry, entry.header);
+    try {
+      const header = await waitForFront(this.session, this.prefix, entry, signal);
+      return new HeldLock(this.session, entry, header);
+    } catch (error) {
+      await waitersOf(this.session).giveUp(entry.waiter);
+      throw error;
+    }
   }
 
   private async queue(

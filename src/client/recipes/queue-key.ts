@@ -16,6 +16,11 @@ import {
 import type { Session } from "./session.js";
 
 export interface WaitOptions {
+  /**
+   * Longest wait in ms: for a lock or the leadership, or in a loop for the first read. The call then leaves the queue, and fails with
+   * `QuorateClientError` DeadlineExceeded. Default: a lock and a campaign wait without a limit.
+   */
+  readonly timeoutMs?: number | undefined;
   /** Aborting it leaves the queue. The call then fails with `QuorateClientError` Canceled. */
   readonly signal?: AbortSignal | undefined;
 }

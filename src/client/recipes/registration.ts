@@ -2,8 +2,9 @@
  * The entry of a service, kept in the store while the service is well. One loop compares what should be there
  * with what is there. It runs after each check, after a lost lease, and when somebody else changes the entry.
  */
+import { onAbort } from "../../base/async/on-abort.js";
 import { pause, setTimeout } from "../../base/timers.js";
-import { ClosedError } from "../errors.js";
+import { ClosedError, canceledBy } from "../errors.js";
 import {
   type CallOptions,
   GrpcCode,
@@ -28,13 +29,11 @@ const checkTimeoutMsDefault = 3_000;
  */
 const retryPauseMs = 1_000;
 
-/** Callers wait so many ms for a store that does not answer. Then the entry disappears after its TTL. */
-const revokeMsMax = 1_000;
-
 /** Who takes the entry again within so many ms is a program that registers the same address, and not a person. */
 const otherLeaseMsMax = 10_000;
 
-export interface RegisterOptions extends ServiceDetails {
+/** `timeoutMs` and `signal` limit only the first check and the first write. */
+export interface RegisterOptions extends ServiceDetails, CallOptions {
   /** Seconds after which the entry disappears if this process dies or loses its connection. Default: 10. */
   readonly ttlSeconds?: number | undefined;
   /**
@@ -82,9 +81,15 @@ export class Registration implements AsyncDisposable {
     client: QuorateClient,
     entries: readonly (readonly [key: string, value: string])[],
     options: SettledOptions,
+    signal: AbortSignal | undefined,
   ): Promise<Registration> {
     const registration = new Registration(client, entries, options);
-    await registration.adjust();
+    const stopListening = onAbort(signal, () => registration.closing.abort(signal?.reason));
+    await registration.adjust().finally(stopListening);
+    if (registration.closing.signal.aborted) {
+      await registration.close();
+      throw canceledBy(signal);
+    }
     registration.work = registration.keep();
     return registration;
   }
@@ -99,7 +104,7 @@ export class Registration implements AsyncDisposable {
     this.closing.abort();
     this.wake();
     await this.work;
-    await this.withdraw({ timeoutMs: revokeMsMax });
+    await this.withdraw();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -196,11 +201,7 @@ export class Registration implements AsyncDisposable {
       const options = { revision: header!.revision, signal: this.following.signal };
       for (const [key] of this.entries) void this.follow(key, lease, options);
     } catch (error) {
-      if (lease !== this.lease) {
-        await lease.revoke({ timeoutMs: revokeMsMax }).catch(() => {
-          // Report only the first error. The lease expires after its TTL.
-        });
-      }
+      if (lease !== this.lease) await lease[Symbol.asyncDispose]();
       throw error;
     }
     if (lease !== this.lease) lease.lost.addEventListener("abort", () => this.wake());
@@ -247,14 +248,12 @@ export class Registration implements AsyncDisposable {
     this.wake();
   }
 
-  private async withdraw(options: CallOptions = {}): Promise<void> {
+  private async withdraw(): Promise<void> {
     const { lease } = this;
     this.following.abort();
     this.change = undefined;
     this.lease = undefined;
-    await lease?.revoke(options).catch(() => {
-      // Without a connection, the entry disappears after its TTL, because nobody renews the lease.
-    });
+    await lease?.[Symbol.asyncDispose]();
   }
 
   private report(problem: Error | undefined): void {

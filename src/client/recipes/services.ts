@@ -15,6 +15,7 @@ import {
   type ServiceFormatName,
   serviceFormats,
 } from "./service-formats.js";
+import { withWaitLimit } from "./wait-limit.js";
 
 export interface ServicesOptions extends FormatOptions {
   /**
@@ -77,7 +78,7 @@ export class Services {
     const parsed = parseAddress(address);
     const settled = { ...options, ttlSeconds: options.ttlSeconds ?? ttlSecondsDefault };
     const entries = this.formats.map((format) => format.entry(name, parsed, settled));
-    return Registration.open(this.client, entries, settled);
+    return withWaitLimit(options, (signal) => Registration.open(this.client, entries, settled, signal));
   }
 
   /**
@@ -104,10 +105,10 @@ export class Services {
     options: WaitOptions & ConnectionListener = {},
   ): AsyncGenerator<readonly ServiceInstance[], void, undefined> {
     checkOptions(options);
-    const { signal, onConnectionChange } = options;
+    const { signal, timeoutMs, onConnectionChange } = options;
     const selectors = this.selectorsOf(name);
     // It waits for the end of an election, and a copy does not.
-    await readPatiently(this.client, selectors[0]!.key, { countOnly: true, signal });
+    await readPatiently(this.client, selectors[0]!.key, { countOnly: true, timeoutMs, signal });
     const opening = selectors.map(({ format, key, prefix }, position) => {
       // All copies are cut off together, so one report is enough.
       const listener = position === 0 ? { onConnectionChange } : {};

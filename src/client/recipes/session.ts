@@ -4,11 +4,13 @@
  */
 import type { CallOptions, KeptLease, QuorateClient } from "../index.js";
 import { checkLeaseOptions } from "../unknown-options.js";
+import { withWaitLimit } from "./wait-limit.js";
 
 /** The default of Go's sessions. */
 const ttlSecondsDefault = 60;
 
-export interface SessionOptions {
+/** `timeoutMs` and `signal` limit only the call that opens the session. */
+export interface SessionOptions extends CallOptions {
   /** Seconds after which other sessions can take over when this process dies. Default: 60. */
   readonly ttlSeconds?: number | undefined;
   /** An existing lease to use instead of a new one. The session then owns it and revokes it in `close()`. */
@@ -63,14 +65,16 @@ export class Session implements AsyncDisposable {
     return this.kept.revoke(options);
   }
 
+  /** Closes the session, but waits for at most a second and never throws: a lease that nobody renews expires. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+    return this.kept[Symbol.asyncDispose]();
   }
 }
 
 /** Opens a session. Errors: `QuorateClientError` if the lease cannot be granted. */
 export async function openSession(client: QuorateClient, options: SessionOptions = {}): Promise<Session> {
   checkLeaseOptions(options);
-  const { ttlSeconds = ttlSecondsDefault } = options;
-  return new Session(client, options.lease ?? (await client.leases.keep(ttlSeconds)));
+  const { ttlSeconds = ttlSecondsDefault, timeoutMs, signal } = options;
+  const keep = (signal: AbortSignal | undefined) => client.leases.keep(ttlSeconds, { timeoutMs, signal });
+  return new Session(client, options.lease ?? (await withWaitLimit({ signal }, keep)));
 }

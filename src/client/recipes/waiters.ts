@@ -166,8 +166,8 @@ export class Waiters {
     await Promise.race([this.leave(waiter).catch(() => {}), pause(leaveMsMax, undefined, false)]);
   }
 
-  /** The one way out of the queue. Errors: `QuorateClientError`; the key then goes as soon as a server answers. */
-  async leave(waiter: Waiter, options: CallOptions = {}): Promise<void> {
+  /** The one way out of the queue. Returns whether the key was still there. Errors: `QuorateClientError`; the key then goes as soon as a server answers. */
+  async leave(waiter: Waiter, options: CallOptions = {}): Promise<boolean> {
     const { prefix, name, revision } = waiter;
     if (this.candidates.get(prefix) === waiter) this.candidates.delete(prefix);
     let isDeleted = false;
@@ -182,6 +182,7 @@ export class Waiters {
       if (this.names.isFull && !this.strays.isDue) void this.strays.remove();
     }
     if (revision === undefined) await cleaned;
+    return isDeleted;
   }
 
   /** Deletes the key if it has this create revision. Returns whether it had. */

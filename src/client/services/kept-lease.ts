@@ -4,13 +4,13 @@
  * it expires at the server.
  */
 
-import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/async/on-abort.js";
 import { setTimeout, type Timer } from "../../base/timers.js";
 import type { LeaseKeepAliveResponse, ResponseHeader } from "../../gen/etcdserver.js";
 import { brandErrors } from "../error-brand.js";
 import { GrpcCode, isClientError, QuorateClientError } from "../errors.js";
 import { clientLimits } from "../limits.js";
+import { awaitRelease, lossController } from "../loss.js";
 import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
 
@@ -90,7 +90,7 @@ class ServerChanges {
  * at the end of the block.
  */
 export class KeptLease implements AsyncDisposable {
-  private readonly losing = new AbortController();
+  private readonly losing = lossController(() => this.checkDeadline());
   private ttlMs: number;
   private deadlineMs: number;
   private nextAskMs: number;
@@ -111,8 +111,6 @@ export class KeptLease implements AsyncDisposable {
     private readonly options: KeepAliveOptions,
     private readonly owner: LeaseOwner,
   ) {
-    // Each lock and each part of the program that depends on the lease may listen.
-    setMaxListeners(0, this.losing.signal);
     const nowMs = performance.now();
     this.ttlMs = known === undefined ? clientLimits.clientLeaseFirstAnswerMs : known.ttlSeconds * 1_000;
     this.deadlineMs = known === undefined ? nowMs + this.ttlMs : this.endMs(known.grantedAtMs);
@@ -162,8 +160,9 @@ export class KeptLease implements AsyncDisposable {
     }
   }
 
+  /** Revokes the lease, but waits for at most a second and never throws: a lease that nobody renews expires. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.revoke();
+    return awaitRelease(this.revoke(), this.lost).catch(() => {});
   }
 
   /** True if it comes from `keepAlive`, so that it may have had another owner. */
@@ -241,6 +240,7 @@ export class KeptLease implements AsyncDisposable {
   }
 
   private giveUp(why: string, cause: unknown): void {
+    this.checkDeadline();
     this.lose(new LeaseLostError(GrpcCode.Canceled, `lease ${this.id.toString(16)}: ${why}`, this.id, cause));
   }
 
@@ -267,13 +267,16 @@ export class KeptLease implements AsyncDisposable {
     return askedAtMs + this.ttlMs / asksPerTtl;
   }
 
+  private checkDeadline(): void {
+    if (this.hasEnded || performance.now() < this.deadlineMs) return;
+    const text = `lease ${this.id.toString(16)} was not renewed within its TTL`;
+    this.lose(new LeaseLostError(GrpcCode.DeadlineExceeded, text, this.id, this.lastError));
+  }
+
   private act(): void {
+    this.checkDeadline();
+    if (this.hasEnded) return;
     const nowMs = performance.now();
-    if (nowMs >= this.deadlineMs) {
-      const text = `lease ${this.id.toString(16)} was not renewed within its TTL`;
-      this.lose(new LeaseLostError(GrpcCode.DeadlineExceeded, text, this.id, this.lastError));
-      return;
-    }
     if (this.askedAtMs === undefined) {
       if (nowMs >= this.nextAskMs) this.ask();
       else this.schedule();
