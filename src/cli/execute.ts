@@ -1,14 +1,17 @@
 /** Runs other programs for a command. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
+import { onAbort } from "../base/async/on-abort.js";
 import { ignoresHangup } from "../base/runtime/signals.js";
 import type { ChildEnd } from "./host.js";
+import { terminateTree } from "./process-tree.js";
 
-/** Runs a program. `output` receives its standard output and errors; "inherit" uses those of this process. */
+/** As `CliHost.execute`. `output` receives the program's standard output and errors; "inherit" uses those of this process. */
 export function execute(
   command: readonly string[],
   environment: Readonly<Record<string, string>>,
   output: "inherit" | { out(bytes: Uint8Array): void; error(bytes: Uint8Array): void },
+  stop?: AbortSignal,
 ): Promise<ChildEnd> {
   // Node.js resets the signals of its children too, so a shell ignores this one again.
   const [program = "", ...rest] = ignoresHangup()
@@ -34,7 +37,15 @@ export function execute(
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ exitCode: undefined, problem: startProblem(program, error) });
     });
-    child.once("close", (exitCode, signal) => resolve(endOf(exitCode, signal)));
+    const stopListening = onAbort(stop, () => {
+      // The id of a process that has exited may belong to another one.
+      const isRunning = child.exitCode === null && child.signalCode === null;
+      terminateTree(isRunning ? child.pid : undefined, environment);
+    });
+    child.once("close", (exitCode, signal) => {
+      stopListening();
+      resolve(endOf(exitCode, signal));
+    });
   });
 }
 

@@ -22,8 +22,15 @@ export interface CliHost {
   readonly stdin: StandardInput;
   /** True if a person types the input. */
   readonly inputIsTerminal: boolean;
-  /** Runs a program that writes to our output. `environment` is added to ours. */
-  execute(command: readonly string[], environment: Readonly<Record<string, string>>): Promise<ChildEnd>;
+  /**
+   * Runs a program that writes to our output. `environment` is added to ours. When `stop` is aborted, the program and its descendants get
+   * SIGTERM. With `stop`, this process outlives the program: it ignores the signals that would end it.
+   */
+  execute(
+    command: readonly string[],
+    environment: Readonly<Record<string, string>>,
+    stop?: AbortSignal,
+  ): Promise<ChildEnd>;
   /**
    * Returns a signal that is aborted at the first SIGINT or SIGTERM after this call. That SIGINT or SIGTERM
    * then does not end the process.

@@ -34,10 +34,15 @@ const host: CliHost = {
   },
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,
-  execute(command, environment) {
+  execute(command, environment, stop) {
     warnOfChanged(command, host);
     for (const name of changedVariables.splice(0)) host.error(`Warning: ${name}: ${notUtf8Text}\n`);
-    return execute(command, environment, "inherit");
+    const ignore = (): void => {};
+    const ignored = stop === undefined ? [] : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
+    for (const signal of ignored) process.on(signal, ignore);
+    return execute(command, environment, "inherit", stop).finally(() => {
+      for (const signal of ignored) process.off(signal, ignore);
+    });
   },
   untilInterrupted() {
     const controller = new AbortController();

@@ -155,7 +155,7 @@ describe.skipIf(!comparable)(`on etcd and on quorate, compared with etcdctl on e
       ["get k"],
       ["get k --auth-jwt-token unknown"],
       ["lease list"],
-      ["lease keep-alive 12"],
+      ["lease keep-alive --once 12"],
       ["lock l true"],
       ["elect e -l"],
       ["elect e v"],

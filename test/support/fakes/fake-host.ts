@@ -68,11 +68,16 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
       if (records === undefined) throw new Error(`querySrv ENOTFOUND ${name}`);
       return records;
     },
-    execute: (command, environment) =>
-      execute(command, environment, {
-        out: (bytes) => host.out(bytes),
-        error: (bytes) => host.error(Buffer.from(bytes).toString()),
-      }),
+    execute: (command, environment, stop) =>
+      execute(
+        command,
+        environment,
+        {
+          out: (bytes) => host.out(bytes),
+          error: (bytes) => host.error(Buffer.from(bytes).toString()),
+        },
+        stop,
+      ),
     untilInterrupted: () => options.interrupt ?? new AbortController().signal,
   };
   const exitCode = await runCli(argv, host);

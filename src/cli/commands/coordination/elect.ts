@@ -71,15 +71,14 @@ async function campaign(
     const response = await client.kv.get(leadership.key, { signal });
     (await context.session()).printer.print({ kind: "get", response, valueOnly: false });
     await untilAborted(signal, leadership.lost);
-    if (!signal.aborted) throw sessionExpired();
-    await leadership.resign();
+    await leadership[Symbol.asyncDispose]();
+    if (leadership.lost.aborted) throw sessionExpired();
   } catch (error) {
     if (signal.aborted && !(error instanceof CliFailure)) {
       throw new CliFailure(ExitCode.Error, "context canceled");
     }
     throw error instanceof RecipeError ? sessionExpired() : error;
   } finally {
-    // Ignore a failure: the lease expires after its TTL.
-    await session.close().catch(() => {});
+    await session[Symbol.asyncDispose]();
   }
 }

@@ -2,6 +2,7 @@
 import { switchFlag } from "../../../base/go/flags.js";
 import { hexId } from "../../../base/go/format.js";
 import { parseInteger } from "../../../base/go/values.js";
+import { GrpcCode, isClientError } from "../../../client/errors.js";
 import type { CallOptions, Leases } from "../../../client/index.js";
 import {
   type CommandContext,
@@ -93,7 +94,8 @@ lease keep-alive --once: it fails then.`,
 const keepAliveCommand: Subcommand = {
   use: "keep-alive [options] <leaseID>",
   summary: "Renews a lease repeatedly",
-  description: `Renews a lease until it is gone. The exit code is 0 then, as in etcd.
+  description: `Renews a lease until it is gone, or until no renewal succeeds within its TTL. The exit code is 2 then.
+As etcdctl, it is 0 if a server says that the lease is gone, as in etcd.
 
 For scripts, --once renews the lease one time. The exit code is 2 if there is no such lease:
 
@@ -125,6 +127,11 @@ async function renewUntilGone(context: CommandContext, id: bigint): Promise<void
   await untilAborted(kept.lost, failed.signal);
   kept.stop();
   failed.signal.throwIfAborted();
+  const { reason } = kept.lost;
+  // A script for etcd's etcdctl expects no error when the lease is gone.
+  const isUsualEnd = context.host.program === "etcdctl" && isClientError(reason, GrpcCode.NotFound);
+  const cause = reason.cause === undefined ? "" : `: ${failureText(reason.cause)}`;
+  if (!isUsualEnd) throw new CliFailure(ExitCode.BadConnection, reason.message + cause);
   if (printer.format === "simple") context.host.out(`lease ${hexId(id, 16)} expired or revoked.\n`);
 }
 

@@ -1,4 +1,5 @@
 /** `lock`: holds a lock while a program runs or until interrupted. */
+import { onAbort } from "../../../base/async/on-abort.js";
 import { intFlag } from "../../../base/go/flags.js";
 import {
   type HeldLock,
@@ -9,7 +10,7 @@ import {
 } from "../../../client/recipes/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { untilAborted } from "../../command.js";
-import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";
+import { badArguments, CliExit, CliFailure, ExitCode } from "../../failure.js";
 
 const failed = (text: string): CliFailure => new CliFailure(ExitCode.Error, text);
 
@@ -17,6 +18,9 @@ export const lockCommand: CommandSpec = {
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
   description: `Waits for the lock and holds it while the program runs. Without a program, prints the key of the lock and
 holds it until interrupted. The key exists while the lock is held.
+
+If the lock is lost, the program and all processes that it has started get SIGTERM. The command waits for the program,
+and exits with 1. A holder that is cut off notices that before the TTL has passed.
 
 The program gets the key in ETCD_LOCK_KEY and the revision of the lock in ETCD_LOCK_REV. If the program has flags,
 write '--' before it:
@@ -38,8 +42,7 @@ $ lock <lockname> -- ls -l`,
       if (command.length > 0) await runLocked(context, held, command);
       else await holdLock(context, held, interrupted);
     } finally {
-      // Ignore a failure: the lease expires after its TTL.
-      await session.close().catch(() => {});
+      await session[Symbol.asyncDispose]();
     }
   },
 };
@@ -53,20 +56,25 @@ async function acquire(session: LockSession, name: string, signal: AbortSignal):
   }
 }
 
-async function runLocked(context: CommandContext, held: HeldLock, command: readonly string[]): Promise<void> {
+async function runLocked(
+  { host }: CommandContext,
+  held: HeldLock,
+  command: readonly string[],
+): Promise<void> {
+  const { lost } = held;
+  const lossText = (): string => `the lock was lost: ${lost.reason.message}`;
+  if (lost.aborted) throw failed(lossText());
   const key = Buffer.from(held.key).toString();
-  const { exitCode, problem } = await context.host.execute(command, {
-    ETCD_LOCK_KEY: key,
-    ETCD_LOCK_REV: String(held.header.revision),
-  });
-  const unlocked = held.unlock();
-  if (problem !== "") {
-    await unlocked.catch(() => {});
-    // Go reports −1 for a program that a signal ended. The exit code of a process is the last eight bits of
-    // it.
-    throw new CliFailure((exitCode ?? ExitCode.Error) & 0xff, problem);
-  }
-  await unlocked;
+  const variables = { ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(held.header.revision) };
+  const running = host.execute(command, variables, lost);
+  // At once, because the program may take long to exit.
+  onAbort(lost, () => host.error(`Error: ${lossText()}\n`));
+  const { exitCode, problem } = await running;
+  // The unlock can show a loss too. If it fails, the lock ends with the session.
+  await held[Symbol.asyncDispose]().catch(() => {});
+  if (lost.aborted) throw new CliExit(ExitCode.Error);
+  // Go reports −1 for a program that a signal ended. The exit code of a process is the last eight bits of it.
+  if (problem !== "") throw new CliFailure((exitCode ?? ExitCode.Error) & 0xff, problem);
 }
 
 async function holdLock(context: CommandContext, held: HeldLock, interrupted: AbortSignal): Promise<void> {
@@ -75,8 +83,6 @@ async function holdLock(context: CommandContext, held: HeldLock, interrupted: Ab
   if (response.kvs.length === 0) throw failed("lock lost on init");
   session.printer.print({ kind: "get", response, valueOnly: false });
   await untilAborted(interrupted, held.lost);
-  if (!interrupted.aborted) throw failed("session expired");
-  await held.unlock().catch((error: unknown) => {
-    throw failed(failureText(error));
-  });
+  await held[Symbol.asyncDispose]();
+  if (held.lost.aborted) throw failed("session expired");
 }

@@ -1,0 +1,81 @@
+/** If these fail, a program works on beside the next holder of its lock, or a script takes a lost lock for a success. */
+
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import type { QuorateClient } from "../../src/client/index.js";
+import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { startProxy } from "../client/breaking-proxy.js";
+import { run } from "../support/fakes/fake-host.js";
+import { TestProcess } from "../support/processes/child-process.js";
+import { repositoryRoot } from "../support/processes/server-binary.js";
+
+let server: TestServer;
+let client: QuorateClient;
+beforeAll(async () => {
+  server = await startServer();
+  client = server.client();
+});
+afterAll(() => server.stop());
+beforeEach(() => server.reset());
+
+/** Resolves when the command has printed `lines` lines. */
+async function begin(argv: readonly string[], lines = 1) {
+  let out = "";
+  const ended = run(argv, { onOut: (text) => (out += text) });
+  await expect.poll(() => out.split("\n").length).toBeGreaterThan(lines);
+  return { ended };
+}
+
+/** Prints its name when it begins and when it gets SIGTERM. Then it starts another program to clean up, and exits with 0. */
+const worker = `trap 'sh -c "echo $0 stops"; exit 0' TERM; sleep 600 & echo $0; wait`;
+const family = `env -i PATH="$PATH" sh -c "$1" child & (sh -c "$1" orphan &); exec sh -c "$1" program`;
+
+// Only Linux shows the variables by which an orphan is found.
+test.skipIf(process.platform !== "linux").each(["key", "lease"])(
+  "a program and all that it has started get SIGTERM when the %s of its lock goes",
+  async (what) => {
+    const line = ["lock", "job", `--endpoints=${server.endpoint}`, "--", "sh", "-c", family, "sh", worker];
+    const { ended } = await begin(line, 3);
+    const { key, lease } = (await client.kv.get("job/", { prefix: true })).kvs[0]!;
+    await (what === "key" ? client.kv.delete(key) : client.leases.revoke(lease));
+    // The end of the output also shows that each `sleep` has gone.
+    const { exitCode, out, error } = await ended;
+    const stopped = String(out)
+      .match(/\w+ stops/g)
+      ?.sort();
+    expect([exitCode, stopped]).toEqual([1, ["child stops", "orphan stops", "program stops"]]);
+    expect(error).toContain("Error: the lock was lost: ");
+  },
+);
+
+test("holders that are cut off fail by their own clocks", async () => {
+  const proxy = await startProxy(new URL(server.endpoint).host);
+  onTestFinished(() => proxy.stop());
+  const at = `--endpoints=${proxy.endpoint}`;
+  const all = await Promise.all([
+    begin(["lock", "a", at, "--ttl=3", "--", "sh", "-c", worker, "program"]),
+    begin(["lock", "b", at, "--ttl=3"]),
+    client.leases.grant(3).then(({ id }) => begin(["lease", "keep-alive", at, id.toString(16)])),
+  ]);
+  proxy.hold("answers");
+  const outcomes = await Promise.all(all.map(({ ended }) => ended));
+  expect(outcomes.map(({ exitCode }) => exitCode)).toEqual([1, 1, 2]);
+  expect(outcomes[0]!.error).toContain("was not renewed within its TTL");
+});
+
+test.each([
+  ["quorate", 2],
+  ["etcdctl", 0],
+] as const)("%s lease keep-alive exits with %i when the lease is gone", async (program, exitCode) => {
+  const outcome = await run(["lease", "keep-alive", "12", `--endpoints=${server.endpoint}`], { program });
+  expect(outcome.exitCode).toBe(exitCode);
+});
+
+test("signals to the command do not leave its program without the lock", async () => {
+  // Signals that arrive together count as one.
+  const script = "for s in INT TERM INT TERM HUP QUIT; do kill -s $s $PPID; sleep 0.05; done; exit 3";
+  const line = ["lock", "job", `--endpoints=${server.endpoint}`, "--", "sh", "-c", script];
+  const command = new TestProcess(join(repositoryRoot, "bin/quorate"), line);
+  expect(await command.exited).toMatchObject({ code: 3 });
+  expect((await client.kv.get("job/", { prefix: true })).count).toBe(0n);
+});
