@@ -355,6 +355,8 @@ export const limits = {
 
   /** Time between two measurements of the round trip to each member, ms; etcd's. */
   peerProbeMs: 5_000,
+  /** Shortest time between two watermarks to one peer, ms. Each costs that peer a synced file. Two can be lost within the manual's 10 s. */
+  watermarkIntervalMs: 3_000,
   /** Bytes that wait for one stream of a peer. Raft repeats what is dropped. */
   peerQueueBytesMax: 64 * mib,
   /** Largest frame on a stream, and largest answer to an RPC. The longest one lists the keys of a lease. */

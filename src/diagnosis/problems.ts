@@ -57,6 +57,9 @@ export function problemsOf(
   if (survivors.length > 0) return survivors;
   const conflicts = said.filter(({ kind }) => isConflict(kind));
   if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
+  // The links of such a member are down on purpose, and it knows which member the cluster needs.
+  const rolledBack = said.filter(({ kind }) => kind === "rolledBack");
+  if (rolledBack.length > 0 && !isLed(members)) return rolledBack;
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length)
@@ -64,6 +67,7 @@ export function problemsOf(
   // Causes come before their symptoms, such as a lag or slow syncs.
   const causes = [
     ...apart,
+    ...rolledBack,
     ...said.filter(
       ({ kind }) => kind === "twin" || kind === "disk" || kind === "peerUrl" || kind === "overload",
     ),

@@ -25,12 +25,13 @@ const backupAdvice = {
 /** What several members say of another cluster is one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
   const own = members.flatMap(({ urls }) => urls).join(",");
+  const isLed = members.some(({ status }) => status?.hasLeader && !isApart(status));
   const found = new Map<string, TroubleProblem>();
   // Only the leader of a standby knows why it does not get on.
   const leaderFirst = members.toSorted((a, b) => Number(b.status?.isLeader) - Number(a.status?.isLeader));
   for (const member of leaderFirst)
     for (const { kind, words } of troublesIn(member.status)) {
-      const { about, ...problem } = problemOf(kind, words, shownName(member), own);
+      const { about, ...problem } = problemOf(kind, words, shownName(member), { own, isLed });
       const key = `${kind.$case} ${about}`;
       if (!found.has(key)) found.set(key, { ...problem, kind: kind.$case });
     }
@@ -49,7 +50,7 @@ export function isTwin(status: Pick<MemberStatus, "troubles"> | undefined, id: b
 }
 
 export function isApart(status: MemberStatus): boolean {
-  return status.troubles.some(({ kind }) => kind?.$case === "apart");
+  return status.troubles.some(({ kind }) => kind?.$case === "apart" || kind?.$case === "rolledBack");
 }
 
 /** True if a member lags on a full disk. It answers, but helps no quorum. */
@@ -73,7 +74,7 @@ function problemOf(
   kind: Kind,
   words: string | undefined,
   name: string,
-  own: string,
+  { own, isLed }: { readonly own: string; readonly isLed: boolean },
 ): Problem & { readonly about: string } {
   switch (kind.$case) {
     case "apart":
@@ -89,6 +90,12 @@ function problemOf(
     case "foreign": {
       const { member, text, advice } = kind.value;
       return { about: member, text, advice, page: "members" };
+    }
+    case "rolledBack": {
+      // Beside a leader that it does not reach, its advice to force a cluster would split this one.
+      const { member, text, advice } = kind.value;
+      const rebuild = `The other members have a leader, which rebuilds it. If this lasts, check its peer port, and run: quorate member repair ${member}`;
+      return { about: member, text, advice: isLed ? rebuild : advice, page: "members" };
     }
     case "degraded":
       return { about: name, ...degradedProblem(kind.value, name) };

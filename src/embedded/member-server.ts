@@ -170,9 +170,8 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
   }
 }
 
-/** After `member repair`, the program decides whether to start again. */
 function restarts(end: Awaited<EmbeddedServer["ended"]>) {
-  return end.kind === "forced" || end.kind === "unusable";
+  return end.kind === "forced" || end.kind === "unusable" || end.kind === "repaired";
 }
 
 /** Starts a member and resolves when it serves. */

@@ -117,7 +117,11 @@ export interface Accepted {
     | string
     | undefined;
   /** The time that it adds to each lease as a new leader, and that no renewal takes away (src/core/member/renewal-window.ts). */
-  leaseExtensionMs?: number | undefined;
+  leaseExtensionMs?:
+    | number
+    | undefined;
+  /** The watermark that it has of the caller, as in the metadata of a call. */
+  watermark?: string | undefined;
 }
 
 /** See MemberOrigin in src/core/ports/peer-rpcs.ts. */
@@ -246,6 +250,16 @@ export interface SpaceRequest {
 export interface SpaceResponse {
 }
 
+/** See src/core/identity/watermarks.ts. */
+export interface WatermarkRequest {
+  dataId: string;
+  term: bigint;
+  index: bigint;
+}
+
+export interface WatermarkResponse {
+}
+
 export interface ClockRequest {
 }
 
@@ -345,7 +359,11 @@ export interface MembersResponse {
   origin?: Origin | undefined;
   removed: bigint[];
   /** The member has stopped serving, because its cluster runs on a later member list. */
-  isOutdated?: boolean | undefined;
+  isOutdated?:
+    | boolean
+    | undefined;
+  /** The same, because it runs on an old copy of its volume. */
+  isRolledBack?: boolean | undefined;
 }
 
 export interface BackupReport {
@@ -1097,6 +1115,7 @@ function createBaseAccepted(): Accepted {
     origin: undefined,
     replayedIndex: undefined,
     leaseExtensionMs: undefined,
+    watermark: undefined,
   };
 }
 
@@ -1119,6 +1138,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.leaseExtensionMs !== undefined) {
       writer.uint32(48).uint32(message.leaseExtensionMs);
+    }
+    if (message.watermark !== undefined) {
+      writer.uint32(58).string(message.watermark);
     }
     return writer;
   },
@@ -1182,6 +1204,14 @@ export const Accepted: MessageFns<Accepted> = {
             }
 
             message.leaseExtensionMs = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.watermark = reader.string();
             continue;
           }
         }
@@ -2498,6 +2528,115 @@ export const SpaceResponse: MessageFns<SpaceResponse> = {
   },
 };
 
+function createBaseWatermarkRequest(): WatermarkRequest {
+  return { dataId: "", term: 0n, index: 0n };
+}
+
+export const WatermarkRequest: MessageFns<WatermarkRequest> = {
+  encode(message: WatermarkRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.dataId !== "") {
+      writer.uint32(10).string(message.dataId);
+    }
+    if (message.term !== 0n) {
+      if (BigInt.asUintN(64, message.term) !== message.term) {
+        throw new globalThis.Error("value provided for field message.term of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.term);
+    }
+    if (message.index !== 0n) {
+      if (BigInt.asUintN(64, message.index) !== message.index) {
+        throw new globalThis.Error("value provided for field message.index of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WatermarkRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWatermarkRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.dataId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.term = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.index = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWatermarkResponse(): WatermarkResponse {
+  return {};
+}
+
+export const WatermarkResponse: MessageFns<WatermarkResponse> = {
+  encode(_: WatermarkResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WatermarkResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWatermarkResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseClockRequest(): ClockRequest {
   return {};
 }
@@ -3278,6 +3417,7 @@ function createBaseMembersResponse(): MembersResponse {
     origin: undefined,
     removed: [],
     isOutdated: undefined,
+    isRolledBack: undefined,
   };
 }
 
@@ -3325,6 +3465,9 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.isOutdated !== undefined) {
       writer.uint32(128).bool(message.isOutdated);
+    }
+    if (message.isRolledBack !== undefined) {
+      writer.uint32(144).bool(message.isRolledBack);
     }
     return writer;
   },
@@ -3438,6 +3581,14 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             message.isOutdated = reader.bool();
+            continue;
+          }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.isRolledBack = reader.bool();
             continue;
           }
         }
@@ -3694,6 +3845,14 @@ export const PeersDefinition = {
       requestType: SpaceRequest as typeof SpaceRequest,
       requestStream: false,
       responseType: SpaceResponse as typeof SpaceResponse,
+      responseStream: false,
+      options: {},
+    },
+    watermark: {
+      name: "Watermark",
+      requestType: WatermarkRequest as typeof WatermarkRequest,
+      requestStream: false,
+      responseType: WatermarkResponse as typeof WatermarkResponse,
       responseStream: false,
       options: {},
     },

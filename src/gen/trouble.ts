@@ -75,6 +75,9 @@ export interface Trouble {
     | //
     /** A second process runs on a copy of a member's data directory. */
     { $case: "twin"; value: DataConflict }
+    | //
+    /** The member has started on an old copy of its volume. It does not vote, and serves no data. */
+    { $case: "rolledBack"; value: DataConflict }
     | undefined;
 }
 
@@ -208,6 +211,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "twin":
         DataConflict.encode(message.kind.value, writer.uint32(114).fork()).join();
+        break;
+      case "rolledBack":
+        DataConflict.encode(message.kind.value, writer.uint32(122).fork()).join();
         break;
     }
     return writer;
@@ -392,6 +398,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "twin", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.kind = { $case: "rolledBack", value: DataConflict.decode(reader, reader.uint32()) };
             continue;
           }
         }

@@ -7,6 +7,7 @@
  */
 
 import { SessionTable } from "../core/auth/sessions.js";
+import { Watermarks } from "../core/identity/watermarks.js";
 import { leaseTtlSecondsMin } from "../core/lease/lease.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberBackups } from "../core/ports/backups.js";
@@ -25,7 +26,9 @@ import { LearnerPlans, planIntervalMs } from "./cluster/learner-plans.js";
 import { MemberChanges } from "./cluster/member-changes.js";
 import { MemberLinks } from "./cluster/member-links.js";
 import { MemberPrograms, programsIntervalMs } from "./cluster/member-programs.js";
+import { RolledBackMember } from "./cluster/rolled-back.js";
 import { replaceStalledLeader } from "./cluster/stalled-leader.js";
+import { reportWatermarks } from "./cluster/watermark-reports.js";
 import type { MemberPeers, PartContext } from "./context.js";
 import { CorruptionChecks } from "./corruption/corruption-checks.js";
 import { Hashes } from "./corruption/hash.js";
@@ -44,7 +47,7 @@ import { LogCompactor } from "./log-compactor.js";
 import { type MemberParts, RunningMember } from "./member.js";
 import { News } from "./news.js";
 import { peerAnswers } from "./peer-answers.js";
-import type { MemberPorts, OpenedLog, SavedMember } from "./ports.js";
+import type { MemberPorts, OpenedLog, PeerDeps, SavedMember } from "./ports.js";
 import { RaftOutput } from "./raft-output.js";
 import { repeat } from "./repeat.js";
 import { MemberRequests } from "./requests/requests.js";
@@ -93,8 +96,10 @@ export async function assembleMember<Peers extends MemberPeers>(
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
   const removed: PeerEvents["removed"] = (peer, url) => void identity.hearRemoval(peer, url).catch(fail);
-  const peers = connect(options, loaded, ports, { core, driver, removed, twin: () => identity.stopAsTwin() });
-  const context = { ...ports, ...observer, core, driver, log, peers };
+  const watermarks = new Watermarks(core.raft.state.log, knownPeers);
+  const linked = { core, driver, knownPeers, watermarks };
+  const peers = connect(own, ports, { ...linked, removed, twin: () => identity.stopAsTwin() });
+  const context = { ...ports, ...observer, ...linked, log, peers };
 
   // The store and the log.
   const joining = new Joining(core, knownPeers);
@@ -120,7 +125,9 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...context, leaders, isPaused: (): boolean => intake.isPaused });
-  const identity = new ClusterIdentity(own, { ...context, knownPeers, requests });
+  const identity = new ClusterIdentity(own, { ...context, requests });
+  const rolledBack = new RolledBackMember(own, { ...context, identity });
+  reportWatermarks(own, context);
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
@@ -166,14 +173,14 @@ export async function assembleMember<Peers extends MemberPeers>(
   const links = new MemberLinks(own, { ...context, identity });
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
-    ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
+    ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions, watermarks },
     ...{ election, warnings, hashes, checks, backups, identity, selfManaged, gate, reachability, links },
     answers: peerAnswers(own, { ...context, ...asked, leaseTiming, access, requests }),
   };
   observer.assembled(parts);
   driver.on("behind", News.Appends | News.State, () => ports.loop.noteWrite());
   driver.on("behind", News.Turn, (effects) => observer.turned(effects));
-  const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
+  const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor, rolledBack });
   return new RunningMember(ids, { ...context, parts, access, upkeep, publisher, stopTimers });
 }
 
@@ -197,31 +204,42 @@ function stateBuilder(
 }
 
 function connect<Peers extends MemberPeers>(
-  timers: AssembleOptions,
-  { identity, knownPeers }: Pick<OpenedLog, "identity" | "knownPeers">,
+  { clusterId, memberId, ...timers }: AssembleOptions & MemberIdentity,
   ports: MemberPorts<Peers>,
-  { core, driver, ...events }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed" | "twin">,
+  {
+    core,
+    driver,
+    knownPeers,
+    watermarks,
+    ...events
+  }: PartContext<"core" | "driver"> &
+    Pick<PeerDeps, "knownPeers" | "watermarks"> &
+    Pick<PeerEvents, "removed" | "twin">,
 ): Peers {
   const followLog = (): void => knownPeers.follow(core.raft.state.log);
   followLog();
   driver.on("note", News.Appends, followLog);
-  const peers = ports.peers(identity, {
-    timers,
-    isRemoved: (id) => core.state.membership.isRemoved(id),
-    member: (id) => core.state.membership.member(id),
-    knownPeers,
-    logFeatureVersion: () => core.logFeatureVersion,
-    hasQuorum: () => core.raft.state.leader !== noMember,
-    feedsEtcd: (id) =>
-      core.logCompaction.feedsEtcd && (core.logCompaction.isOpen || core.state.membership.runsEtcd(id)),
-    events: {
-      message: (message) => driver.push({ type: "message", message }),
-      unreachable: (peer) => driver.push({ type: "unreachable", peer }),
-      gone: (peer) => driver.peerGone(peer),
-      ...events,
-      resumed: () => driver.schedule(),
+  const peers = ports.peers(
+    { clusterId, memberId },
+    {
+      timers,
+      isRemoved: (id) => core.state.membership.isRemoved(id),
+      member: (id) => core.state.membership.member(id),
+      knownPeers,
+      watermarks,
+      logFeatureVersion: () => core.logFeatureVersion,
+      hasQuorum: () => core.raft.state.leader !== noMember,
+      feedsEtcd: (id) =>
+        core.logCompaction.feedsEtcd && (core.logCompaction.isOpen || core.state.membership.runsEtcd(id)),
+      events: {
+        message: (message) => driver.push({ type: "message", message }),
+        unreachable: (peer) => driver.push({ type: "unreachable", peer }),
+        gone: (peer) => driver.peerGone(peer),
+        ...events,
+        resumed: () => driver.schedule(),
+      },
     },
-  });
+  );
   driver.onTick((nowMs) => peers.tick(nowMs));
   return peers;
 }
@@ -242,6 +260,7 @@ interface TimedParts extends MemberParts, PartContext<"clock" | "logger" | "fail
   readonly plans: LearnerPlans;
   readonly programs: MemberPrograms;
   readonly monitor: HealthMonitor;
+  readonly rolledBack: RolledBackMember;
 }
 
 /** Starts the tasks that repeat by the clock. Call the result to stop them. */
@@ -259,6 +278,7 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     keepQuotaAlarm(options, deps),
     () => stores.close(),
     () => deps.identity.close(),
+    () => deps.rolledBack.stop(),
     () => deps.links.close(),
     () => deps.monitor.stop(),
     () => deps.election.stop(),

@@ -13,7 +13,7 @@ import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
-import type { AnswerOf, ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
+import type { AnswerOf, ClusterDirectory, PeerAsker, PeerRpc, RequestOf } from "../core/ports/peer-rpcs.js";
 import type { Peer, PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
 import type { LoopPort } from "../loop/port.js";
@@ -23,8 +23,13 @@ import type { Driver } from "./driver.js";
 export interface MemberPeers extends PeerTransport, PeerAsker {
   /** Peers whose link is up. */
   readonly activeCount: number;
-  /** Asks for the vitals on a connection of its own, so that no link begins. Rejects if `peer` does not tell them in time. */
-  probeUnlinked(peer: Peer, timeoutMs: number): Promise<AnswerOf<"vitals">>;
+  /** As `ask`, on a connection of its own, so that no link begins. */
+  askUnlinked<Name extends PeerRpc>(
+    peer: Peer,
+    rpc: Name,
+    request: RequestOf<Name>,
+    timeoutMs: number,
+  ): Promise<AnswerOf<Name>>;
 }
 
 /** The ports that parts use as they are. */

@@ -3,6 +3,7 @@
 import type { ClusterId, MemberId, Revision } from "../base/brand.js";
 import { isStoreError, StoreError } from "../base/etcd/errors.js";
 import { ownServer } from "../core/auth/caller.js";
+import type { Watermarks } from "../core/identity/watermarks.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ResponseHeader } from "../core/mvcc/codec.js";
 import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
@@ -82,6 +83,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly leases: LeaseRouter;
   readonly cluster: ClusterControl;
   readonly identity: ClusterIdentity;
+  readonly watermarks: Watermarks;
   readonly links: MemberLinks;
   readonly health: MemberHealth;
   readonly reachability: MemberReachability;

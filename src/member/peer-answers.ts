@@ -1,5 +1,7 @@
 /** Answers the RPCs of other members (ports/peer-rpcs.ts). */
 
+import type { KnownPeers } from "../core/identity/lineage.js";
+import type { Watermarks } from "../core/identity/watermarks.js";
 import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
@@ -32,6 +34,8 @@ export function peerAnswers(
     monitor,
     space,
     identity,
+    knownPeers,
+    watermarks,
     selfManaged,
     access,
     requests,
@@ -48,6 +52,8 @@ export function peerAnswers(
     readonly monitor: HealthMonitor;
     readonly space: QuorumSpace;
     readonly identity: ClusterIdentity;
+    readonly knownPeers: KnownPeers;
+    readonly watermarks: Watermarks;
     readonly selfManaged: SelfManagedPart;
     readonly access: Access;
     readonly requests: Pick<Requests, "linearize">;
@@ -73,12 +79,14 @@ export function peerAnswers(
         backups: backups.report(),
         origin: identity.origin,
         isOutdated: identity.isOutdated,
+        isRolledBack: watermarks.lacked !== undefined,
       };
     },
     knows: (id) => core.state.membership.member(id) !== undefined,
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.unusableLinks() }),
     space: (report) => void space.hear(report),
+    watermark: (watermark) => void knownPeers.noteWatermark(watermark),
     clock: () => clock.nowMs(),
     sessions: sessionsAnswer({ access, requests, logger }),
     ...selfManaged.answers,

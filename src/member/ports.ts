@@ -3,6 +3,7 @@
 import type { MemberId } from "../base/brand.js";
 import type { RouteTimers } from "../core/health/peer-route.js";
 import type { KnownPeers } from "../core/identity/lineage.js";
+import type { Watermarks } from "../core/identity/watermarks.js";
 import type { Effects } from "../core/member/events.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
@@ -33,6 +34,7 @@ export interface PeerDeps {
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;
   readonly knownPeers: KnownPeers;
+  readonly watermarks: Pick<Watermarks, "check">;
   /** The feature version that a peer needs (apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */

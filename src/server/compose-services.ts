@@ -270,7 +270,12 @@ export function peerServices(
     service: new GrpcService(
       {
         methods: [
-          ...peerMethods({ ...common, pool: member.memory.pool, links: peers }),
+          ...peerMethods({
+            ...common,
+            pool: member.memory.pool,
+            links: peers,
+            watermarks: member.parts.watermarks,
+          }),
           callerKeyMethod(deps.dialers.ownCertificate),
         ],
         otherMethod: (path) => deps.router.forwarded(path, admit, clientRequestBytesMax(config)),

@@ -77,7 +77,7 @@ export class Member {
     await expect.poll(typed("endpoint status -w fields")).toContain('"IsLearner" : false');
   }
 
-  /** Types a `member repair` at `other`, and starts this member once that waits for it. An embedded one does not restart by itself. */
+  /** Types a `member repair` at `other`, and starts this member once that waits for it. */
   async repairBy(command: readonly string[], other: Member, ...flags: readonly string[]): Promise<void> {
     const restart = async (): Promise<void> => {
       await expect.poll(() => other.type("member list")).toMatch(/unstarted.*true/);

@@ -337,7 +337,7 @@ function withoutQuorum({ hasJoined = true } = {}) {
 type Change = (given: ReturnType<typeof setUp>) => unknown;
 
 test.each<[string, Change]>([
-  ["a copy of a member", ({ identity }) => Object.assign(identity, { isTwin: true })],
+  ["a copy of a member", ({ identity }) => Object.assign(identity, { isExcluded: true })],
   ["a member without client URLs", ({ publisher }) => Object.assign(publisher, { clientUrls: undefined })],
 ])("%s does not advise force", (_name, change) => {
   const given = withoutQuorum();

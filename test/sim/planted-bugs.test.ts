@@ -68,6 +68,9 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   },
   "acknowledge-append-early": { seeds: 40, foundBy: ["committed is durable"] },
   "ask-for-votes-early": { seeds: 1, foundBy: ["candidate's term is durable"] },
+  "watermark-not-durable": { seeds: 40, foundBy: ["no false alarm"] },
+  "watermark-not-committed": { seeds: 40, foundBy: ["no false alarm"] },
+  "watermark-of-arriving-snapshot": { seeds: 40, foundBy: ["no false alarm"] },
   "forget-vote": { seeds: 40, foundBy: ["durable vote"] },
   "commit-older-term": { seeds: 30, foundBy: ["commits only its own term"] },
   "revision-goes-down": {
@@ -271,6 +274,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
 const searched = searchedBugs(plantedBugs, [
   "skip-fsync", // raft-checks.ts
   "acknowledge-append-early",
+  "watermark-not-durable", // watermark-checks.ts
   "promoted-too-early", // configuration-checks.ts
   "read-ignores-announced", // state-checks.ts
   "cancelled-write-proposed", // client-checks.ts

@@ -1,15 +1,18 @@
 /** What `quorate why` says where the members of one list have the data of two clusters. Both sides use the same words. */
-import type { MemberId } from "../../base/brand.js";
+import type { Index, MemberId } from "../../base/brand.js";
+import { quorumOf } from "../../base/quorum.js";
 import { shell } from "../../base/text/printed-text.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import type { Vitals } from "../health/vitals.js";
+import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Peer } from "../ports/peer-transport.js";
 import type { InitialAddress } from "../ports/self-managed.js";
+import type { EntryId } from "../raft/raft-log.js";
 import { relationOf } from "../replication/identity.js";
 import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 
 export interface Conflict {
-  readonly kind: "survivor" | "foreign" | "twin";
+  readonly kind: "survivor" | "foreign" | "twin" | "rolledBack";
   readonly member: MemberId;
   readonly text: string;
   readonly advice: string;
@@ -109,6 +112,59 @@ export function twinConflict({ id, name, peerUrls }: MemberRecord, urls?: readon
   };
 }
 
+export interface RollbackFindings {
+  readonly own: Side & Pick<MemberRecord, "id" | "name"> & { readonly applied: Index };
+  readonly lacked: EntryId;
+  /** Undefined until they were asked. Only a member that speaks with this one tells its vitals. */
+  readonly others:
+    | readonly {
+        readonly member: MemberRecord;
+        readonly directory: (Side & Pick<ClusterDirectory, "isRolledBack">) | undefined;
+        readonly vitals: Pick<Vitals, "applied" | "hasLeader"> | undefined;
+      }[]
+    | undefined;
+}
+
+export function rollbackEvidence({ index }: EntryId): string {
+  return `the Raft log lacks entry ${index}, which this member once had`;
+}
+
+export function rollbackConflict(
+  { own, lacked, others }: RollbackFindings,
+  initialMembers: Sides["initialMembers"],
+): Conflict {
+  const conflict = (waitsFor: string, advice: string): Conflict => ({
+    kind: "rolledBack",
+    member: own.id,
+    text: `${own.name} has started on an old copy of its volume, which lacks log entry ${lacked.index}. It does not vote, and waits for ${waitsFor}`,
+    advice,
+  });
+  if (others === undefined) return conflict("the answers of the other members", "Ask again");
+  if (others.some(({ vitals }) => vitals?.hasLeader))
+    return conflict(
+      "its rebuild",
+      `If this lasts, run "quorate member repair ${own.id.toString(16)}" at another member`,
+    );
+  const voters = others.filter(({ member }) => !member.isLearner);
+  if (voters.filter(({ vitals }) => vitals !== undefined).length >= quorumOf(votersOf(own.members).length))
+    return conflict("a leader", "The other members must reach each other. Their leader then rebuilds it");
+  const survivors = others.flatMap(({ member: { name }, directory, vitals }) =>
+    directory && vitals ? { ...directory, name, applied: vitals.applied } : [],
+  );
+  const newest = [...survivors, own].reduce((best, one) => (one.applied > best.applied ? one : best));
+  const force = forceAdvice(newest.name, { single: newest, initialMembers });
+  const accept = `continue without the writes that ${newest.name} lacks (force only one member): ${force}`;
+  const needed = voters
+    .flatMap(({ member, directory, vitals }) => (vitals || directory?.isRolledBack ? [] : member.name))
+    .sort()
+    .join(" and ");
+  if (needed === "") return conflict("an operator", `Too few members have their latest data. To ${accept}`);
+  return conflict(
+    needed,
+    `Start ${needed}, which may have the only copy of acknowledged writes. The cluster then rebuilds ${own.name}. Only if those data are lost for good, ${accept}`,
+  );
+}
+
 export function discardAdvice(who: string, dataIds: string): string {
   return `restart ${who} with ${shell`--discard-data=${dataIds}`}`;
 }
@@ -119,7 +175,7 @@ export function forceCommand(dataId: string, clientUrls: readonly string[] = [])
 }
 
 /** Self-managed members share their flags, so a flag would reach all of them. */
-function forceAdvice(who: string, { single, initialMembers }: Sides): string {
+function forceAdvice(who: string, { single, initialMembers }: Omit<Sides, "peers">): string {
   if (initialMembers === undefined) return `restart ${who} once with --force-new-cluster`;
   if (single?.origin === undefined) return `run the command that "quorate why" prints at ${who}`;
   return forceCommand(single.origin.dataId, answeringMember(single)?.clientUrls);

@@ -15,9 +15,11 @@ import { assert } from "../../base/assert.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
+import type { EntryId } from "../raft/raft-log.js";
 import { type Origin, relationOf } from "../replication/identity.js";
 import { hasJoined, isAwaited, kinshipOf } from "./origin.js";
 import { type CommittedLog, haveDiverged, type TermSpan, TermSpans } from "./term-spans.js";
+import type { StoredWatermarks, Watermark } from "./watermarks.js";
 
 /** Where the data of a member come from. */
 export interface Lineage {
@@ -48,6 +50,8 @@ export interface LineageRecord extends Lineage {
   readonly terms?: readonly TermSpan[];
   /** The forced ids that this member has replaced by forcing. */
   readonly formerForcedIds?: readonly string[];
+  /** By data id. The own one is there only if the log has lacked it. */
+  readonly watermarks?: Readonly<Record<string, EntryId>>;
 }
 
 /** "empty": no backup, and no entry of a leader. Undefined: data that nothing ties to a cluster. */
@@ -71,7 +75,7 @@ interface LoggedMembers {
   isRemoved(id: MemberId): boolean;
 }
 
-export class KnownPeers implements Lineage {
+export class KnownPeers implements Lineage, StoredWatermarks {
   /** Why another member refused this one last. */
   refusal: string | undefined;
   private readonly withOtherData = new Set<MemberId>();
@@ -84,7 +88,7 @@ export class KnownPeers implements Lineage {
 
   constructor(
     private record: LineageRecord,
-    /** Keeps the record. It changes rarely, mostly when this member first hears of another one. */
+    /** Keeps the record. It changes when this member first hears of another one, and with each watermark. */
     private readonly keep: (record: LineageRecord) => void,
     /** As in `MemberOrigin`. */
     readonly processId?: string,
@@ -188,8 +192,26 @@ export class KnownPeers implements Lineage {
     this.update({
       forcedId,
       terms: [],
+      watermarks: {},
       ...(former && { formerForcedIds: [...this.formerForcedIds, former] }),
     });
+  }
+
+  watermarkOf(dataId: string): Watermark | undefined {
+    const entry = this.record.watermarks?.[dataId];
+    return entry && { dataId, ...entry };
+  }
+
+  /** Of the data that `peer` had when this member last met it. */
+  watermarkOfPeer(peer: MemberId): Watermark | undefined {
+    return this.watermarkOf(this.record.known[peer.toString(16)] ?? "");
+  }
+
+  /** Ignores a watermark that a later one has overtaken, and one of data that this member has never met. */
+  noteWatermark({ dataId, term, index }: Watermark): void {
+    const isKnown = dataId === this.dataId || Object.values(this.record.known).includes(dataId);
+    if (isKnown && index > (this.watermarkOf(dataId)?.index ?? 0))
+      this.update({ watermarks: { ...this.record.watermarks, [dataId]: { term, index } } });
   }
 
   /** False if that was known. */

@@ -6,6 +6,7 @@
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
 import type { SharedSession } from "../auth/sessions.js";
 import type { Vitals } from "../health/vitals.js";
+import type { Watermark } from "../identity/watermarks.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
@@ -34,6 +35,8 @@ export interface PeerRpcs {
   readonly vitals: Rpc<undefined, Vitals & { readonly brokenLinks: readonly MemberId[] }>;
   /** Tells the member how much disk space the asker has left. */
   readonly space: Rpc<SpaceReport, undefined>;
+  /** Tells the member how far the asker has got. */
+  readonly watermark: Rpc<Watermark, undefined>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Rpc<undefined, EpochMs>;
   /** For the leader, from a process that wants to become a member. */
@@ -150,6 +153,8 @@ export interface ClusterDirectory {
   readonly origin?: MemberOrigin | undefined;
   /** True if the answering member has stopped serving, because its cluster runs on a later member list. */
   readonly isOutdated?: boolean | undefined;
+  /** The same, because it runs on an old copy of its volume. */
+  readonly isRolledBack?: boolean | undefined;
 }
 
 /** What a member tells of its data, so that others know its cluster from one with the same flags. */

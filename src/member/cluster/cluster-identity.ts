@@ -56,6 +56,7 @@ interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "descri
 export class ClusterIdentity implements IdentityChecks {
   /** Another process has answered with these data at the stored peer URL. That one's restart ends no stop. */
   isTwin = false;
+  private rollback: Conflict | undefined;
   /** The last answers of the peers that run in another cluster. */
   private readonly foreign = new Map<MemberId, ClusterDirectory>();
   /** The peers whose answer is outstanding. */
@@ -94,9 +95,15 @@ export class ClusterIdentity implements IdentityChecks {
     return this.later !== undefined;
   }
 
+  /** True if this process must not take part in Raft. */
+  get isExcluded(): boolean {
+    return this.isTwin || this.rollback !== undefined;
+  }
+
   get stopReason(): string | undefined {
     // Each request of a client comes here.
     if (this.isTwin) return 'it is a copy of a member that runs elsewhere; see "quorate why"';
+    if (this.rollback) return 'it has started on an old copy of its volume; see "quorate why"';
     if (this.later !== undefined)
       return 'its cluster has continued on a later member list; see "quorate why"';
     if (!this.deps.knownPeers.knowsSurvivors) return undefined;
@@ -117,6 +124,7 @@ export class ClusterIdentity implements IdentityChecks {
     const members = this.membership.members();
     if (this.isTwin)
       return members.filter(({ id }) => id === this.options.memberId).map((own) => twinConflict(own));
+    if (this.rollback !== undefined) return [this.rollback];
     const twins = members.flatMap((member) => {
       const { twinUrls } = this.deps.peers.about(member.id);
       return twinUrls ? twinConflict(member, twinUrls) : [];
@@ -133,6 +141,13 @@ export class ClusterIdentity implements IdentityChecks {
     if (this.isTwin || this.isClosed) return;
     this.isTwin = true;
     this.stop({});
+  }
+
+  /** Also updates the report. */
+  stopAsRolledBack(conflict: Conflict): void {
+    const isNew = !this.isExcluded;
+    this.rollback = conflict;
+    if (isNew) this.stop({});
   }
 
   private dataConflicts(): readonly Conflict[] {
@@ -269,9 +284,11 @@ export class ClusterIdentity implements IdentityChecks {
     // The peers in an old list may all be gone, and the only voter has none.
     const asksFlags =
       selfManaged && (this.called || (this.isOnlyVoter && selfManaged.initialMembers.length > 1));
-    if (!asksFlags && this.foreign.size === 0) return;
+    const strangerUrls = this.isOnlyVoter ? this.called?.by.urls : undefined;
+    if (!asksFlags && !strangerUrls && this.foreign.size === 0) return;
     this.isSearching = true;
-    const heard = [...this.foreign.values(), ...(asksFlags ? await selfManaged.survey() : [])];
+    const asked = asksFlags ? await selfManaged.survey() : [(await this.describe(strangerUrls ?? [])) ?? []];
+    const heard = [...this.foreign.values(), ...asked.flat()];
     for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
     this.later = await findLaterCluster(heard, {
       own: () => this.list,
@@ -365,7 +382,8 @@ export class ClusterIdentity implements IdentityChecks {
     if (!this.isNew) this.deps.knownPeers.noteForeign(peer, answer.origin?.dataId);
   }
 
-  private async describe(urls: readonly string[]): Promise<ClusterDirectory | undefined> {
+  /** Undefined for silence. */
+  async describe(urls: readonly string[]): Promise<ClusterDirectory | undefined> {
     const answer = await Promise.any(urls.map((url) => this.deps.describeAt(url))).catch(() => undefined);
     return this.isClosed ? undefined : answer;
   }

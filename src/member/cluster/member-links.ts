@@ -4,7 +4,7 @@
  * - **until it has called its own stored peer URL**, where the member that it was copied from would answer. At a restart that port is
  *   still closed, which shows at once. Where the call hangs, as while DNS gives an old address, the peers end the wait: one calls this
  *   process, or says that it has no link to this member.
- * - **as such a copy.** It then only probes the peers, which notice the second process, and report it.
+ * - **as such a copy,** or on an old copy of its volume. It then only probes the peers, which notice a second process, and report it.
  * - **until the end of a forced log has removed the old members.** They would take a copy for their member, and then believe that removal.
  */
 
@@ -21,12 +21,12 @@ import type { Settings, Timers } from "../settings.js";
 import type { ClusterIdentity } from "./cluster-identity.js";
 
 interface MemberLinksDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "clock" | "fail"> {
-  readonly identity: Pick<ClusterIdentity, "origin" | "isTwin" | "readOwnUrl" | "onChange">;
+  readonly identity: Pick<ClusterIdentity, "origin" | "isExcluded" | "readOwnUrl" | "onChange">;
   readonly removed: () => void;
 }
 
 export class MemberLinks {
-  private state: "unchecked" | "checking" | "linked" | "twin" | "closed" = "unchecked";
+  private state: "unchecked" | "checking" | "linked" | "excluded" | "closed" = "unchecked";
   private readonly checking = new Later<void>();
   /** The last removal that a forced member has yet to apply; 0 if there is none. */
   private removalIndex: Index;
@@ -37,10 +37,11 @@ export class MemberLinks {
     private readonly deps: MemberLinksDeps,
   ) {
     this.removalIndex = deps.identity.origin.forcedId === "" ? 0 : this.lastRemoval();
+    if (deps.identity.isExcluded) this.withdraw();
     this.follow();
     deps.driver.on("note", News.Members, () => this.follow());
     deps.identity.onChange(() => {
-      if (deps.identity.isTwin) this.withdraw();
+      if (deps.identity.isExcluded) this.withdraw();
     });
   }
 
@@ -102,8 +103,8 @@ export class MemberLinks {
   }
 
   private withdraw(): void {
-    if (this.state === "twin" || this.state === "closed") return;
-    this.enter("twin");
+    if (this.state === "excluded" || this.state === "closed") return;
+    this.enter("excluded");
     this.deps.peers.close().catch(this.deps.fail);
     this.probe(limits.peerRetryMsMax, () => {});
   }
@@ -118,7 +119,12 @@ export class MemberLinks {
   private probe(intervalMs: number, unlinked: () => void): void {
     const { memberId, heartbeatMs, electionTicks } = this.options;
     const ask = async ({ id, peerUrls: urls }: MemberRecord): Promise<void> => {
-      const asking = this.deps.peers.probeUnlinked({ id, urls }, heartbeatMs * electionTicks);
+      const asking = this.deps.peers.askUnlinked(
+        { id, urls },
+        "vitals",
+        undefined,
+        heartbeatMs * electionTicks,
+      );
       const vitals = await asking.catch(() => undefined);
       if (vitals?.brokenLinks.includes(memberId)) unlinked();
     };

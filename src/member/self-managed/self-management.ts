@@ -193,7 +193,7 @@ export class SelfManagement implements SelfManagedPart {
     const { core, identity, publisher } = this.deps;
     // Without a quorum, the member list lacks new client URLs. Until these are known, no port takes the command.
     const { clientUrls } = publisher;
-    if (clientUrls === undefined || !this.lacksQuorum || !this.hasData || identity.isTwin) return [];
+    if (clientUrls === undefined || !this.lacksQuorum || !this.hasData || identity.isExcluded) return [];
     const { name } = this.options;
     const command = forceCommand(identity.origin.dataId, clientUrls);
     const text = `${name} has data up to revision ${core.state.mvcc.revision}, but reaches no quorum`;

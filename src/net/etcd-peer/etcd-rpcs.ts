@@ -102,6 +102,7 @@ const rpcs: {
   joinFlags: notCapable,
   sessions: notCapable,
   space: notCapable,
+  watermark: notCapable,
   nextStore: notCapable,
   vitals: notCapable,
   clock: async (_request, asking) => {

@@ -2,6 +2,7 @@
 import type { ClusterId, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Lineage } from "../../core/identity/lineage.js";
+import type { Watermark } from "../../core/identity/watermarks.js";
 import { readPeerUrls } from "../../core/membership/change.js";
 import { firstFeatureVersion } from "../../core/membership/membership.js";
 
@@ -20,6 +21,8 @@ export interface Introduction {
   /** These two are as in `MemberOrigin`. */
   readonly processId?: string | undefined;
   readonly forcedId?: string | undefined;
+  /** The one that the caller has of the called member, at the time of each call. */
+  readonly watermark?: () => Watermark | undefined;
 }
 
 /** "<id of the data> <id of the backup>". The second is "-" for none, and absent while the member does not know it. */
@@ -33,6 +36,15 @@ export function readLineage(text: string | undefined, indexText = ""): Lineage |
   if (dataId === undefined) return undefined;
   const replayedIndex = /^\d{1,15}$/.test(indexText) ? Number(indexText) : undefined;
   return { dataId, backupId: backupId === "-" ? "" : backupId, replayedIndex };
+}
+
+export function watermarkText(watermark: Watermark | undefined): string {
+  return watermark === undefined ? "" : `${watermark.dataId} ${watermark.term} ${watermark.index}`;
+}
+
+export function readWatermark(text = ""): Watermark | undefined {
+  const [, dataId, term, index] = /^([0-9a-f]{1,32}) (\d{1,15}) (\d{1,15})$/.exec(text) ?? [];
+  return dataId === undefined ? undefined : { dataId, term: Number(term), index: Number(index) };
 }
 
 /** An invalid list counts as empty: the caller gets no answers until it is a known member. */

@@ -13,7 +13,7 @@ import { PeersDefinition, Reply } from "../../gen/peer.js";
 import type { GrpcChannel, GrpcClientStream } from "../../http2/client/client.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { readLineage } from "./introduction.js";
+import { readLineage, readWatermark } from "./introduction.js";
 import type { LinkDeps } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
 import { fromWireOrigin } from "./origin-codec.js";
@@ -64,7 +64,7 @@ export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boole
   const said = content?.$case === "accepted" ? content.value : undefined;
   const origin = said?.origin && fromWireOrigin(said.origin);
   const lineage = readLineage(said?.lineage, said?.replayedIndex);
-  const objection = meet(lineage, said?.level || firstFeatureVersion, origin);
+  const objection = meet(lineage, said?.level || firstFeatureVersion, origin, readWatermark(said?.watermark));
   if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
   return said?.relays === true;
 }

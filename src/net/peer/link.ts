@@ -2,6 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 import type { Lineage } from "../../core/identity/lineage.js";
+import type { Watermark } from "../../core/identity/watermarks.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, MemberOrigin, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
@@ -44,11 +45,12 @@ export interface LinkDeps {
   readonly urls: () => readonly string[];
   /** Each of them in turn; undefined while none is known. */
   readonly nextUrl: () => string | undefined;
-  /** Returns why this member must not speak with the peer, whose data come from there. */
+  /** Returns why this member must not speak with the peer, whose data come from there. `watermark`: the one that it has of this member. */
   readonly meet: (
     lineage: Lineage | undefined,
     featureVersion: number,
     origin?: MemberOrigin,
+    watermark?: Watermark,
   ) => string | undefined;
   readonly events: LinkEvents;
 }

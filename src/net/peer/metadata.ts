@@ -1,6 +1,7 @@
 /** How a member introduces itself in the metadata of its calls (proto/peer.proto). */
 import type { MemberId } from "../../base/brand.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
+import type { Watermark } from "../../core/identity/watermarks.js";
 import type { CallMetadata } from "../../http2/client/client.js";
 import type { CallContext } from "../../http2/rpc.js";
 import {
@@ -10,6 +11,8 @@ import {
   readId,
   readLineage,
   readUrls,
+  readWatermark,
+  watermarkText,
 } from "./introduction.js";
 import type { PeerCaller } from "./peer-check.js";
 
@@ -25,12 +28,13 @@ const replayedIndexKey = "x-replayed-index";
 const featureVersionKey = "x-log-level";
 const processKey = "x-process-id";
 const forcedKey = "x-forced-id";
+const watermarkKey = "x-watermark";
 const laneKey = "x-lane";
 const relayedPathKey = "x-relayed-path";
 const relayKey = "x-relay-member-id";
 
 export function introductionMetadata(
-  { clusterId, from, to, urls, lineage, processId, forcedId }: Introduction,
+  { clusterId, from, to, urls, lineage, processId, forcedId, watermark }: Introduction,
   lane?: LaneName,
 ): CallMetadata {
   return {
@@ -43,6 +47,7 @@ export function introductionMetadata(
     [featureVersionKey]: String(ownFeatureVersion),
     ...(processId !== undefined && { [processKey]: processId }),
     ...(forcedId && { [forcedKey]: forcedId }),
+    ...(watermark && { [watermarkKey]: watermarkText(watermark()) }),
     ...(lane !== undefined && { [laneKey]: lane }),
   };
 }
@@ -71,6 +76,11 @@ export function readForcedId(call: Pick<CallContext, "metadata">): string | unde
   return call.metadata(forcedKey);
 }
 
+/** The one that the caller has of the called member. */
+export function readCalledWatermark(call: Pick<CallContext, "metadata">): Watermark | undefined {
+  return readWatermark(call.metadata(watermarkKey));
+}
+
 /** Asks a relay to make the call `path`, on its connection for `lane`. */
 export function relayMetadata(introduction: CallMetadata, path: string, lane: LaneName): CallMetadata {
   return { ...introduction, [laneKey]: lane, [relayedPathKey]: path };
@@ -82,7 +92,16 @@ export function readRelayedPath(call: Pick<CallContext, "metadata">): string {
 
 /** What `relay` passes on of a call: the introduction and nothing else. */
 export function passedMetadata(call: Pick<CallContext, "metadata">, relay: MemberId): CallMetadata {
-  const keys = [clusterKey, fromKey, toKey, urlsKey, lineageKey, replayedIndexKey, featureVersionKey];
+  const keys = [
+    clusterKey,
+    fromKey,
+    toKey,
+    urlsKey,
+    lineageKey,
+    replayedIndexKey,
+    featureVersionKey,
+    watermarkKey,
+  ];
   const introduction = Object.fromEntries(keys.map((key) => [key, call.metadata(key) ?? ""]));
   return { ...introduction, [relayKey]: relay.toString(16) };
 }

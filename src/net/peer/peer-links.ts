@@ -14,6 +14,7 @@ import type { Logger } from "../../base/logger.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
 import type { KnownPeers, Lineage } from "../../core/identity/lineage.js";
 import { isSameProcess, isTwin } from "../../core/identity/origin.js";
+import type { Watermark, Watermarks } from "../../core/identity/watermarks.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, MemberOrigin, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
@@ -65,6 +66,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly isRemoved: (id: MemberId) => boolean;
   readonly member: (id: MemberId) => MemberRecord | undefined;
   readonly knownPeers: KnownPeers;
+  readonly watermarks: Pick<Watermarks, "check">;
   /** The feature version that a peer needs (core/apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
@@ -126,9 +128,14 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return askAt(link.urls, "describe", undefined, asking).then(judge, () => false);
   }
 
-  probeUnlinked(peer: Peer, timeoutMs: number): Promise<AnswerOf<"vitals">> {
+  askUnlinked<Name extends PeerRpc>(
+    peer: Peer,
+    rpc: Name,
+    request: RequestOf<Name>,
+    timeoutMs: number,
+  ): Promise<AnswerOf<Name>> {
     const metadata = introductionMetadata(this.introductionTo(peer.id));
-    return askAt(peer.urls, "vitals", undefined, { connect: this.deps.connect, metadata, timeoutMs });
+    return askAt(peer.urls, rpc, request, { connect: this.deps.connect, metadata, timeoutMs });
   }
 
   attach(peer: Peer, lane: LaneName, call: PeerCall, processId: string): boolean {
@@ -300,6 +307,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return knownPeers.meet(peer, lineage, member(peer), hasQuorum());
   }
 
+  watermarkOf(peer: MemberId): Watermark | undefined {
+    return this.deps.knownPeers.watermarkOfPeer(peer);
+  }
+
   /** Opens a link to a visitor. Undefined if it gets none. */
   private receive(peer: Peer): PeerLink<Other> | undefined {
     // This member, for example at the URL of another one that has its address now.
@@ -338,7 +349,16 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   private introductionTo(to: MemberId): Introduction {
     const { clusterId, memberId: from, urls } = this.options;
     const { processId, forcedId } = this.deps.knownPeers;
-    return { clusterId, from, to, urls, lineage: this.lineage, processId, forcedId };
+    return {
+      clusterId,
+      from,
+      to,
+      urls,
+      lineage: this.lineage,
+      processId,
+      forcedId,
+      watermark: () => this.watermarkOf(to),
+    };
   }
 
   private open(peer: Peer): PeerLink<Other> {
@@ -347,10 +367,11 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       ...this.deps,
       introduction: this.introductionTo(peer.id),
       relaying: this,
-      meet: (lineage, featureVersion, origin) => {
+      meet: (lineage, featureVersion, origin, watermark) => {
         const objection =
           this.meet(peer.id, lineage, featureVersion) ??
-          (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin));
+          (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin)) ??
+          this.deps.watermarks.check(watermark, "answer");
         if (origin && objection === undefined) link.process.noteCalled(origin);
         return objection;
       },

@@ -235,6 +235,13 @@ const forms: {
     toAnswer: () => ({}),
     fromAnswer: () => undefined,
   },
+  watermark: {
+    asker: "member",
+    toRequest: ({ dataId, term, index }) => ({ dataId, term: BigInt(term), index: BigInt(index) }),
+    fromRequest: ({ dataId, term, index }) => ({ dataId, term: Number(term), index: Number(index) }),
+    toAnswer: () => ({}),
+    fromAnswer: () => undefined,
+  },
   clock: {
     asker: "member",
     toRequest: () => ({}),

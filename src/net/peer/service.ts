@@ -11,6 +11,7 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { Lineage } from "../../core/identity/lineage.js";
+import type { Watermark, Watermarks } from "../../core/identity/watermarks.js";
 import type { AnswerOf, MemberOrigin, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
 import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
@@ -28,9 +29,17 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { BufferPool } from "../../memory/port.js";
-import { lineageText } from "./introduction.js";
+import { lineageText, watermarkText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
-import { type LaneName, readCaller, readForcedId, readLane, readProcessId, readRelay } from "./metadata.js";
+import {
+  type LaneName,
+  readCalledWatermark,
+  readCaller,
+  readForcedId,
+  readLane,
+  readProcessId,
+  readRelay,
+} from "./metadata.js";
 import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
 import { type Asker, checkPeer, type PeerCheckDeps, Refusal, removedText, twinText } from "./peer-check.js";
@@ -58,6 +67,7 @@ export interface CalledLinks extends RelayLinks {
   /** As `PeerState.leaseExtensionMs`, of this member. */
   readonly leaseExtensionMs: number;
   readonly origin: MemberOrigin;
+  watermarkOf(peer: MemberId): Watermark | undefined;
   /** True if another process than the caller answers with its data at the member's stored URL. */
   isTwin(caller: Peer, process: CallingProcess): Promise<boolean> | false;
   /** A member has made its call for messages. False: it gets no link. */
@@ -72,6 +82,7 @@ export interface PeerServiceDeps extends PeerCheckDeps {
   readonly pool: BufferPool;
   readonly lineage: Lineage;
   readonly links: CalledLinks;
+  readonly watermarks: Pick<Watermarks, "check">;
   readonly events: Pick<PeerEvents, "message" | "snapshot">;
   readonly snapshots: SnapshotReceiver;
   readonly answers: PeerAnswers;
@@ -107,6 +118,8 @@ async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps):
     };
     if (isChecked && (await deps.links.isTwin({ id: from, urls }, process)))
       throw new Refusal("mismatch", twinText);
+    const objection = asker === "member" && deps.watermarks.check(readCalledWatermark(call), "caller");
+    if (objection) throw new Refusal("mismatch", objection);
   } catch (error) {
     deps.refusals.refused(from, error instanceof Error ? error.message : String(error), {
       "remote-addr": call.peer,
@@ -131,15 +144,18 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
       const lineage = lineageText(deps.lineage);
       const replayedIndex = deps.lineage.replayedIndex?.toString();
       const origin = toWireOrigin(deps.links.origin);
+      const watermark = watermarkText(deps.links.watermarkOf(peer.id));
       const { relays, leaseExtensionMs } = deps.links;
-      sink.write([
-        Reply.encode({
-          content: {
-            $case: "accepted",
-            value: { lineage, replayedIndex, origin, level: ownFeatureVersion, relays, leaseExtensionMs },
-          },
-        }).finish(),
-      ]);
+      const value = {
+        lineage,
+        replayedIndex,
+        origin,
+        watermark,
+        level: ownFeatureVersion,
+        relays,
+        leaseExtensionMs,
+      };
+      sink.write([Reply.encode({ content: { $case: "accepted", value } }).finish()]);
       const own = new RepliedCall(
         sink,
         deps.metrics.counter("etcd_network_peer_sent_bytes_total", peer.id),

@@ -33,14 +33,14 @@ function started({
   const members = ids.map((id) => ({ id, peerUrls: [`u${id}`] }));
   const membership = { members: () => members, member: () => members[0], isRemoved: () => false };
   const close = vi.fn(async () => {});
-  const peers = { setPeers: vi.fn(), close, probeUnlinked: async () => ({ brokenLinks }) };
+  const peers = { setPeers: vi.fn(), close, askUnlinked: async () => ({ brokenLinks }) };
   const own = { answer: (_answer: object) => {}, refuse: () => {}, probe: () => {}, changed: () => {} };
   const identity = {
-    isTwin: false,
+    isExcluded: false,
     origin: { forcedId },
     onChange: (changed: () => void) => Object.assign(own, { changed }),
     readOwnUrl() {
-      identity.isTwin = true;
+      identity.isExcluded = true;
       own.changed();
     },
   };

@@ -195,6 +195,7 @@ export class Member {
       acceptsEtcd: () => true,
       feedsEtcd: () => true,
     };
+    const watermarks = { check: () => undefined };
     const answer = etcdPeerHandler({
       ...common,
       acceptsEtcd: () => true,
@@ -213,7 +214,9 @@ export class Member {
         methods: peerMethods({
           pool: memoryOfProcess().pool,
           ...common,
+          watermarks,
           links: {
+            watermarkOf: (peer) => knownPeers.watermarkOfPeer(peer),
             origin: knownPeers.origin(this.id, { member: () => undefined, isRemoved: () => false }),
             isTwin: (...caller) => this.links.isTwin(...caller),
             attach: (...attached) => this.links.attach(...attached),
@@ -263,6 +266,7 @@ export class Member {
         isRemoved,
         member: (id) => (members.has(id) ? served(id) : undefined),
         knownPeers,
+        watermarks,
         logFeatureVersion: () => options.logFeatureVersion ?? firstFeatureVersion,
         hasQuorum: () => false,
         events: {
@@ -353,6 +357,7 @@ export class Member {
       sizeFile: () => 0,
       sessions: () => ({ sessions: [], authRevision: 0 }),
       joinFlags: () => ({ isAuto: false, token: "" }),
+      watermark: () => undefined,
       space: () => undefined,
       nextStore: async () => false,
       vitals: () => ({

@@ -6,6 +6,7 @@ import { listed } from "./copies.js";
 import type { Host } from "./host.js";
 import type { Operator } from "./operator.js";
 import type { Accident } from "./options.js";
+import { changeReleases, revertBesideLaggard } from "./reverted-member.js";
 import { initialCluster, Site } from "./site.js";
 import { Namespace } from "./system/net.js";
 import type { Folder } from "./system/volume.js";
@@ -93,6 +94,14 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     site.start();
     await world.pause(noticeSeconds);
     await this.checkKept(survivor, before);
+  }
+
+  async revertOne(): Promise<void> {
+    await revertBesideLaggard(this.world, this.site, this.operator);
+  }
+
+  changeReleases(): Promise<void> {
+    return changeReleases(this.world, this.site);
   }
 
   async emptyTwin(): Promise<void> {

@@ -5,6 +5,7 @@ import { Violation } from "../checks/violation.js";
 import { listed } from "./copies.js";
 import { type Namespace, peerPort } from "./system/net.js";
 import { killed, Process } from "./system/process.js";
+import { lastRelease } from "./system/product.js";
 import type { Machine } from "./system/runtime.js";
 import { Folder } from "./system/volume.js";
 import type { World } from "./world.js";
@@ -24,6 +25,10 @@ export class Host implements Machine {
   flags: readonly string[] = [];
   /** What the member has logged when it last gave up. */
   lastError = "";
+  /** For the next start. */
+  runsLastRelease = false;
+  /** True if its volume is a copy, or has been in use elsewhere. */
+  mayBeRolledBack = false;
   protected member: Process | undefined;
   private processes = 0;
 
@@ -74,6 +79,7 @@ export class Host implements Machine {
     this.stop();
     this.world.trace.event(`${this.label} gets an ${volume.size === 0 ? "empty" : "old"} volume`);
     this.root.set("data", volume);
+    this.mayBeRolledBack = volume.size > 0;
     return old;
   }
 
@@ -144,12 +150,17 @@ export class Host implements Machine {
           );
       },
     });
-    return { process, programs: runtime.load(process, this, env, this.world.options.bug) };
+    return {
+      process,
+      programs: runtime.load(process, this, env, this.runsLastRelease ? lastRelease : options.bug),
+    };
   }
 
   protected logged(line: string): void {
     const { level, msg, ts: _ts, caller: _caller, ...fields } = JSON.parse(line);
     const text = `${this.label} ${level}: ${msg} ${JSON.stringify(fields)}`;
+    if (text.includes("has started on an old copy") && msg === "stopped serving" && !this.mayBeRolledBack)
+      this.world.violated(new Violation("no false alarm", text));
     if (level === "fatal" || level === "panic") this.lastError = fields.stacktrace ?? fields.error;
     if (level === "info" || level === "warn") this.world.trace.detail(text);
     else this.world.trace.event(text);

@@ -173,7 +173,7 @@ export class Operator {
     await join();
   }
 
-  private async take(step: Step, site: Site, host: Host, endpoints: string): Promise<void> {
+  async take(step: Step, site: Site, host: Host, endpoints: string): Promise<void> {
     if (step.kind === "command") await this.type(host, step.words, endpoints);
     else for (const named of site.hosts) if (step.names.includes(named.name)) this.restart(named, step.flag);
   }

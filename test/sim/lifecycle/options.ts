@@ -11,6 +11,8 @@ export const accidents = [
   "rollBack",
   "rollBackOne",
   "rollBackTwo",
+  "revertOne",
+  "changeReleases",
   "emptyTwin",
   "restoredTwin",
   "restore",
@@ -55,6 +57,8 @@ export const interventions = [
   "restoreOne",
   "restoreTwo",
   "oldMinority",
+  "revertOne",
+  "changeReleases",
 ] as const;
 export type Intervention = (typeof interventions)[number];
 
@@ -84,7 +88,10 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
   const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
   const isPossible = (accident: Accident): boolean => {
-    if (["wipeOne", "wipeTwo", "rollBackOne", "rollBackTwo"].includes(accident)) return members === 3;
+    if (
+      ["wipeOne", "wipeTwo", "rollBackOne", "rollBackTwo", "revertOne", "changeReleases"].includes(accident)
+    )
+      return members === 3;
     if (accident === "longerList" || accident === "wipeFirst") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };

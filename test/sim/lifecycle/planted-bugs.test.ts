@@ -13,6 +13,9 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "ignored-survivor": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "one cluster" },
   "trusted-cluster-id": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "last copy" },
   "ignored-divergence": { members: 3, setup: "plain", faults: ["rollBackTwo"], foundBy: "one log" },
+  "old-volume-votes": { members: 3, setup: "plain", faults: ["revertOne"], foundBy: "kept writes" },
+  "watermarks-in-memory": { auto: true, setup: "plain", faults: ["revertOne"], foundBy: "kept writes" },
+  "old-volume-not-rebuilt": { members: 3, setup: "plain", faults: ["revertOne"], foundBy: "rebuild" },
   "standby-follows-any": {
     members: 1,
     setup: "directoryStandby",
@@ -42,6 +45,7 @@ const searched = searchedBugs(Object.keys(expected) as PlantedLifecycleBug[], [
   "second-cluster", // accidents.ts
   "prunes-any", // host.ts
   "restores-any", // operator.ts
+  "watermarks-in-memory", // reverted-member.ts
   "ignored-twin", // auto/interventions.ts
 ]);
 

@@ -1,11 +1,5 @@
 /** Mistakes that release 0.3.0 had, and those of self-managed membership. Each process has its own modules, so they are planted in the source. */
-import type { Edit } from "./system/product.js";
-
-/** Makes `statement` the first one of a function or a private method. */
-function beginning(file: string, name: string, statement: string): Edit {
-  const head = new RegExp(`(?:function|private|private async) ${name}\\(.*?\\{\\n`, "s");
-  return { file, from: head, to: (isPlanted) => `$&if (${isPlanted}) ${statement};\n` };
-}
+import { beginning, type Edit, withoutWatermarks } from "./system/product.js";
 
 const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
 const ignoredLaterList = beginning("core/identity/later-list.ts", "isLater", "return false");
@@ -25,6 +19,14 @@ export const plantedLifecycleBugs = {
   ],
   /** Equal data ids count as one log, so a majority on old volumes overwrites the third member. */
   "ignored-divergence": [beginning("core/identity/term-spans.ts", "haveDiverged", "return false")],
+  /** A member on an old volume votes, as in etcd. */
+  "old-volume-votes": withoutWatermarks,
+  /** A restart takes the watermarks of the other members. */
+  "watermarks-in-memory": [
+    beginning("server/data-dir/lineage-file.ts", "keeping", "record = { ...record, watermarks: {} }"),
+  ],
+  /** A member that knows of its old volume waits for an operator, although the others have a leader. */
+  "old-volume-not-rebuilt": [beginning("member/cluster/rolled-back.ts", "askForRepair", "return")],
   /** The standby of a directory follows whichever cluster has written there last. */
   "standby-follows-any": [
     beginning("replication/standby/followed-series.ts", "nextSeries", "return all.at(-1)"),

@@ -36,6 +36,7 @@ import type { Branch, Coverage } from "../checks/coverage.js";
 import { initialSeen } from "../checks/raft-checks.js";
 import type { StateChecks } from "../checks/state-checks.js";
 import { countWatchPlaces } from "../checks/watch-coverage.js";
+import { checkWatermark } from "../checks/watermark-checks.js";
 import type { SimOptions } from "../options.js";
 import type { Scheduler } from "../scheduler.js";
 import { SpecRecorder } from "../tla/spec-trace.js";
@@ -273,20 +274,24 @@ export class MemberProcess implements Process {
       hashed: () => {},
       promotionRefused: () => {},
       restored: (store, state) => checks.restored(this, store, state),
-      assembled: ({ core, hub, decisions, peers, election, requests, space, intake, gate }) => {
+      assembled: ({ core, hub, decisions, peers, election, requests, space, intake, gate, watermarks }) => {
         const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
         if (lastIndex > 0 && opened.durableApplied.index > lastIndex)
           coverage.hit("log/store ahead of log at start");
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
-        sabotage.parts({ election, requests, peers, space, intake, gate });
+        sabotage.parts({ election, requests, peers, space, intake, gate, watermarks });
+        checkWatermark(machine, watermarks);
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });
         machine.book.started(core.raft.state.term, core.raft.state.vote);
       },
-      turned: (effects) => deps.observed(this, effects),
+      turned: (effects) => {
+        if (this.alive && this.running !== undefined) checkWatermark(machine, this.running.watermarks);
+        deps.observed(this, effects);
+      },
     };
   }
 

@@ -60,7 +60,7 @@ export class PeerLinks implements Links {
   }
 
   /** All machines have data of their own. */
-  probeUnlinked(): Promise<never> {
+  askUnlinked(): Promise<never> {
     return Promise.reject(new Error("not simulated"));
   }
 
@@ -125,6 +125,8 @@ export class PeerLinks implements Links {
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
+    // There are no handshakes here. watermark-checks.ts takes each watermark as sent.
+    if (rpc === "watermark") return undefined as AnswerOf<Name>;
     const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
     const answer: RequestHandler = async ({ answers }, body) => {
       const asked = codec.decodeRequest(body);

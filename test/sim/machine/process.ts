@@ -1,6 +1,7 @@
 /** A process of a member, as its simulated disk and network and the checks see it. member-process.ts is the one that runs. */
 import type { MemberId } from "../../../src/base/brand.js";
 import type { PeerRoute } from "../../../src/core/health/peer-route.js";
+import type { Watermark } from "../../../src/core/identity/watermarks.js";
 import type { MemberPeers } from "../../../src/member/context.js";
 import type { MemberParts, RunningMember } from "../../../src/member/member.js";
 import type { InitialMember } from "../../../src/member/start/bootstrap.js";
@@ -35,6 +36,8 @@ export interface Machine {
   isForced?: boolean;
   /** True while another program has all free space (full-quorum.ts). */
   isFull?: boolean;
+  /** The highest one that a process here could have sent. */
+  watermark?: Watermark;
 }
 
 export interface Links extends MemberPeers {

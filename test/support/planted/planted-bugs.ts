@@ -24,6 +24,7 @@ import { leaseSabotages, plantedLeaseBugs } from "./lease-bugs.js";
 import { membershipSabotages, plantedMembershipBugs } from "./membership-bugs.js";
 import { replaceMembers } from "./replace-method.js";
 import type { Sabotage } from "./sabotage.js";
+import { plantedWatermarkBugs, watermarkSabotages } from "./watermark-bugs.js";
 
 export const plantedBugs = [
   "skip-fsync",
@@ -59,6 +60,7 @@ export const plantedBugs = [
   ...plantedMembershipBugs,
   ...plantedCommitBugs,
   ...plantedAvailabilityBugs,
+  ...plantedWatermarkBugs,
 ] as const;
 
 export type PlantedBug = (typeof plantedBugs)[number];
@@ -449,6 +451,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   ...membershipSabotages,
   ...commitSabotages,
   ...availabilitySabotages,
+  ...watermarkSabotages,
 };
 
 /** The members of the catch-up part of the hub that planted bugs use. */

@@ -17,6 +17,8 @@ export interface Sabotage {
   log(log: DurableLog): DurableLog;
   hub(hub: WatchHub): void;
   decisions(decisions: ChangeDecisions): void;
-  parts(parts: Pick<MemberParts, "election" | "requests" | "peers" | "space" | "intake" | "gate">): void;
+  parts(
+    parts: Pick<MemberParts, "election" | "requests" | "peers" | "space" | "intake" | "gate" | "watermarks">,
+  ): void;
   routing(parts: { policy: RoutingPolicy; rows: readonly ServiceMethod[] }): void;
 }

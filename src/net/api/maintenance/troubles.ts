@@ -21,6 +21,7 @@ function sentenceOf(kind: TroubleKind): string {
     case "survivor":
     case "foreign":
     case "twin":
+    case "rolledBack":
       return kind.value.text;
     case "degraded":
       return `degraded: ${kind.value.reason}`;

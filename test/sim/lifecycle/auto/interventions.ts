@@ -6,6 +6,7 @@ import { noticeSeconds } from "../accidents.js";
 import type { Output } from "../host.js";
 import { Operator } from "../operator.js";
 import type { Intervention } from "../options.js";
+import { changeReleases, revertBesideLaggard } from "../reverted-member.js";
 import { initialCluster, Site } from "../site.js";
 import type { World } from "../world.js";
 import type { Checks } from "./checks.js";
@@ -143,6 +144,15 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     await checks.oneCluster();
     await this.operator.recoverByAdvice();
     await this.resize(3);
+  }
+
+  async revertOne(): Promise<void> {
+    const { world, set, checks } = this;
+    if (await revertBesideLaggard(world, set, this.operator)) checks.mayLoseLatest();
+  }
+
+  changeReleases(): Promise<void> {
+    return changeReleases(this.world, this.set);
   }
 
   private get anyPod(): Pod {

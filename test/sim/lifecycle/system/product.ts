@@ -15,6 +15,22 @@ export interface Edit {
 
 type EditsByBug = Readonly<Record<string, readonly Edit[]>>;
 
+/** As `plantedBug`, it turns a process into one that neither sends, stores nor checks watermarks, like release 0.7.0. */
+export const lastRelease = "last-release";
+
+/** Makes `statement` the first one of a function or a method. */
+export function beginning(file: string, name: string, statement: string): Edit {
+  const head = new RegExp(`(?:function|private|private async|\\n ) ${name}\\(.*?\\{\\n`, "s");
+  return { file, from: head, to: (isPlanted) => `$&if (${isPlanted}) ${statement};\n` };
+}
+
+export const withoutWatermarks = [
+  beginning("core/identity/lineage.ts", "noteWatermark", "return"),
+  beginning("core/identity/lineage.ts", "watermarkOf", "return undefined"),
+  beginning("core/identity/watermarks.ts", "check", "return undefined"),
+  beginning("member/cluster/watermark-reports.ts", "reportWatermarks", "return"),
+];
+
 /** Returns a CommonJS module, whose global `plantedBug` turns on one of `bugs`. Rejects if an edit no longer matches. */
 export async function bundleProduct(bugs: EditsByBug): Promise<string> {
   const { outputFiles } = await build({
@@ -29,7 +45,7 @@ export async function bundleProduct(bugs: EditsByBug): Promise<string> {
     external: ["level"],
     define: { "import.meta.filename": '"/quorate.js"' },
     logLevel: "error",
-    plugins: [editing(bugs)],
+    plugins: [editing({ ...bugs, [lastRelease]: withoutWatermarks })],
   });
   return outputFiles[0]!.text;
 }

@@ -1,0 +1,105 @@
+/**
+ * What a member does once it knows that it runs on an old copy of its volume (core/identity/watermarks.ts). It has no links and serves no
+ * data. It keeps asking the other members, until they have a leader that rebuilds it, or an operator forces a cluster.
+ */
+import { type RollbackFindings, rollbackConflict, rollbackEvidence } from "../../core/identity/conflicts.js";
+import { isSameProcess } from "../../core/identity/origin.js";
+import type { Watermarks } from "../../core/identity/watermarks.js";
+import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { SelfManagedPort } from "../../core/ports/self-managed.js";
+import { RolledBackError } from "../../core/raft/follower-log.js";
+import type { PartContext } from "../context.js";
+import { type RepeatedTask, repeat } from "../repeat.js";
+import type { Settings, Timers } from "../settings.js";
+import type { ClusterIdentity } from "./cluster-identity.js";
+
+interface RolledBackDeps extends PartContext<"core" | "peers" | "clock" | "fail"> {
+  readonly watermarks: Watermarks;
+  readonly identity: Pick<
+    ClusterIdentity,
+    "origin" | "isTwin" | "describe" | "readOwnUrl" | "readRemoval" | "stopAsRolledBack"
+  >;
+  readonly selfManaged?: Pick<SelfManagedPort, "initialMembers"> | undefined;
+}
+
+export class RolledBackMember {
+  private task: RepeatedTask | undefined;
+  private readonly electionMs: number;
+  /** How many looks in a row have found a leader. */
+  private ledLooks = 0;
+
+  constructor(
+    private readonly options: Settings<"memberId" | "name" | "requestTimeoutMs"> & Timers,
+    private readonly deps: RolledBackDeps,
+  ) {
+    this.electionMs = options.heartbeatMs * options.electionTicks;
+    deps.watermarks.onRollback(() => {
+      this.report(undefined);
+      this.task = repeat(this.electionMs, (isStopped) => this.look(isStopped), deps);
+      void this.task.now();
+    });
+  }
+
+  stop(): void {
+    this.task?.stop();
+  }
+
+  private get own(): MemberRecord | undefined {
+    return this.deps.core.state.membership.member(this.options.memberId);
+  }
+
+  private othersIn(members: readonly MemberRecord[]): readonly MemberRecord[] {
+    return members.filter(({ id }) => id !== this.options.memberId);
+  }
+
+  private report(others: RollbackFindings["others"]): void {
+    const { core, identity, watermarks, selfManaged } = this.deps;
+    const { memberId: id, name } = this.options;
+    const own = { id, name, applied: core.applied, members: core.state.membership.members() };
+    const findings = { own: { ...own, origin: identity.origin }, lacked: watermarks.lacked!, others };
+    identity.stopAsRolledBack(rollbackConflict(findings, selfManaged?.initialMembers));
+  }
+
+  private async look(isStopped: () => boolean): Promise<void> {
+    const { core, identity, watermarks, selfManaged } = this.deps;
+    const [atOwnUrl, others] = await Promise.all([
+      identity.describe(this.own?.peerUrls ?? []),
+      Promise.all(this.othersIn(core.state.membership.members()).map((member) => this.ask(member))),
+    ]);
+    if (isStopped()) return;
+    if (atOwnUrl !== undefined) identity.readOwnUrl(atOwnUrl);
+    if (identity.isTwin) return;
+    const removal = others.find(({ directory }) => directory?.removed?.includes(this.options.memberId));
+    // The others refuse a removed member, so they would seem to be down.
+    if (removal === undefined) this.report(others);
+    else identity.readRemoval(removal.directory!);
+    const led = others.find(({ vitals }) => vitals?.hasLeader)?.directory;
+    // A follower still counts on a leader that has only just failed.
+    this.ledLooks = led === undefined ? 0 : this.ledLooks + 1;
+    if (led === undefined || this.ledLooks < 2) return;
+    // The next start of a self-managed member joins again.
+    if (selfManaged !== undefined) throw new RolledBackError(rollbackEvidence(watermarks.lacked!));
+    // A copy at another address must not have its original removed.
+    if (isSameProcess(atOwnUrl?.origin, identity.origin))
+      await Promise.all(this.othersIn(led.members).map((member) => this.askForRepair(member)));
+  }
+
+  private async ask(member: MemberRecord) {
+    const { peers, identity } = this.deps;
+    const { id, peerUrls: urls } = member;
+    const [directory, vitals] = await Promise.all([
+      identity.describe(urls),
+      peers.askUnlinked({ id, urls }, "vitals", undefined, this.electionMs).catch(() => undefined),
+    ]);
+    return { member, directory, vitals };
+  }
+
+  /** Only the leader carries it out, with the checks of `member repair`. The next look then finds the removal. */
+  private async askForRepair({ id, peerUrls: urls }: MemberRecord): Promise<void> {
+    const { memberId, requestTimeoutMs } = this.options;
+    const change = { kind: "repair", id: memberId, peerUrls: this.own!.peerUrls } as const;
+    await this.deps.peers
+      .askUnlinked({ id, urls }, "changeMembers", { change, isRepeated: false }, requestTimeoutMs)
+      .catch(() => {}); // The next look asks again.
+  }
+}
