@@ -20,7 +20,8 @@ async function pair() {
   });
   const [one, two] = [runningOf(cluster.members[0]!), runningOf(cluster.members[1]!)];
   const record = two.cluster.members().find(({ id }) => id === two.memberId)!;
-  const callTwo = () => one.parts.peers.askUnlinked({ id: record.id, urls: record.peerUrls }, "vitals", undefined, patienceMs);
+  const callTwo = () =>
+    one.parts.peers.askUnlinked({ id: record.id, urls: record.peerUrls }, "vitals", undefined, patienceMs);
   return { cluster, one, two, record, callTwo };
 }
 

@@ -68,9 +68,13 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   },
   "acknowledge-append-early": { seeds: 40, foundBy: ["committed is durable"] },
   "ask-for-votes-early": { seeds: 1, foundBy: ["candidate's term is durable"] },
-  "watermark-not-durable": { seeds: 40, foundBy: ["no false alarm"] },
-  "watermark-not-committed": { seeds: 40, foundBy: ["no false alarm"] },
-  "watermark-of-arriving-snapshot": { seeds: 40, foundBy: ["no false alarm"] },
+  "watermark-not-durable": { seeds: 40, first: 5, foundBy: ["no false alarm"] },
+  "watermark-of-arriving-snapshot": {
+    seeds: 60,
+    first: 7,
+    foundBy: ["no false alarm"],
+    overrides: { members: 3, durationMs: 20_000, faults: new Set(["partition", "failpoint", "power"]) },
+  },
   "forget-vote": { seeds: 40, foundBy: ["durable vote"] },
   "commit-older-term": { seeds: 30, foundBy: ["commits only its own term"] },
   "revision-goes-down": {

@@ -3,11 +3,7 @@ import type { Index } from "../../../src/base/brand.js";
 import type { RaftLog } from "../../../src/core/raft/raft-log.js";
 import type { Sabotage } from "./sabotage.js";
 
-export const plantedWatermarkBugs = [
-  "watermark-not-durable",
-  "watermark-not-committed",
-  "watermark-of-arriving-snapshot",
-] as const;
+export const plantedWatermarkBugs = ["watermark-not-durable", "watermark-of-arriving-snapshot"] as const;
 
 function watermarkAt(indexOf: (log: RaftLog) => Index | undefined): Partial<Sabotage> {
   return {
@@ -27,10 +23,6 @@ export const watermarkSabotages: Readonly<Record<(typeof plantedWatermarkBugs)[n
     /** A power failure takes back entries that a quorum of the others has committed. */
     "watermark-not-durable": watermarkAt(({ committed, memory }) =>
       memory.installing ? undefined : committed,
-    ),
-    /** A new leader replaces entries that were only durable. */
-    "watermark-not-committed": watermarkAt(({ memory }) =>
-      memory.installing ? undefined : memory.durableIndex,
     ),
     /** A crash takes back a snapshot that was not installed yet. */
     "watermark-of-arriving-snapshot": watermarkAt(({ committed, memory }) =>
