@@ -48,6 +48,17 @@ test("undelete brings a key back with its last value, until its history is gone"
   expect((await quorate("undelete", "never")).error).toContain("it never existed");
 });
 
+test("undelete refuses a key that had a lease, which would block its lock for ever", async () => {
+  const { kv, leases } = server.client();
+  const { id: lease } = await leases.grant(60);
+  await kv.put("job/holder", "me", { lease });
+  await leases.revoke(lease);
+  const { exitCode, error } = await quorate("undelete", "job/holder");
+  expect([exitCode, (await kv.get("job/holder")).count]).toEqual([1, 0n]);
+  const advised = /had a lease.*"(get --rev \d+)"/.exec(error)![1]!.split(" ");
+  expect((await quorate(...advised, "job/holder")).out.toString()).toBe("job/holder\nme\n");
+});
+
 test("undelete and size take a key as it was typed, also one outside ASCII", async () => {
   const { kv } = server.client();
   await kv.put("ключ/а", "1");

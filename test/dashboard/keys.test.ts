@@ -269,6 +269,20 @@ test("an old value is brought back, and a key is renamed, copied and deleted", a
   expect(await textAt(client, "c")).toBe("old");
 });
 
+test("a deleted key that had a lease is not brought back as a permanent one", async () => {
+  await dashboard.server.reset();
+  const client = dashboard.server.client();
+  const { id: lease } = await client.leases.grant(600);
+  await client.kv.put("holder", "me", { lease });
+  const page = await dashboard.open("keys");
+  await page.getByRole("button", { name: "holder", exact: true }).click();
+  await page.getByText("Version 1").waitFor();
+  await client.leases.revoke(lease);
+  await page.reload();
+  await page.getByText("It had a lease").waitFor();
+  expect(await page.getByRole("button", { name: "Restore" }).count()).toBe(0);
+});
+
 test("keys and values are shown as text, whatever they contain", async () => {
   await dashboard.server.reset();
   const client = dashboard.server.client();

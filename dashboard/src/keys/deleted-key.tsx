@@ -12,7 +12,7 @@ export interface DeletedKeyProps {
   readonly onChanged: (next: Uint8Array) => void;
 }
 
-/** A key that does not exist: its last value can be brought back until a compaction drops it. */
+/** A key that does not exist: its last value can be brought back until a compaction drops it, unless it had a lease. */
 export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
   const last = usePolled(async () => ({ pair: await lastValueOf(key) }), neverMs, [shownKey(key)]);
   const [problem, setProblem] = useState<string>();
@@ -38,7 +38,10 @@ export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
               <code>{preview(pair.value)}</code>
             </p>
             {problem && <Notice kind="bad">{problem}</Notice>}
-            {!readOnly && (
+            {pair.lease !== "0" && (
+              <p>It had a lease, and would never expire without it. Let its program write it again.</p>
+            )}
+            {!readOnly && pair.lease === "0" && (
               <button type="button" onClick={() => restore(pair)}>
                 Restore
               </button>

@@ -9,8 +9,8 @@ import { CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 
 export const undeleteCommand: CommandSpec = {
   use: "undelete <key>",
-  description: `Writes a deleted key again, with the value that it had last. That works until a compaction removes its history. The key gets no
-lease.`,
+  description: `Writes a deleted key again, with the value that it had last. That works until a compaction removes its history. It refuses a key
+that had a lease, such as a lock, because that key would never expire.`,
   async run({ positional, host, session: open }) {
     const key = argumentBytes(onlyArgument(positional, "undelete command needs one key"));
     const session = await open();
@@ -32,6 +32,10 @@ lease.`,
       });
     const [before] = kvs;
     if (before === undefined) throw gone;
+    if (before.lease !== 0n)
+      throw refuse(
+        `had a lease, and would never expire without it. Let its program write it again, or read its value with "get --rev ${entry.modRevision - 1n}"`,
+      );
     const { succeeded } = await client
       .txn()
       .if(compare(key, "version", "=", 0))
