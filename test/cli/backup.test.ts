@@ -4,6 +4,7 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
+import { branch, newTimeline } from "../../src/core/replication/timelines.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { endOfLog } from "../../src/replication/backups/log-end.js";
 import { ArchivedMember } from "../support/fakes/archived-member.js";
@@ -122,4 +123,38 @@ test.each<[string, () => Promise<unknown>, RegExp]>([
 test.each(["list", "verify"])("%s names a location without backups", async (command) => {
   for (const path of [scratch.path, join(scratch.path, "missing")])
     expect(await backup(command, path)).toMatchObject({ exitCode: 1, error: expect.stringContaining(path) });
+});
+
+/** Returns to revision 3. Nothing stays of a restore that succeeds. */
+async function restoreWithBump(bump: string) {
+  const dataDir = join(scratch.path, "restored");
+  const flags = [`--data-dir=${dataDir}`, "--to-revision=3", `--bump-revision=${bump}`, "--mark-compacted"];
+  const outcome = await run(["snapshot", "restore", directory.path, ...flags], { program: "quorate" });
+  if (outcome.exitCode === 0) await rm(dataDir, { recursive: true });
+  return outcome;
+}
+
+test("a restore refuses a bump that would reuse revisions, also those of an earlier restore", async () => {
+  const timelines = [newTimeline("a")];
+  member.state.standby.update({ timelines });
+  await member.snapshot();
+  put();
+  put();
+  await member.archiver.stop();
+  expect(await restoreWithBump("2")).toMatchObject({ exitCode: 1 });
+  expect(await restoreWithBump("3")).toMatchObject({ exitCode: 0 });
+
+  const { nowMs } = member;
+  member = await ArchivedMember.start(directory.path, 2);
+  member.nowMs = nowMs + 60_000;
+  member.state.standby.update({ timelines: branch({ timelines, revision: 3 }, newTimeline("b"), 0) });
+  member.state.mvcc.raise(1_003);
+  put();
+  await member.snapshot();
+  put();
+  await member.archiver.stop();
+  const { exitCode, error } = await restoreWithBump("1000");
+  expect([exitCode, error]).toEqual([1, expect.stringContaining("the backups reach revision 1005")]);
+  const advised = /Restore all members with --bump-revision (\d+)/.exec(error)![1]!;
+  expect(await restoreWithBump(advised)).toMatchObject({ exitCode: 0 });
 });

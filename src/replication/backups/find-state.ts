@@ -11,7 +11,14 @@ import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { type Candidate, Candidates, type RestoreTarget } from "./candidates.js";
 import { Catalog } from "./catalog.js";
-import { chooseSeries, lineOf, type Restorable, restorablesOf, SeveralSeries } from "./choose-series.js";
+import {
+  chooseSeries,
+  isRelated,
+  lineOf,
+  type Restorable,
+  restorablesOf,
+  SeveralSeries,
+} from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { endOfLog } from "./log-end.js";
 import {
@@ -28,6 +35,8 @@ export type { RestoreTarget };
 export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
   readonly snapshot: string;
+  /** The highest revision in the backups of this cluster, on any of its timelines. Clients may have seen it. */
+  readonly highestRevision: Revision;
   /** For the newest state: why the log ends early, if its end is torn, or the operator has passed over an unreadable series. */
   readonly warning: string | undefined;
   /** The log after it, up to a time, or at least up to a revision. Errors: SnapshotError, and those of the system. */
@@ -67,6 +76,7 @@ export async function findState(
   const restorables = await restorablesOf(all, archive);
   const chosen = chooseSeries(restorables, { directory: archive.location, choice });
   const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
+  const related = restorables.filter((series) => line.includes(series) || isRelated(chosen, series));
   const candidates = new Candidates(line, all, target, archive);
   let best: (Reach & Candidate) | undefined;
   for (const candidate of candidates.newestFirst()) {
@@ -89,6 +99,7 @@ export async function findState(
         ...reach,
         files: candidate.files,
         snapshot: candidate.snapshot,
+        highestRevision: Math.max(...related.map(({ revision }) => revision)),
         warning: reach.problem ?? unreadable,
         batches,
       };

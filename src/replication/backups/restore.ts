@@ -41,7 +41,7 @@ export interface Restored extends RestoredCluster, RestorePoint, Pick<Replayed, 
   readonly rough: RoughInterval | undefined;
 }
 
-export interface FoundRestore extends Pick<FoundState, "warning"> {
+export interface FoundRestore extends Pick<FoundState, "warning" | "highestRevision"> {
   /** Equal for all who would restore the same state. */
   readonly id: string;
   /** How far the log was followed: for the newest state, its end. */
@@ -86,12 +86,13 @@ export async function findRestore(
   using archive = await openArchive(directory, options);
   const found = await findState(archive, until, clock.nowMs(), choice);
   if (options.readsObjects) for await (const _ of found.batches(archive));
-  const { snapshot, index, revision, timeMs, warning } = found;
+  const { snapshot, index, revision, timeMs, warning, highestRevision } = found;
   return {
     id: `${basename(snapshot)} ${index}`,
     revision,
     timeMs,
     warning,
+    highestRevision,
     async restore(member) {
       using reopened = await openArchive(directory, options);
       return await restoreState(reopened, found, member, { ...options, until });

@@ -85,6 +85,7 @@ export async function restoreMember(
         return { ...begin, replayedIndex, revision: decodeNumber(opened.getState(revisionKey), 1) };
       },
     );
+    flags.checkRevision?.(snapshotRecord.revision);
     const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);
     const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };

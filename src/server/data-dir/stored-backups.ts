@@ -42,4 +42,6 @@ export interface RestoreFlags {
   readonly dataId?: string;
   /** Gets the standbys and primaries that the restored state names. It throws to abandon the restore. */
   readonly checkSites?: (sites: readonly string[]) => void;
+  /** Gets the restored revision, before any bump. It throws to abandon the restore. */
+  readonly checkRevision?: (revision: Revision) => void;
 }

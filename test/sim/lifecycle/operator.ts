@@ -105,6 +105,11 @@ export class Operator {
         choice = dice.pick(choicesIn(output.lines));
         output = await restore();
       }
+      const [, bump] = /Restore all members with --bump-revision (\d+)/.exec(output.lines.join()) ?? [];
+      if (bump !== undefined) {
+        flags[1] = `--bump-revision=${bump}`;
+        output = await restore();
+      }
       host.root.set("backups", backups);
       if (output.status !== 0 && archived.size > 0)
         throw new Violation("restore", `${host.label}: ${output.lines.at(-1)}`);

@@ -1,5 +1,6 @@
 /** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
 
+import type { Revision } from "../../../base/brand.js";
 import { intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
 import { formatId } from "../../../member/ids.js";
 import { findRestore, isBackupLocation, isRestoreFailure } from "../../../replication/backups/restore.js";
@@ -19,6 +20,18 @@ import { restoreChoicesOf, restoreFlags } from "./restore-flags.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
 const revisionBumpMax = 2 ** 52;
+/** More than the writes that the backups can lack. */
+const unarchivedWritesMax = 1e9;
+
+/** A bump that reuses revisions would hide the restore from etcd's clients, and let fencing tokens fall. */
+function checkBump(bump: number, restored: Revision, highest: Revision): void {
+  if (bump === 0 || restored + bump > highest) return;
+  throw new CliFailure(
+    ExitCode.Error,
+    `--bump-revision ${bump} is too small: the restored state has revision ${restored}, and the backups reach revision ${highest}, ` +
+      `so clients would keep stale data. Restore all members with --bump-revision ${highest - restored + unarchivedWritesMax}`,
+  );
+}
 
 export const snapshotRestoreCommand: CommandSpec = {
   use: "restore <filename, backup directory or URL> --data-dir {output dir} [options]",
@@ -86,7 +99,10 @@ export const snapshotRestoreCommand: CommandSpec = {
       if (isBackupLocation(path)) {
         const options = { identityFile, logger: loggerOf(host) };
         backupThread.sizeForCommand();
-        cluster = await (await findRestore(path, until, options)).restore(member);
+        const found = await findRestore(path, until, options);
+        const checkRevision = (revision: Revision) =>
+          checkBump(revisionBump, revision, found.highestRevision);
+        cluster = await found.restore({ ...member, checkRevision });
       } else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");
