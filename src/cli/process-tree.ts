@@ -14,6 +14,8 @@ interface Process {
 
 /** A process of another user cannot be stopped, and may start new ones for ever. */
 const searchesMax = 10;
+/** Longest wait in ms until a process has got a turn on a CPU, in which it stops. */
+const stopMsMax = 100;
 
 /**
  * Sends SIGTERM to `root` and its descendants. One whose parent has exited is found on Linux by `marks`, the variables that only `root`
@@ -25,16 +27,26 @@ export function terminateTree(root: number | undefined, marks: Readonly<Record<s
   const isInTree = ({ pid, parent, variables }: Process): boolean =>
     pid === root || tree.has(parent) || (wanted.length > 0 && wanted.every((one) => variables.includes(one)));
   // They are stopped first. Then none starts another unseen, and what they start to clean up gets no signal.
+  // No parent may run while its child is stopped: `su` and `sudo` would stop themselves too, and nobody would continue them.
   for (let search = 0, before = -1; search < searchesMax && tree.size > before; search++) {
     before = tree.size;
     for (const found of allProcesses()) {
       if (tree.has(found.pid) || !isInTree(found)) continue;
+      if (tree.has(found.parent)) awaitStop(found.parent);
       tree.add(found.pid);
       send(found.pid, "SIGSTOP");
     }
   }
   if (root !== undefined) tree.add(root);
-  for (const signal of ["SIGTERM", "SIGCONT"] as const) for (const pid of tree) send(pid, signal);
+  for (const pid of tree) send(pid, "SIGTERM");
+  for (const pid of [...tree].reverse()) send(pid, "SIGCONT");
+}
+
+/** SIGSTOP wakes a process, which then counts as running until it has stopped. Only Linux shows that. */
+function awaitStop(pid: number): void {
+  const never = new Int32Array(new SharedArrayBuffer(4));
+  for (let ms = 0; ms < stopMsMax && /^State:\s*R/m.test(procFile(pid, "status")); ms++)
+    Atomics.wait(never, 0, 0, 1);
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {
@@ -52,11 +64,14 @@ function allProcesses(): readonly Process[] {
     return pairs.map(([, pid, parent]) => ({ pid: Number(pid), parent: Number(parent), variables: [] }));
   }
   const pids = orElse(() => readdirSync("/proc"), []).filter((name) => /^\d+$/.test(name));
-  return pids.map((pid) => {
-    const read = (file: string): string => orElse(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
-    const parent = /^PPid:\s*(\d+)/m.exec(read("status"))?.[1];
-    return { pid: Number(pid), parent: Number(parent), variables: read("environ").split("\0") };
+  return pids.map(Number).map((pid) => {
+    const parent = /^PPid:\s*(\d+)/m.exec(procFile(pid, "status"))?.[1];
+    return { pid, parent: Number(parent), variables: procFile(pid, "environ").split("\0") };
   });
+}
+
+function procFile(pid: number, name: string): string {
+  return orElse(() => readFileSync(`/proc/${pid}/${name}`, "utf8"), "");
 }
 
 /** A process can exit at any time, and those of other users hide their variables. */

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { execute } from "../../src/cli/execute.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import { startProxy } from "../client/breaking-proxy.js";
@@ -45,6 +46,24 @@ test.skipIf(process.platform !== "linux").each(["key", "lease"])(
       ?.sort();
     expect([exitCode, stopped]).toEqual([1, ["child stops", "orphan stops", "program stops"]]);
     expect(error).toContain("Error: the lock was lost: ");
+  },
+);
+
+// Like su and sudo, a shell with job control notices a child that is stopped. Its status is 147 then.
+test.skipIf(process.platform !== "linux")(
+  "no parent sees its child stopped on the way to SIGTERM",
+  async () => {
+    for (let round = 0; round < 8; round++) {
+      const stop = new AbortController();
+      const script = "set -m; trap : TERM; sh -c 'echo; exec sleep 600'; exit $?";
+      const end = await execute(
+        ["bash", "-c", script],
+        {},
+        { out: () => stop.abort(), error() {} },
+        stop.signal,
+      );
+      expect(end.exitCode).toBe(143);
+    }
   },
 );
 
