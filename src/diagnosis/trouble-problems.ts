@@ -1,5 +1,6 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../base/text/printed-text.js";
+import { besideEtcdAdvice } from "../core/membership/own-program.js";
 import { cpuBoundArchive } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
@@ -94,7 +95,7 @@ function problemOf(
     case "rolledBack": {
       // Beside a leader that it does not reach, its advice to force a cluster would split this one.
       const { member, text, advice } = kind.value;
-      const rebuild = `The other members have a leader, which rebuilds it. If this lasts, check its peer port, and run: quorate member repair ${member}`;
+      const rebuild = `The other members have a leader, which rebuilds it. If this lasts, check its peer port, and run: quorate member repair ${member}. ${besideEtcdAdvice}`;
       return { about: member, text, advice: isLed ? rebuild : advice, page: "members" };
     }
     case "degraded":

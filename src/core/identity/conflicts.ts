@@ -4,6 +4,7 @@ import { quorumOf } from "../../base/quorum.js";
 import { shell } from "../../base/text/printed-text.js";
 import type { Vitals } from "../health/vitals.js";
 import { type MemberRecord, votersOf } from "../membership/member-record.js";
+import { besideEtcdAdvice } from "../membership/own-program.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Peer } from "../ports/peer-transport.js";
 import type { InitialAddress } from "../ports/self-managed.js";
@@ -143,7 +144,7 @@ export function rollbackConflict(
   if (others.some(({ vitals }) => vitals?.hasLeader))
     return conflict(
       "its rebuild",
-      `If this lasts, run "quorate member repair ${own.id.toString(16)}" at another member`,
+      `If this lasts, run "quorate member repair ${own.id.toString(16)}" at another member. ${besideEtcdAdvice}`,
     );
   const voters = others.filter(({ member }) => !member.isLearner);
   if (voters.filter(({ vitals }) => vitals !== undefined).length >= quorumOf(votersOf(own.members).length))

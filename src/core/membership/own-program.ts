@@ -3,6 +3,10 @@ import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { Membership } from "./membership.js";
 
+/** For a member that needs a rebuild. */
+export const besideEtcdAdvice =
+  "Beside members of etcd, no repair works: remove it, and add it again with an empty data directory";
+
 /**
  * Errors: FailedPrecondition unless all members have this feature version. `featureVersionOf`: undefined for a member that does not answer. `what` is the
  * subject of a sentence: "usage limits".

@@ -91,6 +91,13 @@ export class ClusterIdentity implements IdentityChecks {
     return this.origin.isRestored ? undefined : "empty";
   }
 
+  get list(): OwnList {
+    const { membership, origin } = this;
+    const { formerForcedIds } = this.deps.knownPeers;
+    const [members, removed] = [membership.members(), membership.removedIds()];
+    return { clusterId: this.options.clusterId, members, removed, origin, formerForcedIds };
+  }
+
   get isOutdated(): boolean {
     return this.later !== undefined;
   }
@@ -210,13 +217,6 @@ export class ClusterIdentity implements IdentityChecks {
 
   private get membership() {
     return this.deps.core.state.membership;
-  }
-
-  private get list(): OwnList {
-    const { membership, origin } = this;
-    const { formerForcedIds } = this.deps.knownPeers;
-    const [members, removed] = [membership.members(), membership.removedIds()];
-    return { clusterId: this.options.clusterId, members, removed, origin, formerForcedIds };
   }
 
   private get isOnlyVoter(): boolean {

@@ -2,10 +2,13 @@
  * What a member does once it knows that it runs on an old copy of its volume (core/identity/watermarks.ts). It has no links and serves no
  * data. It keeps asking the other members, until they have a leader that rebuilds it, or an operator forces a cluster.
  */
+import type { Vitals } from "../../core/health/vitals.js";
 import { type RollbackFindings, rollbackConflict, rollbackEvidence } from "../../core/identity/conflicts.js";
+import { isLater, type OwnList } from "../../core/identity/later-list.js";
 import { isSameProcess } from "../../core/identity/origin.js";
 import type { Watermarks } from "../../core/identity/watermarks.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
 import type { PartContext } from "../context.js";
@@ -17,9 +20,20 @@ interface RolledBackDeps extends PartContext<"core" | "peers" | "clock" | "fail"
   readonly watermarks: Watermarks;
   readonly identity: Pick<
     ClusterIdentity,
-    "origin" | "isTwin" | "describe" | "readOwnUrl" | "readRemoval" | "stopAsRolledBack"
+    "origin" | "list" | "isTwin" | "describe" | "readOwnUrl" | "readRemoval" | "stopAsRolledBack"
   >;
   readonly selfManaged?: Pick<SelfManagedPort, "initialMembers"> | undefined;
+}
+
+interface Survey {
+  readonly list: OwnList;
+  readonly others: readonly Answers[];
+}
+
+interface Answers {
+  readonly member: MemberRecord;
+  readonly directory: ClusterDirectory | undefined;
+  readonly vitals: Vitals | undefined;
 }
 
 export class RolledBackMember {
@@ -34,7 +48,7 @@ export class RolledBackMember {
   ) {
     this.electionMs = options.heartbeatMs * options.electionTicks;
     deps.watermarks.onRollback(() => {
-      this.report(undefined);
+      this.report(deps.identity.list, undefined);
       this.task = repeat(this.electionMs, (isStopped) => this.look(isStopped), deps);
       void this.task.now();
     });
@@ -52,26 +66,26 @@ export class RolledBackMember {
     return members.filter(({ id }) => id !== this.options.memberId);
   }
 
-  private report(others: RollbackFindings["others"]): void {
+  private report({ members }: OwnList, others: RollbackFindings["others"]): void {
     const { core, identity, watermarks, selfManaged } = this.deps;
     const { memberId: id, name } = this.options;
-    const own = { id, name, applied: core.applied, members: core.state.membership.members() };
-    const findings = { own: { ...own, origin: identity.origin }, lacked: watermarks.lacked!, others };
+    const own = { id, name, applied: core.applied, members, origin: identity.origin };
+    const findings = { own, lacked: watermarks.lacked!, others };
     identity.stopAsRolledBack(rollbackConflict(findings, selfManaged?.initialMembers));
   }
 
   private async look(isStopped: () => boolean): Promise<void> {
     const { core, identity, watermarks, selfManaged } = this.deps;
-    const [atOwnUrl, others] = await Promise.all([
+    const [atOwnUrl, { list, others }] = await Promise.all([
       identity.describe(this.own?.peerUrls ?? []),
-      Promise.all(this.othersIn(core.state.membership.members()).map((member) => this.ask(member))),
+      this.survey(identity.list),
     ]);
     if (isStopped()) return;
     if (atOwnUrl !== undefined) identity.readOwnUrl(atOwnUrl);
     if (identity.isTwin) return;
     const removal = others.find(({ directory }) => directory?.removed?.includes(this.options.memberId));
     // The others refuse a removed member, so they would seem to be down.
-    if (removal === undefined) this.report(others);
+    if (removal === undefined) this.report(list, others);
     else identity.readRemoval(removal.directory!);
     const led = others.find(({ vitals }) => vitals?.hasLeader)?.directory;
     // A follower still counts on a leader that has only just failed.
@@ -79,12 +93,23 @@ export class RolledBackMember {
     if (led === undefined || this.ledLooks < 2) return;
     // The next start of a self-managed member joins again.
     if (selfManaged !== undefined) throw new RolledBackError(rollbackEvidence(watermarks.lacked!));
+    // No repair works beside etcd: this member would be removed, and exit.
+    if (core.state.membership.hasEtcd) return;
     // A copy at another address must not have its original removed.
     if (isSameProcess(atOwnUrl?.origin, identity.origin))
       await Promise.all(this.othersIn(led.members).map((member) => this.askForRepair(member)));
   }
 
-  private async ask(member: MemberRecord) {
+  /** Asks the members of the latest list that it finds: one that was added after the copy may have the newest data. */
+  private async survey(list: OwnList): Promise<Survey> {
+    const others = await Promise.all(this.othersIn(list.members).map((member) => this.ask(member)));
+    const later = others.find(({ directory, vitals }) => vitals && directory && isLater(directory, list));
+    if (later === undefined) return { list, others };
+    const { members, removed = [] } = later.directory!;
+    return this.survey({ ...list, members, removed });
+  }
+
+  private async ask(member: MemberRecord): Promise<Answers> {
     const { peers, identity } = this.deps;
     const { id, peerUrls: urls } = member;
     const [directory, vitals] = await Promise.all([
