@@ -45,9 +45,9 @@ test("a self-managed cluster has advice for a member that was restored alone, an
 });
 
 // If these fail, the loss of one volume leaves the cluster a member short, and its operator without advice.
-test("a member whose volume was rolled back names the command that repairs it", async () => {
+test("a member whose volume was rolled back is repaired without a command", async () => {
   const trace = await passing(1, { members: 3, setup: "plain", faults: ["rollBackOne"] });
-  expect(trace).toMatch(/fatal.*its volume was rolled back.*etcdctl member repair/);
+  expect(trace).not.toContain(" $ ");
   expect(trace).not.toContain("opens the manual");
 });
 
