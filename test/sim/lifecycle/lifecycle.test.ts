@@ -55,3 +55,9 @@ test("a self-managed cluster replaces a lost volume without a command, and its s
   const trace = await passing(20, { auto: true, setup: "plain", faults: ["wipeOne"] }, { twice: true });
   expect(trace).not.toContain(" $ ");
 });
+
+// If this fails, a reverted virtual machine loses a write, or an upgrade stops a healthy member.
+test("after changes of the release, a reverted member waits for the one with the last write, and is rebuilt", async () => {
+  const trace = await passing(1, { members: 3, setup: "plain", faults: ["changeReleases", "revertOne"] });
+  expect(trace).toContain("It does not vote, and waits for");
+});
