@@ -42,7 +42,12 @@ export function execute(
       const isRunning = child.exitCode === null && child.signalCode === null;
       terminateTree(isRunning ? child.pid : undefined, environment);
     });
+    // A terminal sends the other signals to the program too. A supervisor may send SIGTERM to this process alone.
+    const caught = stop && output === "inherit" ? ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] : [];
+    const onSignal = (signal: NodeJS.Signals) => signal === "SIGTERM" && child.kill(signal);
+    for (const name of caught) process.on(name, onSignal);
     child.once("close", (exitCode, signal) => {
+      for (const name of caught) process.off(name, onSignal);
       stopListening();
       resolve(endOf(exitCode, signal));
     });

@@ -37,12 +37,7 @@ const host: CliHost = {
   execute(command, environment, stop) {
     warnOfChanged(command, host);
     for (const name of changedVariables.splice(0)) host.error(`Warning: ${name}: ${notUtf8Text}\n`);
-    const ignore = (): void => {};
-    const ignored = stop === undefined ? [] : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"];
-    for (const signal of ignored) process.on(signal, ignore);
-    return execute(command, environment, "inherit", stop).finally(() => {
-      for (const signal of ignored) process.off(signal, ignore);
-    });
+    return execute(command, environment, "inherit", stop);
   },
   untilInterrupted() {
     const controller = new AbortController();
