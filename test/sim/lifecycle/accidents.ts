@@ -61,7 +61,7 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     site.start();
   }
 
-  /** One volume returns to a snapshot. A leader notices that, if it remembers what the member has acknowledged. */
+  /** One volume returns to a snapshot. The others run, and remember how far its member had got. */
   async rollBackOne(): Promise<void> {
     const { world, site } = this;
     const host = world.dice.pick(site.hosts);
