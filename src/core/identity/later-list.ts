@@ -8,7 +8,7 @@
 import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
-import { votersOf } from "../membership/member-record.js";
+import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { relationOf } from "../replication/identity.js";
 import { answeringMember, kinshipOf } from "./origin.js";
@@ -47,4 +47,12 @@ export function outweighs(later: MemberList, answers: readonly MemberList[], own
   const voters = votersOf(later.members);
   const count = voters.filter(({ id }) => answering.includes(id)).length;
   return count > 0 && count >= Math.min(quorumOf(voters.length), votersOf(own.members).length);
+}
+
+/**
+ * True if `other` lists the only voter `own` as it is here. A cluster that has grown from a copy of it, as for staging, still has its
+ * peer URLs, and so calls it too. But the copy has published its own client URLs.
+ */
+export function hasGrownFrom({ members }: Pick<MemberList, "members">, own: MemberRecord): boolean {
+  return members.some(({ id, clientUrls }) => id === own.id && clientUrls.join() === own.clientUrls.join());
 }

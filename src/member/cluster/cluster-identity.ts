@@ -19,7 +19,7 @@ import {
   survivorConflict,
   twinConflict,
 } from "../../core/identity/conflicts.js";
-import { isLater, type OwnList } from "../../core/identity/later-list.js";
+import { hasGrownFrom, isLater, type OwnList } from "../../core/identity/later-list.js";
 import type { KnownPeers, OwnData } from "../../core/identity/lineage.js";
 import {
   hasCluster,
@@ -284,11 +284,13 @@ export class ClusterIdentity implements IdentityChecks {
     // The peers in an old list may all be gone, and the only voter has none.
     const asksFlags =
       selfManaged && (this.called || (this.isOnlyVoter && selfManaged.initialMembers.length > 1));
-    const strangerUrls = this.isOnlyVoter ? this.called?.by.urls : undefined;
-    if (!asksFlags && !strangerUrls && this.foreign.size === 0) return;
+    const stranger = this.isOnlyVoter ? this.called?.by : undefined;
+    if (!asksFlags && !stranger && this.foreign.size === 0) return;
     this.isSearching = true;
-    const asked = asksFlags ? await selfManaged.survey() : [(await this.describe(strangerUrls ?? [])) ?? []];
-    const heard = [...this.foreign.values(), ...asked.flat()];
+    const asked = asksFlags ? await selfManaged.survey() : [];
+    const answer = stranger && (await this.describe(stranger.urls));
+    const heard = [...this.foreign.values(), ...asked];
+    if (answer && hasGrownFrom(answer, this.membership.member(this.options.memberId)!)) heard.push(answer);
     for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
     this.later = await findLaterCluster(heard, {
       own: () => this.list,

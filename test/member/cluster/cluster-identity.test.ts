@@ -37,12 +37,14 @@ interface Scenario {
   readonly lastIndex?: number;
   readonly later?: readonly MemberRecord[];
   readonly about?: (id: bigint) => object;
+  /** m1 is the only member, and m2 calls it. */
+  readonly isCalledAlone?: boolean;
 }
 
 /** m1, after it has asked its peers once. */
 async function firstMember({ later = [], about = () => withoutLink, ...scenario }: Scenario) {
   const { answers, record, third = awaited, caughtUp = third, lastIndex = 9 } = scenario;
-  const members = [m1, m2, third, ...later];
+  const members = scenario.isCalledAlone ? [m1] : [m1, m2, third, ...later];
   const membership = {
     members: () => members,
     member: (id: bigint) => members[Number(id) - 1],
@@ -58,7 +60,7 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
     core: { state: { membership }, raft: { state: { log: { lastIndex: () => lastIndex } } } },
     driver: { onTick: queueMicrotask.bind(globalThis) },
     peers: { about },
-    requests: { linearize: async () => members.splice(2, 1, caughtUp), withdraw },
+    requests: { linearize: async () => members.length > 2 && members.splice(2, 1, caughtUp), withdraw },
     describeAt: async (url: string) => {
       if (!(url in answers)) throw new Error("no answer");
       return { clusterId: 9n, members: [m1, m2, m3], ...answers[url] };
@@ -69,6 +71,7 @@ async function firstMember({ later = [], about = () => withoutLink, ...scenario 
     { memberId: 1n, clusterId: 9n, electionTicks: 10, heartbeatMs: 100 },
     deps,
   );
+  if (scenario.isCalledAlone) identity.noteCaller({ id: 2n, urls: ["p2"] });
   await nextTurn();
   return { identity, knownPeers, removed, withdraw };
 }
@@ -162,4 +165,12 @@ test("a peer's copy hides no member that has other data", async () => {
     { kind: "survivor", member: 3n },
     { kind: "twin", member: 2n },
   ]);
+});
+
+test.each([
+  ["stops for a cluster that has grown from it, because its volume is old", m1, true],
+  ["keeps serving beside one that has grown from a copy of it", { ...m1, clientUrls: ["staging"] }, false],
+])("an only voter %s", async (_, first, isOutdated) => {
+  const answers = { p2: { origin: own, members: [first, m2] } };
+  expect((await firstMember({ answers, isCalledAlone: true })).identity.isOutdated).toBe(isOutdated);
 });
