@@ -124,8 +124,10 @@ async function bundleBackupThread() {
     splitting: true,
     // Only from the SDK's ES modules can the unused commands be dropped.
     mainFields: ["module", "main"],
-    // The proxy agent loads it only with an option that is never set.
-    external: ["kerberos"],
+    // The proxy agent loads the first only with an option that is never set, and the SDK the second only in a browser.
+    external: ["kerberos", "bowser"],
+    // Nearly all of it is the code of libraries.
+    minifySyntax: true,
     banner: withRequire,
   });
   // npm does not install these packages, so their licences come with the bundle.
