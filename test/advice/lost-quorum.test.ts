@@ -1,5 +1,5 @@
 /** If these fail, the operator of a self-managed cluster without a quorum is sent in a circle, or to a command that is refused. */
-import { writeFile } from "node:fs/promises";
+import { cp, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { intactLineage } from "../../src/server/data-dir/lineage-file.js";
@@ -183,4 +183,51 @@ test("--force-new-cluster keeps the stored peer URL as in etcd, and why names th
   await type(update.command, m0.url);
   expect(await m0.type("member list")).toContain(urls[0]);
   await expect.poll(m0.why).not.toContain("stored peer URL");
+});
+
+test("a forgotten --force-new-cluster loses no write beside a quorum, and forces once the others are stopped", async () => {
+  const { all, bootstrap } = await planMembers("new");
+  const [m0, m1, m2] = all;
+  await bootstrap();
+  await m0.stop();
+  await m1.put("acknowledged");
+  // A round that times out on an overloaded host would count as silence.
+  const flags = ["--force-new-cluster", "--election-timeout=10000"];
+  await m0.start(...flags);
+  const { text } = await advised(m0.logged, "remove --force-new-cluster now");
+  expect(text).toContain("a quorum without this member: m1, m2");
+  await m0.start();
+  await m0.serves("acknowledged");
+
+  await stop(m1, m2);
+  await m0.start(...flags);
+  await m0.serves("acknowledged");
+});
+
+test("--force-new-cluster works beside a quorum on old volumes, whose log has diverged", async () => {
+  const { all, bootstrap } = await planMembers("new");
+  const [m0, m1, m2] = all;
+  await bootstrap();
+  // m0 keeps leading, so the logs diverge in the middle of a term, whose end only the Raft log has.
+  const [id] = /\w+(?=, started, m0)/.exec(await m0.type("member list"))!;
+  await type(
+    ["quorate", "move-leader", id],
+    all
+      .slice(0, 3)
+      .map(({ url }) => url)
+      .join(),
+  );
+  await m0.put("older");
+  await m1.serves("older");
+  await stop(m1, m2);
+  await cp(m1.dataDir, `${m1.dataDir}.old`, { recursive: true });
+  await m1.start();
+  await m0.put("newer");
+  await stop(m0, m1);
+  await m1.wipe();
+  await rename(`${m1.dataDir}.old`, m1.dataDir);
+  await start(m1, m2);
+  await m1.put("diverged");
+  await m0.start("--force-new-cluster", "--election-timeout=10000");
+  await m0.serves("newer");
 });

@@ -1,6 +1,8 @@
 /**
- * What --force-new-cluster does with the state auto. Self-managed members share their flags, so the flag may have reached all of them, and
- * must give at most one cluster. But it is also how a copy of a data directory becomes a separate cluster, which must never write to the old one.
+ * What --force-new-cluster does beside other members. With the states new and existing, only a quorum prevents it (`quorumBeside`).
+ *
+ * With the state auto, members share their flags, so the flag may have reached all of them, and must give at most one cluster. But it is
+ * also how a copy of a data directory becomes a separate cluster, which must never write to the old one.
  *
  * | The process                               | Nobody answers with intact data | Somebody does       |
  * |-------------------------------------------|---------------------------------|---------------------|
@@ -14,9 +16,13 @@
  * another one is either heard, or hears the announcement, and forms no quorum of the old members beside the forced one.
  */
 import type { MemberId } from "../../base/brand.js";
+import { quorumOf } from "../../base/quorum.js";
+import { answeringMember, kinshipOf } from "../identity/origin.js";
+import { votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import type { Origin } from "../replication/identity.js";
 import { type Reason, reason } from "./reasons.js";
-import { clustersIn, type Heard, type Hearing, isSelf, namesOf, waitingOf } from "./waiting.js";
+import { clustersIn, type Heard, type Hearing, isSelf, membersIn, namesOf, waitingOf } from "./waiting.js";
 
 /** How the flags of a process compare with the member list in its data. */
 export interface StoredPlace {
@@ -64,6 +70,29 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   if (isAway || place?.hasOwnList || (where === "unknown" && holders.some(wouldCall)))
     return { kind: "wait", reason: reason("force_copy", { members }) };
   return { kind: "start", warning: reason("force_ambiguous", { members }), clusters: clustersIn(answers) };
+}
+
+/**
+ * The voters of its own cluster that are a quorum without this process, by the list of one of them: its own list may be outdated.
+ * Undefined if there is none, or if this is a copy whose original answers.
+ */
+export function quorumBeside(
+  place: StoredPlace,
+  origin: Origin | undefined,
+  round: ForceRound,
+): readonly Heard[] | undefined {
+  if (whereabouts(place, round) === "away") return undefined;
+  const current = membersIn(round.answers).filter(
+    ({ directory: one }) => kinshipOf(one.origin, origin) === "own" && !one.isRolledBack && !one.isOutdated,
+  );
+  for (const { members } of clustersIn(current)) {
+    const voters = votersOf(members);
+    const answered = voters.flatMap(
+      ({ id }) => current.find(({ directory }) => answeringMember(directory)?.id === id) ?? [],
+    );
+    if (answered.length >= quorumOf(voters.length)) return answered;
+  }
+  return undefined;
 }
 
 /**

@@ -18,7 +18,7 @@ import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
-import { type ForceRound, forceStep, type StoredPlace } from "./force.js";
+import { type ForceRound, forceStep, quorumBeside, type StoredPlace } from "./force.js";
 import { claimedUrls } from "./own-urls.js";
 import { type Reason, reason, type reasons } from "./reasons.js";
 import {
@@ -42,7 +42,7 @@ export interface Policy {
   /** Only with the state auto; sorted. */
   readonly initialMembers: readonly { readonly name: string }[];
   readonly forceNewCluster: boolean;
-  /** Read only for that flag with the state auto. Undefined if the data do not name their own member yet. */
+  /** Read only for that flag. Undefined if the data do not name their own member yet. */
   readonly place?: StoredPlace | undefined;
 }
 
@@ -117,8 +117,8 @@ export function nextStep(policy: Policy, disk: Disk, heard: Round | undefined): 
 }
 
 function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
-  const isForced = policy.forceNewCluster;
-  if (disk.kind === "intact" && !(isForced && policy.state === "auto")) return { kind: "start", isForced };
+  if (disk.kind === "intact" && !policy.forceNewCluster) return { kind: "start", isForced: false };
+  if (disk.kind === "intact" && policy.state !== "auto") return forceOrExit(policy, disk, heard);
   const isEmpty = disk.kind === "empty";
   if (policy.state === "auto" && isEmpty && disk.hasFiles) return { kind: "clear" };
   if (heard === undefined) return { kind: "ask" };
@@ -130,6 +130,14 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
   if (heard.answers.some(({ kind }) => kind === "member")) return besideCluster(policy, disk, heard);
   if (!isEmpty) return wait("cluster_silent", discardOf(disk));
   return objection(policy, heard) ?? towardsBootstrap(policy, heard);
+}
+
+/** A forgotten flag would remove members that still accept writes. Nobody calls a copy at another URL, so that asks nobody. */
+function forceOrExit({ place }: Policy, { origin }: Disk, heard: Round | undefined): Step {
+  if (!place?.isAdvertised) return { kind: "start", isForced: true };
+  if (heard === undefined) return { kind: "ask" };
+  const quorum = quorumBeside(place, origin, heard);
+  return quorum ? exit("force_quorum", { members: namesOf(quorum) }) : { kind: "start", isForced: true };
 }
 
 /** Starts as the learner that `member repair` has added. One answer is enough, because the other members may lag. */

@@ -80,6 +80,10 @@ export const reasons = {
       "--force-new-cluster cannot continue the log of a member that was removed, or has not joined yet",
       "its data are unchanged; force another member, or restore a backup",
     ],
+    force_quorum: [
+      "--force-new-cluster would lose writes, because its cluster has a quorum without this member: {members}",
+      "its data are unchanged; remove --force-new-cluster now, because it takes effect at any start at which no quorum answers. To give up the writes that this member lacks, stop the other members first",
+    ],
     damaged: ["{damage}", ""],
     repair_unconfirmed: [
       "{damage}. A cluster has repaired this member, but is not shown to be its own",

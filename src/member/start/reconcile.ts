@@ -9,6 +9,7 @@
 import type { Index, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { DamageError } from "../../base/etcd/errors.js";
+import type { CommittedLog } from "../../core/identity/term-spans.js";
 import type { LogAppend, RecoveredLog } from "../../core/ports/durable-log.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { MemoryLog } from "../../core/raft/log-store.js";
@@ -55,6 +56,20 @@ export function reconcile(
   memoryLog.applySnapshot({ data: emptyBytes, metadata: { index, term, confState } });
   memoryLog.append(recovered.entries);
   return { memoryLog, append: undefined };
+}
+
+/** What the log of a member that is not running shows to be committed. */
+export function committedLog(recovered: RecoveredLog, applied: AppliedPosition): CommittedLog {
+  const { entries, hardState, snapshotRecord } = recovered;
+  const first = snapshotRecord.index + 1;
+  const inStore = termAt(recovered, applied.index) === applied.term ? applied.index : 0;
+  const known = Math.max(hardState.commit, snapshotRecord.index, inStore);
+  return {
+    committed: Math.min(known, snapshotRecord.index + entries.length),
+    firstIndex: () => first,
+    term: (index) => termAt(recovered, index),
+    entry: (index) => entries[index - first]!,
+  };
 }
 
 /** Applied entries were committed, in a term that this member had seen. After a crash the log may not know that. */

@@ -8,21 +8,24 @@ import type { MemberId } from "../../base/brand.js";
 import { DamageError, RefusalError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
+import { TermSpans } from "../../core/identity/term-spans.js";
 import { decodeChangeContext, decodeMember } from "../../core/membership/member-record.js";
 import { memberPrefix } from "../../core/membership/membership.js";
 import type { InitialAddress } from "../../core/ports/self-managed.js";
 import { toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
+import type { Origin } from "../../core/replication/identity.js";
 import type { Disk } from "../../core/start/disk.js";
 import type { RunningMember } from "../../member/member.js";
 import { decodeIdentity } from "../../member/start/log-identity.js";
+import { committedLog } from "../../member/start/reconcile.js";
 import { readWal, walExists } from "../../storage/wal/open.js";
 import { ConfigError } from "../flags/config-error.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { withClosedStore } from "./closed-store.js";
-import { clusterInLog, withoutAdvice } from "./damage-advice.js";
+import { clusterInLog, withAdvice, withoutAdvice } from "./damage-advice.js";
 import { intactLineage } from "./lineage-file.js";
 import { asRefusal, storeDirectory, storeFailure } from "./open-storage.js";
 import { discardNamedData } from "./set-aside.js";
@@ -58,29 +61,36 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
 export interface LoggedMembers {
   readonly own: readonly (InitialAddress & { readonly id: MemberId })[];
   readonly others: readonly InitialAddress[];
+  /** As the member would tell it. Undefined without an intact lineage. */
+  readonly origin?: Origin | undefined;
 }
 
 /** The members in the store, and those that the log adds or moves after it, committed or not. Rejects as `openStorage` does. */
 export async function loggedMembers(config: ServerConfig, logger: Logger): Promise<LoggedMembers> {
   const directory = storeDirectory(config);
-  const { members, index } = existsSync(directory)
+  const { members, applied } = existsSync(directory)
     ? await withClosedStore(directory, logger, async (store) => ({
         members: [...store.listState(memberPrefix)].map(([, bytes]) => decodeMember(bytes)),
-        index: store.durableApplied.index,
+        applied: store.durableApplied,
       })).catch((error) => storeFailure(config, error))
-    : { members: [], index: 0 };
-  const { entries, metadata } = await readWal(config.walDir).catch((error) =>
-    Promise.reject(asRefusal(config.walDir, error)),
+    : { members: [], applied: { index: 0, term: 0 } };
+  const recovered = await readWal(config.walDir).catch((error) =>
+    Promise.reject(withAdvice(asRefusal(config.walDir, error), { members: members.length, own: undefined })),
   );
-  const added = entries.flatMap((entry) => {
-    const change = entry.index > index ? entryConfChange(entry) : undefined;
+  const added = recovered.entries.flatMap((entry) => {
+    const change = entry.index > applied.index ? entryConfChange(entry) : undefined;
     const context = change && decodeChangeContext(change.context);
     return context ? { ...context, id: toConfChangeV2(change).changes[0]?.nodeId } : [];
   });
   const all = [...members, ...added].filter(({ peerUrls }) => peerUrls.length > 0);
-  const { memberId } = decodeIdentity(metadata);
+  const { memberId } = decodeIdentity(recovered.metadata);
   const own = all.filter(({ id }) => id === memberId).map((row) => ({ ...row, id: memberId }));
-  return { own, others: all.filter(({ id }) => id !== memberId) };
+  const lineage = intactLineage(join(config.dataDir, "member"));
+  // The file lacks the end of the last term, which is where logs diverge.
+  const terms = new TermSpans(lineage?.terms);
+  terms.follow(committedLog(recovered, applied));
+  const origin = lineage && storedOrigin({ ...lineage, terms: terms.all }, memberId);
+  return { own, others: all.filter(({ id }) => id !== memberId), origin };
 }
 
 export function diskOfRemoved({ clusterId, memberId, parts }: RunningMember): Disk {

@@ -10,7 +10,7 @@ import { StartLoop } from "../../member/start/start-loop.js";
 import { survey } from "../../member/start/survey.js";
 import type { Common } from "../compose-member.js";
 import { loadAgreement, storeAgreement } from "../data-dir/agreement-file.js";
-import { diskOfRemoved, inspectDisk, loggedMembers } from "../data-dir/inspect.js";
+import { diskOfRemoved, inspectDisk, type LoggedMembers, loggedMembers } from "../data-dir/inspect.js";
 import { newDataId } from "../data-dir/lineage-file.js";
 import { removeEmptyMember, setDataAside } from "../data-dir/set-aside.js";
 import { DiscoveryError } from "../flags/config-error.js";
@@ -96,8 +96,10 @@ async function runLoop(
       "--initial-cluster has an even size, which tolerates no more failures than one less",
     );
   const calls = peerCalls(config, dialers, (): string => loop.process.dataId);
-  const isForcing = managed !== undefined && member.forceNewCluster && disk.kind === "intact";
-  const logged = isForcing ? await loggedMembers(config, logger) : { own: [], others: [] };
+  const isForcing = member.forceNewCluster && disk.kind === "intact";
+  const logged: LoggedMembers = isForcing ? await loggedMembers(config, logger) : { own: [], others: [] };
+  const known = [...logged.own, ...logged.others];
+  const urls = isForcing ? [...new Set(known.flatMap(({ peerUrls }) => peerUrls))] : removal?.urls;
   let listening: Promise<void> | undefined;
   const loop: StartLoop = new StartLoop(
     {
@@ -113,7 +115,7 @@ async function runLoop(
       heartbeatMs: member.heartbeatMs,
       stored: managed && disk.kind === "empty" ? await loadAgreement(config) : undefined,
     },
-    disk,
+    isForcing ? { ...disk, origin: logged.origin } : disk,
     {
       ...host,
       ...initialState(config, { clock: host.clock, logger }),
@@ -123,10 +125,10 @@ async function runLoop(
       store: (record) => storeAgreement(config, record),
       clear: () => removeEmptyMember(config),
       hear: async (isEnough) => {
-        if (managed === undefined) return bootstrap.hear(disk, removal?.urls, isEnough);
+        if (managed === undefined) return bootstrap.hear(disk, urls, isEnough);
         listening ??= openWaitingPorts(config, loop, { listeners: waitingPorts, logger });
         await listening;
-        return { answers: await survey(managed, calls, [...logged.own, ...logged.others]) };
+        return { answers: await survey(managed, calls, known) };
       },
     },
   );

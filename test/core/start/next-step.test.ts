@@ -270,6 +270,8 @@ test.each<[string, Own, Heard[] | undefined, string]>([
     "(join keep)",
   ],
   ["new: the force flag", { ...manual(on("intact")), forceNewCluster: true }, undefined, "(start forced)"],
+  ["new: the force flag at the stored URL", manual(placed({})), undefined, "(ask)"],
+  ["new: the force flag at a copy", manual(copy), undefined, "(start forced)"],
   ["new: nobody was asked", first, undefined, "(ask)"],
   ["new: nobody answers", first, [], "(start as 1)"],
   ["new: a cluster awaits it", first, [beside(awaited.a)], "(start as 1)"],
@@ -338,4 +340,39 @@ test.each<[string, Own, Heard[] | undefined, string]>([
   ["damaged, and repaired by another cluster", manual(damaged), [repaired(foreign)], "--discard-data=a"],
 ])("%s", (_name, own, answers, expected) => {
   expect(outcome(own, answers)).toContain(expected);
+});
+
+/** The answer of `name`, whose list has a voter for each letter of `voters`. Each member's name is its data id. */
+function voter(name: string, voters = "abc", change: Parameters<typeof member>[1] = {}): Heard {
+  const idOf = (letter: string) => "abcde".indexOf(letter) + 1;
+  const members = [...new Set(voters + name)].map((one) => ({
+    ...record,
+    ...{ id: BigInt(idOf(one)), name: one, isLearner: !voters.includes(one) },
+  }));
+  const dataIds = Object.fromEntries(members.map((one) => [idOf(one.name), one.name]));
+  return member(name, { origin: { dataIds, ...change.origin }, said: { members, ...change.said } });
+}
+const both = (change: Parameters<typeof member>[1]) => ["b", "c"].map((name) => voter(name, "abc", change));
+
+test.each<[string, Heard[], boolean]>([
+  ["two of three answer", both({}), false],
+  ["three of five answer", ["b", "c", "d"].map((name) => voter(name, "abcde")), false],
+  ["the only voter answers", [voter("b", "b")], false],
+  ["one of two has an outdated, longer list", [voter("b", "abcde"), voter("c")], false],
+  ["nobody answers", [], true],
+  ["one of three answers, at two URLs", [voter("b"), voter("b")], true],
+  ["two of four answer", [voter("b", "abcd"), voter("c", "abcd")], true],
+  ["a voter and a learner answer", [voter("b"), voter("d")], true],
+  ["its original answers", [voter("a"), ...both({})], true],
+  ["a second bootstrap answers", both({ origin: { dataIds: { 1: "x", 2: "b2", 3: "c" } } }), true],
+  ["the others have diverged", both(diverged), true],
+  ["the others were forced", both({ origin: { forcedId: "f" } }), true],
+  ["one of two is rolled back", [voter("b"), voter("c", "abc", { said: { isRolledBack: true } })], true],
+  ["one of two is outdated", [voter("b"), voter("c", "abc", { said: { isOutdated: true } })], true],
+  ["members of etcd answer", both({ said: { origin: undefined } }), true],
+])("with the states new and existing, whether a member is forced when %s", (_name, answers, isForced) => {
+  for (const state of ["new", "existing"] as const)
+    expect(outcome({ ...placed({}), state }, answers)).toContain(
+      isForced ? "(start forced)" : "(exit force_quorum)",
+    );
 });

@@ -45,7 +45,7 @@ export class Bootstrap {
     private readonly deps: BootstrapDeps,
   ) {}
 
-  /** `StartPorts.hear` for the states new and existing. `urls`: the peers of a removed member. Errors: DiscoveryError. */
+  /** `StartPorts.hear` for the states new and existing. `urls`: from the data of a removed or forcing member. Errors: DiscoveryError. */
   async hear(
     disk: Disk,
     urls: readonly string[] | undefined,
