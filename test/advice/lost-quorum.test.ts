@@ -195,7 +195,7 @@ test("a forgotten --force-new-cluster loses no write beside a quorum, and forces
   const flags = ["--force-new-cluster", "--election-timeout=10000"];
   await m0.start(...flags);
   const { text } = await advised(m0.logged, "remove --force-new-cluster now");
-  expect(text).toContain("a quorum without this member: m1, m2");
+  expect(text).toContain("a quorum or newer data: m1, m2");
   await m0.start();
   await m0.serves("acknowledged");
 

@@ -1,5 +1,5 @@
 /**
- * What --force-new-cluster does beside other members. With the states new and existing, only a quorum prevents it (`quorumBeside`).
+ * What --force-new-cluster does beside other members. With the states new and existing, only a quorum or newer data prevent it (`rivalsOf`).
  *
  * With the state auto, members share their flags, so the flag may have reached all of them, and must give at most one cluster. But it is
  * also how a copy of a data directory becomes a separate cluster, which must never write to the old one.
@@ -73,10 +73,11 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
 }
 
 /**
- * The voters of its own cluster that are a quorum without this process, by the list of one of them: its own list may be outdated.
- * Undefined if there is none, or if this is a copy whose original answers.
+ * The voters of its own cluster that are a quorum without this process, by the list of one of them: its own list may be outdated. Otherwise the
+ * members with newer data, because a supervisor keeps starting a refused process, also while another member restarts. Undefined if there are
+ * none, or if this is a copy whose original answers.
  */
-export function quorumBeside(
+export function rivalsOf(
   place: StoredPlace,
   origin: Origin | undefined,
   round: ForceRound,
@@ -92,7 +93,9 @@ export function quorumBeside(
     );
     if (answered.length >= quorumOf(voters.length)) return answered;
   }
-  return undefined;
+  const committed = (of: Origin | undefined) => of?.terms?.at(-1)?.last ?? 0;
+  const ahead = current.filter(({ directory }) => committed(directory.origin) > committed(origin));
+  return ahead.length > 0 ? ahead : undefined;
 }
 
 /**

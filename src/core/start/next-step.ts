@@ -18,7 +18,7 @@ import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
-import { type ForceRound, forceStep, quorumBeside, type StoredPlace } from "./force.js";
+import { type ForceRound, forceStep, rivalsOf, type StoredPlace } from "./force.js";
 import { claimedUrls } from "./own-urls.js";
 import { type Reason, reason, type reasons } from "./reasons.js";
 import {
@@ -136,8 +136,8 @@ function decide(policy: Policy, disk: Disk, heard: Round | undefined): Step {
 function forceOrExit({ place }: Policy, { origin }: Disk, heard: Round | undefined): Step {
   if (!place?.isAdvertised) return { kind: "start", isForced: true };
   if (heard === undefined) return { kind: "ask" };
-  const quorum = quorumBeside(place, origin, heard);
-  return quorum ? exit("force_quorum", { members: namesOf(quorum) }) : { kind: "start", isForced: true };
+  const rivals = rivalsOf(place, origin, heard);
+  return rivals ? exit("force_quorum", { members: namesOf(rivals) }) : { kind: "start", isForced: true };
 }
 
 /** Starts as the learner that `member repair` has added. One answer is enough, because the other members may lag. */

@@ -81,8 +81,8 @@ export const reasons = {
       "its data are unchanged; force another member, or restore a backup",
     ],
     force_quorum: [
-      "--force-new-cluster would lose writes, because its cluster has a quorum without this member: {members}",
-      "its data are unchanged; remove --force-new-cluster now, because it takes effect at any start at which no quorum answers. To give up the writes that this member lacks, stop the other members first",
+      "--force-new-cluster would lose writes, because other members have a quorum or newer data: {members}",
+      "its data are unchanged; remove --force-new-cluster now, because it takes effect at any start at which they do not answer. To give up the writes that this member lacks, stop the other members first",
     ],
     damaged: ["{damage}", ""],
     repair_unconfirmed: [

@@ -359,6 +359,11 @@ test.each<[string, Heard[], boolean]>([
   ["three of five answer", ["b", "c", "d"].map((name) => voter(name, "abcde")), false],
   ["the only voter answers", [voter("b", "b")], false],
   ["one of two has an outdated, longer list", [voter("b", "abcde"), voter("c")], false],
+  [
+    "one of three answers with newer data",
+    [voter("b", "abc", { origin: { terms: [{ term: 99, first: 900, last: 901, checksum: 0 }] } })],
+    false,
+  ],
   ["nobody answers", [], true],
   ["one of three answers, at two URLs", [voter("b"), voter("b")], true],
   ["two of four answer", [voter("b", "abcd"), voter("c", "abcd")], true],

@@ -135,7 +135,7 @@ export const unsafeFlags: FlagGroup = {
       "force-new-cluster",
       "bool",
       "false",
-      "Start a new one-member cluster from this member's data, to recover from a lost quorum. A member at its stored peer URL exits instead if the others answer as a quorum. With the state auto, it ignores the flag if another one answers with intact data.",
+      "Start a new one-member cluster from this member's data, to recover from a lost quorum. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data.",
     ),
     flag(
       "discard-data",
