@@ -63,6 +63,7 @@ test("takes raft's messages, and replies to a member that it cannot call", async
       lineage: "2 -",
       level: ownFeatureVersion,
       relays: false,
+      watermark: "",
       leaseExtensionMs: 1_234,
       origin: expect.objectContaining({ dataId: "2" }),
     },
