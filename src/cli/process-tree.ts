@@ -60,7 +60,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
 function allProcesses(): readonly Process[] {
   if (process.platform !== "linux") {
     const lines = spawnSync("ps", ["-A", "-o", "pid=", "-o", "ppid="], { encoding: "utf8" }).stdout ?? "";
-    const pairs = [...lines.matchAll(/(\d+) +(\d+)/g)];
+    const pairs = [...lines.matchAll(/^ *(\d+) +(\d+)/gm)];
     return pairs.map(([, pid, parent]) => ({ pid: Number(pid), parent: Number(parent), variables: [] }));
   }
   const pids = orElse(() => readdirSync("/proc"), []).filter((name) => /^\d+$/.test(name));
