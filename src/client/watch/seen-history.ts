@@ -6,6 +6,8 @@
  * - the store has fewer revisions than were seen;
  * - the newest put or delete that was seen is missing at its revision. That also works with etcd, and with a data directory that was
  *   copied back, which keeps its timeline.
+ *
+ * Caveat: a restore goes unnoticed if the newest put that was seen is made again, with the same value and at the same revision.
  */
 import { newMessage } from "../../base/protobuf/new-message.js";
 import { ResponseHeader, type WatchResponse } from "../../gen/etcdserver.js";
@@ -81,7 +83,11 @@ export class SeenHistory {
       ...writes.map((write) => this.isMissing(write, signal)),
     ]);
     signal.throwIfAborted();
-    const shared = told?.sharedRevision ?? revision;
+    const toldShared = told?.sharedRevision ?? revision;
+    // A stream outlasts a promotion, so the id may be that of an earlier timeline. Then the store has a put that was seen after it.
+    const isFound = ({ state, revision }: SeenWrite, at: number): boolean =>
+      state.size > 0 && revision > toldShared && areMissing[at] === false;
+    const shared = toldShared > 0n && writes.some(isFound) ? revision : toldShared;
     const isOther =
       (header !== undefined && header.revision < shared) ||
       writes.some((write, at) => areMissing[at] && write.revision <= shared);
@@ -104,10 +110,13 @@ export class SeenHistory {
     );
   }
 
-  /** False if that is unknown, as after a compaction. */
-  private async isMissing({ key, revision, state }: SeenWrite, signal: AbortSignal): Promise<boolean> {
+  /** Undefined if that is unknown, as after a compaction. */
+  private async isMissing(
+    { key, revision, state }: SeenWrite,
+    signal: AbortSignal,
+  ): Promise<boolean | undefined> {
     const kvs = (await unlessRefused(this.source.get(key, { revision, signal })))?.kvs;
-    return kvs !== undefined && (kvs.length !== state.size || !kvs.every((kv) => state.has(kv)));
+    return kvs && (kvs.length !== state.size || !kvs.every((kv) => state.has(kv)));
   }
 }
 

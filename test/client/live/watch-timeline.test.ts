@@ -109,4 +109,9 @@ test("a watch continues at a standby while the primary is gone, and after a fail
   await standby.client().standby.promote();
   await standby.client().kv.put("k3", "");
   expect([await next(), await atStandby()]).toEqual(["k3", "k3"]);
+  // Their streams have outlasted the promotion, so they still know the earlier timeline.
+  proxy.pause();
+  await standby.client().kv.put("k4", "");
+  proxy.resume();
+  expect([await next(), await atStandby()]).toEqual(["k4", "k4"]);
 });
