@@ -211,7 +211,7 @@ export interface ServerFlags {
   readonly downgradeCheckTime?: string | undefined;
   /** Number of entries kept in memory for slow followers when the log is truncated. Default: 5000 */
   readonly snapshotCatchupEntries?: number | undefined;
-  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. With the state auto, a member at its stored peer URL ignores it if another one answers with intact data. Default: false */
+  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data. Default: false */
   readonly forceNewCluster?: boolean | undefined;
   /** Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd. */
   readonly discardData?: string | readonly string[] | undefined;
