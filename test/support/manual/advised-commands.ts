@@ -13,7 +13,7 @@ const restartPattern =
 /** What `why` advises. A member that it blames may also be repaired, whatever the advice is. */
 export function stepsFor({ text, advice }: Problem): Step[] {
   // Every standby says this, and the operator knows that its primary runs.
-  const steps = stepsIn(`${text}. ${advice.replace(/If that cluster is lost.*/, "")}`);
+  const steps = stepsIn(`${text}. ${advice.replace(/If that cluster is gone.*/, "")}`);
   const blamed = /^m\d+\b/.exec(text)?.[0];
   if (blamed !== undefined) steps.push({ kind: "command", words: ["etcdctl", "member", "repair", blamed] });
   return steps;
