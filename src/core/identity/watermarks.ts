@@ -75,8 +75,9 @@ export class Watermarks {
     if (this.lacked !== undefined) listener();
   }
 
-  private lacks({ dataId, term, index }: Watermark): boolean {
-    const last = this.log.last();
-    return dataId === this.known.dataId && (last.term < term || (last.term === term && last.index < index));
+  /** True if the watermark follows the log's last entry, in the order by which Raft compares logs. */
+  private lacks(watermark: Watermark): boolean {
+    const { log, known } = this;
+    return watermark.dataId === known.dataId && log.isUpToDate(watermark) && !log.matches(watermark);
   }
 }

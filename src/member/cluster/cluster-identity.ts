@@ -288,9 +288,9 @@ export class ClusterIdentity implements IdentityChecks {
     if (!asksFlags && !stranger && this.foreign.size === 0) return;
     this.isSearching = true;
     const asked = asksFlags ? await selfManaged.survey() : [];
-    const answer = stranger && (await this.describe(stranger.urls));
+    const grown = stranger && (await this.describe(stranger.urls));
     const heard = [...this.foreign.values(), ...asked];
-    if (answer && hasGrownFrom(answer, this.membership.member(this.options.memberId)!)) heard.push(answer);
+    if (grown && hasGrownFrom(grown, this.membership.member(this.options.memberId)!)) heard.push(grown);
     for (const answer of heard) if (isLater(answer, this.list)) this.readRemoval(answer);
     this.later = await findLaterCluster(heard, {
       own: () => this.list,

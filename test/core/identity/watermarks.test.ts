@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { KnownPeers, type LineageRecord } from "../../../src/core/identity/lineage.js";
 import { Watermarks } from "../../../src/core/identity/watermarks.js";
-import type { RaftLog } from "../../../src/core/raft/raft-log.js";
+import { RaftLog } from "../../../src/core/raft/raft-log.js";
 
 const lineage: LineageRecord = { dataId: "a", backupId: "", inLog: true, known: { 2: "b" } };
 
@@ -10,7 +10,12 @@ const lineage: LineageRecord = { dataId: "a", backupId: "", inLog: true, known: 
 function start(record = lineage) {
   const keep = vi.fn<(record: LineageRecord) => void>();
   const known = new KnownPeers(record, keep);
-  const log = { last: () => ({ term: 3, index: 20 }) } as RaftLog;
+  const memory = {
+    firstIndex: () => 1,
+    lastIndex: () => 20,
+    term: (index: number) => (index <= 20 ? 3 : undefined),
+  };
+  const log = new RaftLog(memory as RaftLog["memory"], 1, { unsyncedBytesMax: 0 });
   return { known, keep, watermarks: new Watermarks(log, known) };
 }
 
