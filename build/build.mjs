@@ -36,7 +36,7 @@ function findCompiler() {
 function removeOldModules() {
   for (const file of filesOf("dist")) {
     const [, module] =
-      /^dist\/(?!(?:bundle|packages)\/)(?:types\/)?(.+?)\.(?:js|js\.map|d\.ts)$/.exec(file) ?? [];
+      /^dist\/(?!(?:bundle|esm|packages)\/)(?:types\/)?(.+?)\.(?:js|js\.map|d\.ts)$/.exec(file) ?? [];
     if (module !== undefined && !existsSync(join(root, "src", `${module}.ts`))) rmSync(join(root, file));
   }
 }

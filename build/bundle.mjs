@@ -1,7 +1,6 @@
 /**
  * The second half of `npm run build`: bundles the programs in `bin/` into a few files. Loading about 300 single modules
- * would take 150 ms of every start. The single modules also stay in dist/, because the package exports them and profiles
- * refer to them.
+ * would take 150 ms of every start. The single modules also stay in dist/, because tests and profiles refer to them.
  */
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -12,6 +11,7 @@ import { packageOf } from "./package-of.mjs";
 const root = dirname(import.meta.dirname);
 const directory = join(root, "dist/bundle");
 const serverDirectory = join(directory, "server");
+const clientDirectory = join(root, "dist/esm");
 
 const common = {
   absWorkingDir: root,
@@ -147,6 +147,18 @@ function licencesOf(names) {
 }
 
 /**
+ * The client for `import`: only the modules that it loads, and without their comments. They stay single modules, because a bundle
+ * would rename the classes that programs see.
+ */
+async function copyClientModules() {
+  const entryPoints = ["index", "etcd3/index", "recipes/index"].map((name) => `dist/client/${name}.js`);
+  const options = { ...common, sourcemap: false, format: "esm", outbase: "dist", outdir: clientDirectory };
+  const analysis = { entryPoints, packages: "external", metafile: true, write: false };
+  const { metafile } = await buildWithEsbuild({ ...options, ...analysis });
+  await buildWithEsbuild({ ...options, entryPoints: Object.keys(metafile.inputs), bundle: false });
+}
+
+/**
  * `quorate/server` and `quorate/testing` for `import`, and all modules of the package for `require`: programs of some test runners
  * can load no others. They run the server's bundle, and share one client.
  */
@@ -170,7 +182,7 @@ async function bundleEmbedded() {
     ...embedded,
     entryPoints: [`${room}/server.ts`, `${room}/testing.ts`],
     format: "esm",
-    plugins: [shared("../../client/index.js")],
+    plugins: [shared("../../esm/client/index.js")],
   });
   await build({
     ...embedded,
@@ -224,10 +236,12 @@ async function bundleDashboard() {
 
 // V8 checks a code cache only by the length of the program, so it could accept an old one.
 rmSync(directory, { recursive: true, force: true });
+rmSync(clientDirectory, { recursive: true, force: true });
 await bundleCommands();
 await bundleServer();
 writeCodeCaches({ command: [process.execPath], version: process.version, arch: process.arch });
 await bundleBackupThread();
+await copyClientModules();
 await bundleEmbedded();
 await bundleDashboard();
 writeFileSync(join(directory, "packages.json"), `${JSON.stringify([...packages].sort())}\n`);

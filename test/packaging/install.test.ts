@@ -109,7 +109,9 @@ test("the package has what runs and its types, no tests, source maps or modules 
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths).toContain("dist/bundle/server/backups/backup-worker.js");
-  expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
+  const unwanted =
+    /\.map$|^test|^src.*\.ts$|^dist\/(?!bundle\/|esm\/).*\.js$|^dist\/esm\/http2\/server\/server\.js$/;
+  expect(paths.filter((path) => unwanted.test(path))).toEqual([]);
   // The size of V8's code cache depends on the version of Node.js.
   const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
   expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(10e6);
