@@ -242,11 +242,19 @@ else {
       expect(await runIn(root, ["quorate", `--endpoints=${second.url}`, "get", "a"])).toBe("a\n1");
       await second.stop();
 
+      // A key as `setup` installs it, and a backup as a member writes it.
+      const secrets = { "/etc/quorate/peer.key": "root", "/srv/backup": "quorate" };
+      for (const [path, owner] of Object.entries(secrets))
+        await runIn(root, ["install", "-D", "-m640", `-o${owner}`, "-gquorate", "/etc/passwd", path]);
       await dpkg("--purge", "quorate");
       expect(readdirSync(join(root, "var/lib"))).not.toContain("quorate");
       expect(existsSync(earlier)).toBe(false);
-      expect(readFileSync(join(root, "etc/passwd"), "utf8")).not.toContain("quorate");
       expect(readFileSync(join(root, "var/lib/etcd/file"), "utf8")).toBe("of etcd");
+      await runIn(root, ["useradd", "--system", "--user-group", "next"]);
+      await dpkg("--install", "/quorate.deb");
+      expect(await runIn(root, ["stat", "--format=%U:%G", ...Object.keys(secrets)])).toBe(
+        "root:quorate\nquorate:quorate",
+      );
     });
   });
 }
