@@ -26,6 +26,7 @@ import type { Endpoint } from "../net/api/http/health.js";
 import type { RoutingPolicy } from "../net/api/routing/policy.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
+import type { Checker } from "./check/checker.js";
 import type { StoredBackups } from "./data-dir/stored-backups.js";
 import type { Environment } from "./flags/environment.js";
 import type { FlagGroup } from "./flags/flag-spec.js";
@@ -41,6 +42,11 @@ export interface Extension {
   readonly prepareProcess?: (environment: Environment, log: Logger) => Promise<unknown>;
   /** Reads its settings. Errors: ConfigError. */
   readonly configure: (values: FlagValues) => OpenExtension;
+  /**
+   * For --check-config, after `configure`: judges the files and addresses that `open` and `join` would use. It neither writes nor connects.
+   * Errors: ConfigError.
+   */
+  readonly check?: (values: FlagValues, checker: Checker) => unknown;
   /** For a process that has no member yet. One extension at most has it. */
   readonly storedBackups?: (values: FlagValues) => StoredBackups;
 }

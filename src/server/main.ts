@@ -18,6 +18,10 @@ export async function main(args: readonly string[]): Promise<void> {
   else nameProcess("etcd", args);
   const program = programs.find(({ name }) => name === args[0]);
   if (program !== undefined) return program.run(exact.slice(1));
+  // Not by the parser, so that a check also reports a command line that it refuses.
+  const has = (flag: RegExp): boolean => args.some((argument) => flag.test(argument));
+  if (has(/^--?check-config(?:=(?:1|t|true))?$/i) && !has(/^--?(?:h|help|version)$/))
+    return (await import("./check/run-check.js")).runCheck(exact);
   const { runServer } = await import("./run-server.js");
   await runServer(exact);
 }

@@ -8,7 +8,7 @@ import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 
 /** They make no sense without a command line, or the program's own logger takes their place. */
-const leftOut = new Set(["version", "config-file"]);
+const leftOut = new Set(["version", "config-file", "check-config"]);
 const leftOutGroup = "Logging";
 
 const listType = "string | readonly string[]";

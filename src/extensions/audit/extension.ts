@@ -35,6 +35,7 @@ export const audit: Extension = {
     ],
   },
   metrics: auditMetrics,
+  check: (values, checker) => checker.outputFile("audit-log", values.text("audit-log")),
   configure: (values) => {
     const path = values.text("audit-log");
     const options = {

@@ -6,6 +6,10 @@ import { dnsFlags, readDnsSettings } from "./settings.js";
 export const dns: Extension = {
   flags: dnsFlags,
   metrics: dnsMetrics,
+  check: async (values, checker) => {
+    for (const { host } of readDnsSettings(values)?.listen ?? [])
+      await checker.listenAddress("dns-listen", host);
+  },
   configure: (values) => {
     const settings = readDnsSettings(values);
     return () => ({

@@ -1,11 +1,12 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
+import { silentLogger } from "../../base/logger.js";
 import type { Extension } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { flag } from "../../server/flags/flag-spec.js";
 import { bundleSource } from "../../server/tls/certificate-files.js";
 import { openBackups } from "./open-backups.js";
-import { openConfigured, refuseMistyped } from "./open-configured.js";
+import { openConfigured, refuseMistyped, tryOpening } from "./open-configured.js";
 
 export const archives: Extension = {
   flags: {
@@ -46,6 +47,14 @@ export const archives: Extension = {
           logger,
         }),
     };
+  },
+  check: async (values, checker) => {
+    const location = values.text("backup-dir");
+    await checker.passes(() => refuseMistyped(location, silentLogger));
+    await checker.passes(() =>
+      tryOpening(location, { recipientsFile: values.text("backup-recipients-file") }),
+    );
+    await tryOpening("", { identityFile: values.text("backup-identity-file") });
   },
   configure: (values) => {
     const location = values.text("backup-dir");

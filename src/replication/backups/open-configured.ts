@@ -17,6 +17,11 @@ export async function openConfigured(location: string, keys: KeyFiles, pool?: Bu
   }
 }
 
+/** Reads the location's settings and the keys, and nothing at the location. Errors: ConfigError. */
+export async function tryOpening(location: string, keys: KeyFiles): Promise<void> {
+  (await openConfigured(location, keys))[Symbol.dispose]();
+}
+
 /** Backups under a mistyped URL would be lost with the host. No text quotes it, because it may contain a secret. Errors: ConfigError. */
 export async function refuseMistyped(location: string, logger: Pick<Logger, "warn">): Promise<void> {
   if (!isMistyped(location)) return;

@@ -17,7 +17,7 @@ import type {
   MemberExtensionContext,
 } from "../../server/extension.js";
 import { parseLocation } from "../backups/choose-series.js";
-import { openConfigured } from "../backups/open-configured.js";
+import { openConfigured, tryOpening } from "../backups/open-configured.js";
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
@@ -43,6 +43,12 @@ import { Verification } from "./verification.js";
 export const standby: Extension = {
   flags: standbyFlags,
   metrics: standbyMetrics,
+  check: async (values, checker) => {
+    checker.keyPair("standby-cert-file", values.text("standby-cert-file"), values.text("standby-key-file"));
+    checker.bundle("standby-trusted-ca-file", values.text("standby-trusted-ca-file"));
+    const [first] = values.list("standby-of");
+    if (first !== undefined && !isUrl(first)) await tryOpening(parseLocation(first).directory, {});
+  },
   configure: (values) => {
     const settings = readStandbySettings(values);
     const open = (context: ExtensionContext, backups?: FollowedBackups): ExtensionInstance => {

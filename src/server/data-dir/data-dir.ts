@@ -47,8 +47,7 @@ export function prepareDataDir(dataDir: string, log: Logger): DataDirState {
   touchPrivateDir(dataDir, log);
   // The member repeats an agreed restore by itself.
   if (existsSync(join(dataDir, agreementFile))) removeUnfinishedRestores(dataDir);
-  const names = readdirSync(dataDir).sort();
-  for (const name of names) {
+  for (const name of readdirSync(dataDir).sort()) {
     if (name.startsWith(keptPrefix) || name.startsWith(agreementFile)) continue;
     if (["member", "member.replaced", givenUpFolder, "fixtures", folderOfVolume].includes(name)) continue;
     log.warn("server/data-dir", "found invalid file under data directory", {
@@ -56,12 +55,18 @@ export function prepareDataDir(dataDir: string, log: Logger): DataDirState {
       "data-dir": dataDir,
     });
   }
+  return stateOfDataDir(dataDir);
+}
+
+/** Only reads. Throws ConfigError for contents with which no member starts. */
+export function stateOfDataDir(dataDir: string): DataDirState {
+  const names = readdirSync(dataDir);
   if (names.includes("proxy"))
     throw new ConfigError(`${dataDir} belongs to an etcd 2 proxy, not to a member`);
   refuseEtcdData(dataDir);
   if (names.includes("member")) return "member";
   // An empty member in its place would look like a restored one that has lost its keys.
-  if (names.some((name) => name.startsWith(restoringFolder)))
+  if (!names.includes(agreementFile) && names.some((name) => name.startsWith(restoringFolder)))
     throw new ConfigError(`a restore to ${dataDir} was interrupted: run \`etcdutl snapshot restore\` again`);
   return "empty";
 }

@@ -5,6 +5,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { toUtf8 } from "../../base/text/given-text.js";
+import { hidden, isSecret } from "../../base/text/shown-arguments.js";
 import { similarName } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
 import type { FlagSpec } from "./flag-spec.js";
@@ -37,7 +38,7 @@ function securityKeys(side: "client" | "peer"): Keys {
 }
 
 /** Flags that have no meaning in a file. Old sample files of etcd have `discovery-fallback: proxy`. */
-const commandLineOnly = new Set(["config-file", "version", "discovery-fallback"]);
+const commandLineOnly = new Set(["config-file", "version", "check-config", "discovery-fallback"]);
 
 function topLevelKeys({ flags }: FlagTable): Keys {
   const names = [...flags.values()]
@@ -127,7 +128,8 @@ function withSetting<Result>(shownKey: string, { text }: ConfigScalar, run: () =
     return run();
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    throw new ConfigError(`invalid value ${JSON.stringify(text)} for ${shownKey}: ${error.message}`);
+    const shown = isSecret(shownKey) ? hidden : JSON.stringify(text);
+    throw new ConfigError(`invalid value ${shown} for ${shownKey}: ${error.message}`);
   }
 }
 
@@ -141,6 +143,8 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   );
 }
 
+export const unknownKeyMessage = "ignoring an unknown setting in the configuration file";
+
 function unknownKey(path: string, keys: Keys, written: string): Notice {
   const prefix = path === "" ? "" : `${path}.`;
   const subsections = [...sections.keys()].filter((name) => name.startsWith(prefix));
@@ -150,7 +154,7 @@ function unknownKey(path: string, keys: Keys, written: string): Notice {
   ]);
   return {
     level: "warn",
-    message: "ignoring an unknown setting in the configuration file",
+    message: unknownKeyMessage,
     fields: { "config-file-key": `${prefix}${written}`, "did-you-mean": similar },
   };
 }

@@ -29,7 +29,9 @@ export function parseConfigYaml({ text, isDamaged }: ConfigText): ConfigDocument
     if (warning !== undefined) return { level: "warn", message: warning, fields: { line } };
     // Text that was copied from a web page can have them. Nobody sees the difference.
     const hasHardSpace = text.split("\n")[line - 1]!.includes(":\u00a0");
-    throw new ConfigError(hasHardSpace ? `line ${line} has a no-break space after the colon` : message);
+    // The parser's further lines quote the file, which may have a password there.
+    const reason = message.split("\n")[0]!.replace(/:$/, "");
+    throw new ConfigError(hasHardSpace ? `line ${line} has a no-break space after the colon` : reason);
   });
   visit(document, {
     Pair: (_, { key }) => {

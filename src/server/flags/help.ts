@@ -9,6 +9,9 @@ export const usageText = `Usage:
   etcd [flags]
     Start a member.
 
+  etcd --check-config [flags]
+    Check the flags, the environment or the configuration file, and the files that they name. Start nothing.
+
   etcd --version
     Print the version.
 

@@ -8,7 +8,7 @@ import { buildServerConfig } from "./build-config.js";
 import { ConfigError } from "./config-error.js";
 import { applyConfigDocument, decodeConfigText } from "./config-file.js";
 import type { ConfigDocument } from "./config-yaml.js";
-import { applyEnvironment, type Environment, shadowedVariable } from "./environment.js";
+import { applyEnvironment, type Environment, shadowedVariables } from "./environment.js";
 import { FlagTable } from "./flag-table.js";
 import { FlagValues, type Notice } from "./flag-values.js";
 import { parseArguments, UsageError } from "./parse-arguments.js";
@@ -25,7 +25,7 @@ export type LoadedConfig =
   /** The settings are invalid. Log the message and exit with status 1. */
   | { readonly kind: "invalid"; readonly message: string; readonly notices: readonly Notice[] };
 
-interface LoadSources {
+export interface LoadSources {
   /** The arguments without the names of the interpreter and the program. */
   readonly args: readonly string[];
   readonly environment: Environment;
@@ -35,37 +35,65 @@ interface LoadSources {
 }
 
 export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
-  const { extensions, defaultHost } = sources;
-  const flags = new FlagTable(extensions);
-  const values = new FlagValues(flags);
+  const given = new FlagValues(new FlagTable(sources.extensions));
   const notices: Notice[] = [];
   try {
-    const { help, rest } = parseArguments(sources.args, values);
-    if (help) return { kind: "help" };
-    if (rest.length > 0) {
-      const text = `${JSON.stringify(rest[0])} is not a valid flag`;
-      const names = programs.map(({ name }) => JSON.stringify(name)).join(" and ");
-      throw new ConfigError(`${text}, and no command: these are ${names}`);
-    }
-    if (values.bool("version")) return { kind: "version" };
-    const path = values.text("config-file") || sources.environment.ETCD_CONFIG_FILE || "";
-    const shadowed = path === "" ? shadowedVariable(sources.environment, values) : undefined;
+    const request = readArguments(sources.args, given);
+    if (request !== "run") return { kind: request };
+    const fromFile = configFileOf(given, sources.environment) !== "";
+    const [shadowed] = fromFile ? [] : shadowedVariables(sources.environment, given);
     if (shadowed !== undefined) return { kind: "shadowedVariable", variable: shadowed };
-    const effective = path === "" ? values : new FlagValues(flags);
-    if (path === "") notices.push(...applyEnvironment(sources.environment, values));
-    else notices.push(...(await applyConfigFile(path, effective)));
-    notices.push(...inertNotices(effective));
-    const context = { fromFile: path !== "", defaultHost, extensions };
+    const values = await readSettings(given, sources.environment, notices, (error) => {
+      throw error;
+    });
+    notices.push(...inertNotices(values));
     // They may explain why the settings are invalid.
-    notices.push(...effective.advice.splice(0));
-    const config = buildServerConfig(effective, context);
-    notices.push(...effective.advice);
+    notices.push(...values.advice.splice(0));
+    const config = buildServerConfig(values, { ...sources, fromFile });
+    notices.push(...values.advice);
     return { kind: "run", config, notices };
   } catch (error) {
     if (error instanceof UsageError) return { kind: "usageError", message: error.message };
     if (error instanceof ConfigError) return { kind: "invalid", message: error.message, notices };
     throw error;
   }
+}
+
+/** Applies the command line to `given`, and returns what it asks for. Errors: UsageError, ConfigError. */
+export function readArguments(args: readonly string[], given: FlagValues): "run" | "help" | "version" {
+  const { help, rest } = parseArguments(args, given);
+  if (help) return "help";
+  if (rest.length > 0) {
+    const text = `${JSON.stringify(rest[0])} is not a valid flag`;
+    const names = programs.map(({ name }) => JSON.stringify(name)).join(" and ");
+    throw new ConfigError(`${text}, and no command: these are ${names}`);
+  }
+  return given.bool("version") ? "version" : "run";
+}
+
+/** "" if there is none. */
+export function configFileOf(given: FlagValues, environment: Environment): string {
+  return given.text("config-file") || environment.ETCD_CONFIG_FILE || "";
+}
+
+/**
+ * Returns the settings in effect: those of the configuration file, or else `given` with the environment. `refuse` gets each wrong
+ * variable. Errors: ConfigError for a file that cannot be used.
+ */
+export async function readSettings(
+  given: FlagValues,
+  environment: Environment,
+  notices: Notice[],
+  refuse: (error: ConfigError) => void,
+): Promise<FlagValues> {
+  const path = configFileOf(given, environment);
+  if (path === "") {
+    notices.push(...applyEnvironment(environment, given, refuse));
+    return given;
+  }
+  const values = new FlagValues(given.table);
+  notices.push(...(await applyConfigFile(path, values)));
+  return values;
 }
 
 async function applyConfigFile(path: string, values: FlagValues): Promise<readonly Notice[]> {

@@ -1,7 +1,7 @@
 /** Opens transport servers for the URLs of a list, one for each IP address, and closes all of them together. */
 
 import { lstatSync, rmSync } from "node:fs";
-import { createServer, isIPv4, isIPv6 } from "node:net";
+import { isIPv4, isIPv6 } from "node:net";
 import type { Logger } from "../../base/logger.js";
 import { GrpcServer } from "../../http2/server/server.js";
 import type { GrpcServerOptions, TlsListenOptions } from "../../http2/server/server-contract.js";
@@ -13,6 +13,7 @@ import { lookupAll } from "../start/discovery/host-resolver.js";
 import type { Resolver } from "../tls/address-check.js";
 import type { CertificateInventory } from "../tls/certificate-inventory.js";
 import { type ListenAddress, listenTls } from "../tls/tls.js";
+import { hasAddress } from "./has-address.js";
 
 export interface ListenOptions extends Omit<GrpcServerOptions, "tls" | "holdsProcess"> {
   /** Learns of the port's certificates, and of those of its clients. Only the ports of a running member have it. */
@@ -188,14 +189,4 @@ async function loopbackAddresses(machine: Machine): Promise<readonly string[]> {
   return addresses;
 }
 
-const missing: ReadonlySet<string | undefined> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL"]);
-
-const thisMachine: Machine = {
-  lookup: (name) => lookupAll(name).catch(() => []),
-  hasAddress: (address) =>
-    new Promise((resolve) => {
-      const probe = createServer();
-      probe.once("error", (error: NodeJS.ErrnoException) => resolve(!missing.has(error.code)));
-      probe.listen({ host: address, port: 0 }, () => probe.close(() => resolve(true)));
-    }),
-};
+const thisMachine: Machine = { lookup: (name) => lookupAll(name).catch(() => []), hasAddress };

@@ -6,6 +6,7 @@ import type { Logger } from "../../base/logger.js";
 import { replaceFileNow } from "../../storage/replace-file.js";
 import { touchPrivateDir } from "../data-dir/data-dir.js";
 import { ConfigError } from "../flags/config-error.js";
+import type { TlsPolicy } from "../flags/config-parts.js";
 import { noChecks } from "../flags/no-tls.js";
 import type { ServerConfig, TlsConfig } from "../flags/server-config.js";
 import { certifiedName, type ServerUrl } from "../flags/urls.js";
@@ -29,13 +30,7 @@ export function withAutoTls(config: ServerConfig, log: Logger): ServerConfig {
         `${side} auto TLS accepts every certificate; ignoring the flags that restrict certificates`,
       );
     }
-    const validityYears = config.tlsPolicy.selfSignedValidityYears;
-    // The text is etcd's.
-    if (validityYears === 0) {
-      throw new ConfigError(
-        `failed to get ${side} self-signed certs: selfSignedCertValidity is invalid,it should be greater than 0`,
-      );
-    }
+    const validityYears = selfSignedYears(config.tlsPolicy, side);
     const directory = resolve(config.dataDir, "fixtures", side);
     return { ...tls, ...noChecks, ...selfSignedFiles(directory, { urls, validityYears }, log) };
   };
@@ -44,6 +39,14 @@ export function withAutoTls(config: ServerConfig, log: Logger): ServerConfig {
     peerTls: selfSigned("peer", peerTls, listenPeerUrls),
     clientTls: selfSigned("client", clientTls, [...listenClientUrls, ...listenClientHttpUrls]),
   };
+}
+
+/** Errors: ConfigError with etcd's text. */
+export function selfSignedYears({ selfSignedValidityYears }: TlsPolicy, side: "peer" | "client"): number {
+  if (selfSignedValidityYears !== 0) return selfSignedValidityYears;
+  throw new ConfigError(
+    `failed to get ${side} self-signed certs: selfSignedCertValidity is invalid,it should be greater than 0`,
+  );
 }
 
 /** Clients of other users may need the certificate. */

@@ -17,6 +17,7 @@ import type { Member } from "../../../src/member/contract.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { ConfigError } from "../../../src/server/flags/config-error.js";
 import { applyConfigDocument } from "../../../src/server/flags/config-file.js";
+import { variablesOf } from "../../../src/server/flags/environment.js";
 import { featureNames } from "../../../src/server/flags/feature-gates.js";
 import { environmentName, FlagTable } from "../../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../../src/server/flags/flag-values.js";
@@ -33,7 +34,7 @@ function* memberFlags(): Generator<string> {
   for (const { name, kind, choices = [] } of table.flags.values()) {
     yield `flag etcd --${name}: ${kind}`;
     for (const choice of choices) yield `flag etcd --${name}=${choice}`;
-    if (name !== "version") yield `variable ${environmentName(name)}`;
+    if (variablesOf(table).has(environmentName(name))) yield `variable ${environmentName(name)}`;
   }
   for (const gate of featureNames) yield `gate ${gate}`;
 }

@@ -150,6 +150,12 @@ export const unsafeFlags: FlagGroup = {
 /** Flags that the command line accepts but the help text omits. */
 export const hiddenFlags: readonly FlagSpec[] = [
   flag("config-file", "string", "", "Path of a YAML file. All other settings are then ignored."),
+  flag(
+    "check-config",
+    "bool",
+    "false",
+    "Check the settings and the files that they name, and exit. Not in etcd.",
+  ),
   flag("version", "bool", "false", "Print the version and exit."),
   ...[
     "cluster-active-size",
