@@ -64,6 +64,7 @@ export type { LockResponse, UnlockResponse } from "../gen/lock.js";
 export type {
   AuditSearchRequest,
   AuditSearchResponse,
+  BackupCheckResponse,
   BusyName,
   LimitListResponse,
   LimitSetResponse,

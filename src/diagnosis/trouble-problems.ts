@@ -1,7 +1,7 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../base/text/printed-text.js";
 import { besideEtcdAdvice } from "../core/membership/own-program.js";
-import { cpuBoundArchive } from "../core/ports/backups.js";
+import { cpuBoundArchive, lacksRecipients } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
@@ -18,10 +18,12 @@ const fullDiskAdvice =
 const peerUrlAdvice =
   "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
 
-const backupAdvice = {
-  location: "Look at --backup-dir and its disk or bucket. A new environment needs a restart",
-  cpu: "Slow the writes down, or give the member more CPU time",
-};
+function backupAdvice(problem: string): string {
+  if (problem.includes(cpuBoundArchive)) return "Slow the writes down, or give the member more CPU time";
+  if (problem.includes(lacksRecipients))
+    return "Restart it with the --backup-recipients-file of the other members";
+  return "Look at --backup-dir and its disk or bucket. A new environment needs a restart";
+}
 
 /** What several members say of another cluster is one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
@@ -111,7 +113,7 @@ function problemOf(
       return {
         about: name,
         text: `${name} cannot save backups`,
-        advice: `${kind.value.includes(cpuBoundArchive) ? backupAdvice.cpu : backupAdvice.location}. It says: ${kind.value}`,
+        advice: `${backupAdvice(kind.value)}. It says: ${kind.value}`,
       };
     case "rival": {
       const other = kind.value.endpoints.join(",");

@@ -182,6 +182,17 @@ export interface SlowRequest {
   failed: boolean;
 }
 
+export interface BackupCheckRequest {
+}
+
+export interface BackupCheckResponse {
+  header:
+    | ResponseHeader
+    | undefined;
+  /** Why it cannot. Empty if it can, or has no --backup-dir. */
+  problem: string;
+}
+
 export interface MemberLoadRequest {
 }
 
@@ -2070,6 +2081,98 @@ export const SlowRequest: MessageFns<SlowRequest> = {
             }
 
             message.failed = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBackupCheckRequest(): BackupCheckRequest {
+  return {};
+}
+
+export const BackupCheckRequest: MessageFns<BackupCheckRequest> = {
+  encode(_: BackupCheckRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackupCheckRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackupCheckRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBackupCheckResponse(): BackupCheckResponse {
+  return { header: undefined, problem: "" };
+}
+
+export const BackupCheckResponse: MessageFns<BackupCheckResponse> = {
+  encode(message: BackupCheckResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.header !== undefined) {
+      ResponseHeader.encode(message.header, writer.uint32(10).fork()).join();
+    }
+    if (message.problem !== "") {
+      writer.uint32(18).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackupCheckResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackupCheckResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.header = ResponseHeader.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problem = reader.string();
             continue;
           }
         }
@@ -7284,6 +7387,24 @@ export const RecordsDefinition = {
       requestType: SlowRequestsRequest as typeof SlowRequestsRequest,
       requestStream: false,
       responseType: SlowRequestsResponse as typeof SlowRequestsResponse,
+      responseStream: false,
+      options: {},
+    },
+  },
+} as const;
+
+/** The backups of one member. */
+export type BackupsDefinition = typeof BackupsDefinition;
+export const BackupsDefinition = {
+  name: "Backups",
+  fullName: "quorate.v1.Backups",
+  methods: {
+    /** The called member tries now whether it can save backups, also if another one saves them. It answers within 8 s. */
+    backupCheck: {
+      name: "BackupCheck",
+      requestType: BackupCheckRequest as typeof BackupCheckRequest,
+      requestStream: false,
+      responseType: BackupCheckResponse as typeof BackupCheckResponse,
       responseStream: false,
       options: {},
     },

@@ -19,6 +19,7 @@ import {
   StatusRequest,
   StatusResponse,
 } from "../../gen/etcdserver.js";
+import { BackupCheckRequest, BackupCheckResponse } from "../../gen/quorate.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
@@ -54,6 +55,14 @@ const moveLeaderMethod = clientMethod(
 );
 const downgradeMethod = clientMethod(`${service}/Downgrade`, "write", DowngradeRequest, DowngradeResponse);
 const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotRequest, SnapshotResponse);
+const backupCheckMethod = clientMethod(
+  "/quorate.v1.Backups/BackupCheck",
+  "read",
+  BackupCheckRequest,
+  BackupCheckResponse,
+);
+/** A member waits 8 s for its bucket, which is longer than the usual deadline of a call. */
+const backupCheckMs = 15_000;
 
 /** Where a snapshot continues. */
 export interface SnapshotResumePoint {
@@ -119,6 +128,18 @@ export class Maintenance {
   /** Returns free space in one member's store to its file system. */
   defragment(options: EndpointCallOptions = {}): Promise<DefragmentResponse> {
     return this.connection.unary(defragmentMethod, {}, options);
+  }
+
+  /**
+   * Has one member try now whether it can save backups, which takes up to 8 s. `problem` is empty if it can, or has no `--backup-dir`.
+   * Works without a leader. The default deadline is 15 s. Errors: Unimplemented from etcd, and from release 0.7.
+   */
+  checkBackups(options: EndpointCallOptions = {}): Promise<BackupCheckResponse> {
+    return this.connection.unary(
+      backupCheckMethod,
+      {},
+      { ...options, timeoutMs: options.timeoutMs ?? backupCheckMs },
+    );
   }
 
   /**

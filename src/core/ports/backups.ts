@@ -5,6 +5,8 @@ import type { BackupReport } from "./peer-rpcs.js";
 /** Part of a `problem` that is not the fault of the disk or the bucket. `why` chooses its advice by it. */
 export const cpuBoundArchive =
   "writes arrive faster than this member's CPU encodes, compresses and encrypts them";
+/** Part of the `problem` of a member that refuses to save plaintext beside encrypted backups. */
+export const lacksRecipients = "this member has no --backup-recipients-file";
 
 export interface BackupStatus {
   /** Age of the newest snapshot of any member, in whole seconds; undefined if there is none. */

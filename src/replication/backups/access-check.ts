@@ -3,6 +3,7 @@
  * last member that works is gone, as at the end of a rolling upgrade. The check lists, writes, reads and deletes one small object, whose
  * name no release takes for a backup.
  */
+import { atMost } from "../../base/async/at-most.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -15,7 +16,9 @@ import { archiveLimits } from "./limits.js";
 interface AccessCheckDeps {
   readonly archive: Archive;
   readonly dataId: string;
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "after">;
+  /** Fails if this member would save plaintext beside encrypted backups. */
+  readonly checkEncryption: () => Promise<void>;
   readonly logger: Logger;
 }
 
@@ -26,13 +29,15 @@ const paces = {
 } as const;
 /** The wait after a failed check is as long as checks have failed, up to this time. */
 const retryMsMax = 60_000;
+/** An operator waits for a proof. The first request to a bucket also loads its client. */
+const proofMsMax = 8_000;
 const content = utf8Bytes("A quorate member has checked its access. You can delete this file.\n");
 
 export class AccessCheck {
   /** True if the last check has succeeded, and nothing has failed since. */
   hasPassed = false;
   /** Resolves when the last check has ended. */
-  ended: Promise<void> = Promise.resolve();
+  ended: Promise<unknown> = Promise.resolve();
   /** All times are those of the monotonic clock. */
   private failure: { readonly text: string; readonly sinceMs: number } | undefined;
   private dueMs = Number.NEGATIVE_INFINITY;
@@ -52,22 +57,23 @@ export class AccessCheck {
 
   /** Only one check runs at a time, because one that hangs on a disk occupies a thread. */
   beginIfDue(): void {
-    const { archive, clock } = this.deps;
-    const sinceMs = clock.monotonicMs();
-    if (this.running === undefined && sinceMs >= this.dueMs) {
-      const running = { sinceMs, isWanted: true };
-      this.running = running;
-      this.ended = this.tryAccess()
-        .then(
-          () => void (running.isWanted && this.pass()),
-          (error: Error) => void (running.isWanted && this.fail(error)),
-        )
-        .finally(() => {
-          this.running = undefined;
-        });
-    }
-    const isOverdue = sinceMs - (this.running?.sinceMs ?? sinceMs) > this.pace.answerMsMax;
-    if (isOverdue && this.failure === undefined) this.fail(new Error(`${archive.location} does not answer`));
+    const nowMs = this.deps.clock.monotonicMs();
+    if (this.running === undefined && nowMs >= this.dueMs) void this.begin();
+    if (nowMs - (this.running?.sinceMs ?? nowMs) > this.pace.answerMsMax) this.failAsSilent();
+  }
+
+  /** Checks now, with a new object. Returns the problem; undefined if there is none. */
+  async prove(): Promise<string | undefined> {
+    let result: { readonly error: Error | undefined } | undefined;
+    const check = async (): Promise<void> => {
+      while (this.running !== undefined) await this.ended;
+      this.written = undefined;
+      result = { error: await this.begin() };
+    };
+    await atMost(proofMsMax, check(), this.deps.clock);
+    if (result !== undefined) return result.error?.message;
+    this.failAsSilent();
+    return this.problem;
   }
 
   /** A backup has failed, so earlier checks prove nothing. */
@@ -88,10 +94,31 @@ export class AccessCheck {
     return this.deps.archive.disk === undefined ? paces.bucket : paces.directory;
   }
 
+  /** Resolves with the error, also if the member no longer wants the result. */
+  private begin(): Promise<Error | undefined> {
+    const running = { sinceMs: this.deps.clock.monotonicMs(), isWanted: true };
+    this.running = running;
+    const end = (error: Error | undefined): Error | undefined => {
+      this.running = undefined;
+      if (!running.isWanted) return error;
+      if (error === undefined) this.pass();
+      else this.fail(error);
+      return error;
+    };
+    const result = this.tryAccess().then(() => end(undefined), end);
+    this.ended = result;
+    return result;
+  }
+
+  private failAsSilent(): void {
+    if (this.failure === undefined) this.fail(new Error(`${this.deps.archive.location} does not answer`));
+  }
+
   private async tryAccess(): Promise<void> {
     const { archive, dataId } = this.deps;
     const { store } = archive;
     await checkSpace(archive, 0);
+    await this.deps.checkEncryption();
     const prefix = `access-check.${dataId}.`;
     const names = (await store.list({ prefix })).map(({ name }) => name);
     // A locked bucket refuses deletes, and perhaps overwrites. It must not gain an object with each check.

@@ -8,64 +8,27 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/async/at-most.js";
-import type { NextStep } from "../../base/async/steps.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
-import type { Clock } from "../../core/ports/clock.js";
-import type { BackupReport, PeerAsker } from "../../core/ports/peer-rpcs.js";
-import { branchPointOf, type History, type Timeline } from "../../core/replication/timelines.js";
+import type { BackupReport } from "../../core/ports/peer-rpcs.js";
+import { branchPointOf, type History } from "../../core/replication/timelines.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
-import type { Cluster, Upkeep } from "../../member/contract.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
-import { stretched, type Timers } from "../../member/settings.js";
-import type { ArchiveWriter } from "../../storage/backups/archive-writer.js";
+import { stretched } from "../../member/settings.js";
 import { isDatedAhead, nameResolutionMs } from "../../storage/backups/backup-files.js";
 import { AccessCheck } from "./access-check.js";
 import { checkSpace } from "./check-space.js";
 import { chooseSaver } from "./choose-saver.js";
-import {
-  ClusterBackups,
-  type ClusterBackupsDeps,
-  caller,
-  type OwnSeries,
-  type Retention,
-} from "./cluster-backups.js";
-import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
+import { ClusterBackups, caller, type OwnSeries } from "./cluster-backups.js";
+import { HashSchedule } from "./hash-schedule.js";
 import { archiveLimits } from "./limits.js";
 import { LogArchiver } from "./log-archiver.js";
 import { LogCheck } from "./log-check.js";
+import { PlaintextRefusal } from "./plaintext.js";
+import type { BackupOptions, BackupsDeps } from "./ports.js";
 import { saveSnapshot } from "./save-snapshot.js";
 import { hasSnapshot, type Identity } from "./series.js";
 import { SnapshotAttempts } from "./snapshot-attempts.js";
-
-export interface BackupOptions extends Retention {
-  readonly intervalMs: number;
-  /** Of the member. */
-  readonly name: string;
-}
-
-/** The replication role of the cluster, as this member has applied it. */
-interface Site {
-  readonly follows: boolean;
-  readonly timelines: readonly Timeline[];
-}
-
-export interface BackupsDeps extends ClusterBackupsDeps, Pick<HashScheduleDeps, "hashKeys"> {
-  readonly writer: ArchiveWriter;
-  /** The random id of this member's data directory. */
-  readonly dataId: string;
-  /** Gives the current timeline its id, if the cluster can. A restore of any later snapshot then shows where it comes from. */
-  readonly nameTimeline: () => Promise<void>;
-  readonly upkeep: Pick<Upkeep, "openStore">;
-  readonly cluster: Pick<Cluster, "leader" | "members">;
-  readonly peers: PeerAsker;
-  readonly role: () => Site;
-  /** How long this member has had a stalled disk, or has lagged; 0 if neither. */
-  readonly stalledMs: () => number;
-  readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
-  readonly timers: Timers;
-  readonly nextStep: NextStep;
-}
 
 /** Another member takes over once the saver has been silent at such a look, and again `answerMsMax` later. */
 const lookMs = 5_000;
@@ -115,10 +78,11 @@ export class Backups implements MemberBackups {
     this.archivedMs = clock.monotonicMs();
     this.heardUntilMs = clock.nowMs();
     this.logCheck = new LogCheck(deps);
-    this.access = new AccessCheck(deps, () => {
+    this.own = new ClusterBackups(deps);
+    const checkEncryption = (): Promise<void> => this.own.checkEncryption(this.identity);
+    this.access = new AccessCheck({ ...deps, checkEncryption }, () => {
       if (!this.saves) this.failure = undefined;
     });
-    this.own = new ClusterBackups(deps);
     this.seen = this.history;
     const look = async (): Promise<void> => {
       do {
@@ -147,6 +111,11 @@ export class Backups implements MemberBackups {
     const { clock, writer } = this.deps;
     const checked = atMost(stopMsMax, this.access.ended, clock);
     await Promise.all([checked, atMost(stopMsMax + writer.pace.writeMs, this.archiver.stop(), clock)]);
+  }
+
+  /** Tries the location now, whatever this member's role is. Returns why it cannot save backups; undefined if it can. */
+  async check(): Promise<string | undefined> {
+    return (await this.access.prove()) ?? this.problem;
   }
 
   report(): BackupReport {
@@ -281,16 +250,19 @@ export class Backups implements MemberBackups {
 
   private async saveDue(): Promise<void> {
     const { clock, logger, archive } = this.deps;
+    const { identity, archiver, attempts, logCheck } = this;
     try {
       await checkSpace(archive, 0);
     } catch (error) {
-      this.archiver.leaveTo(0);
+      archiver.leaveTo(0);
       throw error;
     }
-    const { identity, archiver, attempts, logCheck } = this;
     if (!this.needsListing(identity)) return;
     this.listed = undefined;
-    const series = await this.own.find(identity, archiver.backup);
+    const series = await this.own.find(identity, archiver.backup).catch((error: unknown) => {
+      if (error instanceof PlaintextRefusal) archiver.leaveTo(0);
+      throw error;
+    });
     if (series === undefined || this.hasNewTimeline) return;
     const { backups, origin, end } = series;
     const label = { origin, branchPoint: identity.branchPoint };
@@ -310,8 +282,6 @@ export class Backups implements MemberBackups {
     if (!isAstray) await archiver.relabel(label);
     // After a change of the recipients, the new keys alone must soon be enough.
     const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;
-    if (hasOtherKeys && archive.codec.fingerprint === "")
-      logger.warn(caller, "encrypted backups continue in plaintext: --backup-recipients-file is not set");
     const isScheduled = newest === undefined || isAstray || hasOtherKeys || this.isSnapshotOld;
     if (!isScheduled && archiver.isActive) await logCheck.run(following, archiver.archivedIndex);
     if (!isScheduled && archiver.isActive && logCheck.problem === undefined)

@@ -15,6 +15,7 @@ import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
 import { type EndOfLog, endOfLog } from "./log-end.js";
 import { inLogOrder, lastPlain } from "./log-order.js";
+import { isEncrypted, refusePlaintext } from "./plaintext.js";
 import {
   backupsIn,
   hasSnapshot,
@@ -61,13 +62,24 @@ export class ClusterBackups {
     this.catalog = new Catalog(deps.archive);
   }
 
-  /** `writing`: the backup that this member archives the log to. Undefined if only a quorum could tell, and there is none. */
+  /** For a member that does not save. It reads heads only beside encrypted backups. Errors: PlaintextRefusal. */
+  async checkEncryption(own: Identity): Promise<void> {
+    const { archive, clock } = this.deps;
+    if (archive.codec.fingerprint === "" && (await archive.backups(clock.nowMs())).some(isEncrypted))
+      refusePlaintext(await this.catalog.list(clock.nowMs()), own, archive);
+  }
+
+  /**
+   * `writing`: the backup that this member archives the log to. Undefined if only a quorum could tell, and there is none.
+   * Errors: PlaintextRefusal.
+   */
   async find(own: Identity, writing: string | undefined): Promise<OwnSeries | undefined> {
     const { log, archive, clock, logger } = this.deps;
     const all = (await this.catalog.list(clock.nowMs())).toReversed();
     // A member that cannot read what it writes would start one series after the other.
     const unreadable = all.find(({ backups }) => backups.some(({ name }) => name === writing))?.unreadable;
     if (unreadable !== undefined) throw unreadable;
+    refusePlaintext(all, own, archive);
     const related = all.filter((series) => isSameTimeline(series, own));
     const current = related.find((series) => dated(series.backups).at(-1)?.name === (writing ?? ""));
     if (current !== undefined) return this.continuing(current, own);

@@ -1,10 +1,15 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
 import { silentLogger } from "../../base/logger.js";
-import type { Extension } from "../../server/extension.js";
+import { BackupsDefinition } from "../../gen/quorate.js";
+import type { Member } from "../../member/contract.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { flag } from "../../server/flags/flag-spec.js";
 import { bundleSource } from "../../server/tls/certificate-files.js";
+import type { Backups } from "./backups.js";
 import { openBackups } from "./open-backups.js";
 import { openConfigured, refuseMistyped, tryOpening } from "./open-configured.js";
 
@@ -66,16 +71,32 @@ export const archives: Extension = {
       name: values.text("name"),
     };
     if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
-    return async (context) => {
-      if (location === "") return {};
+    return async (context): Promise<ExtensionInstance> => {
+      let backups: Backups | undefined;
+      const methods: ExtensionInstance["methods"] = ({ member }) => [checkMethod(member, () => backups)];
+      if (location === "") return { methods };
       await refuseMistyped(location, context.logger);
       const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
       const { AWS_CA_BUNDLE: caFile } = process.env;
       if (caFile && location.startsWith("s3://")) context.certificates.add(bundleSource(caFile));
       return {
-        backups: (member) => openBackups(options, member, { ...context, archive }),
+        backups: (member) => {
+          backups = openBackups(options, member, { ...context, archive });
+          return backups;
+        },
+        methods,
         close: () => archive[Symbol.dispose](),
       };
     };
   },
 };
+
+function checkMethod(member: Member, backups: () => Backups | undefined): ServiceMethod {
+  return unary(BackupsDefinition, "backupCheck", {
+    json: ["backup/check"],
+    needs: { voter: false, caller: "admin", permissions: "stored" },
+    effect: "read",
+    logged: "refusals",
+    handle: async () => ({ problem: (await backups()?.check()) ?? "", header: generatedHeader(member) }),
+  });
+}

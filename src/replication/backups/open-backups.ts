@@ -2,20 +2,20 @@
 
 import type { Index } from "../../base/brand.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { MemberBackups } from "../../core/ports/backups.js";
 import { type Entry, EntryType } from "../../core/raft/types.js";
 import type { SavedMember } from "../../member/ports.js";
 import { writerOf } from "../../storage/backups/open-archive.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
-import { type BackupOptions, Backups, type BackupsDeps } from "./backups.js";
+import { Backups } from "./backups.js";
 import { withoutSecrets } from "./entry-secrets.js";
 import type { ArchivedLog } from "./log-archiver.js";
+import type { BackupOptions, BackupsDeps } from "./ports.js";
 
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
   context: Pick<BackupsDeps, "clock" | "logger" | "archive" | "timers">,
-): MemberBackups {
+): Backups {
   const { clock, logger, archive, timers } = context;
   const { cluster, peers, random, timelines, knownPeers } = member;
   const role: BackupsDeps["role"] = () => member.core.state.standby;

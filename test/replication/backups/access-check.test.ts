@@ -23,7 +23,7 @@ async function passMinutes(cluster: BucketCluster, minutes: number): Promise<voi
   for (let looks = 0; looks < minutes * 12; looks++) await cluster.pass(5_000);
 }
 
-test("with access, it reports nothing, leaves nothing, and makes four requests in ten minutes", async () => {
+test("with access, it reports nothing, leaves nothing, and makes five requests in ten minutes", async () => {
   const cluster = await besideSaver();
   await passMinutes(cluster, 19);
   expect([cluster.backups.status().problem, cluster.errors, await cluster.paths(/./)]).toEqual([
@@ -31,7 +31,7 @@ test("with access, it reports nothing, leaves nothing, and makes four requests i
     [],
     [],
   ]);
-  expect(cluster.requests).toHaveLength(8);
+  expect(cluster.requests).toHaveLength(10);
 });
 
 test.each([/^list/, /^put/, /^get/])(
@@ -143,14 +143,21 @@ function lockedCheck() {
     delete: () => Promise.reject(new Error(refusal)),
   };
   let nowMs = 0;
-  const deps = { archive: { store }, dataId: "d", clock: { monotonicMs: () => nowMs }, logger: silentLogger };
+  const timers: (() => void)[] = [];
+  const after = (_ms: number, fire: () => void) => {
+    timers.push(fire);
+    return () => {};
+  };
+  const clock = { monotonicMs: () => nowMs, after };
+  const checkEncryption = async (): Promise<void> => {};
+  const deps = { archive: { store }, dataId: "d", clock, logger: silentLogger, checkEncryption };
   const check = new AccessCheck(deps as never, () => {});
-  const pass = (ms: number): Promise<void> => {
+  const pass = (ms: number): Promise<unknown> => {
     nowMs += ms;
     check.beginIfDue();
     return check.ended;
   };
-  return { check, store, names, pass };
+  return { check, store, names, pass, timers };
 }
 
 test("an object that stays is read only once, because it may move to cold storage", async () => {
@@ -184,4 +191,35 @@ test("a check that fails after the member has become a standby reports nothing",
   check.reset();
   await ended;
   expect(check.problem).toBeUndefined();
+});
+
+test.each([saver, undefined])(
+  "a proof does not rely on the last check, and its failure is reported",
+  async (other) => {
+    const cluster = await Object.assign(await BucketCluster.create(), { other }).start();
+    expect(await cluster.backups.check()).toBeUndefined();
+    cluster.refused = /^put/;
+    expect([await cluster.backups.check(), cluster.backups.status().problem]).toEqual([refusal, refusal]);
+    cluster.refused = undefined;
+    expect([await cluster.backups.check(), cluster.backups.status().problem]).toEqual([undefined, undefined]);
+    expect(await cluster.paths(/^access/)).toEqual([]);
+  },
+);
+
+test("a proof writes again where deletes are refused, and has its result at a standby too", async () => {
+  const { check, store, names, pass } = lockedCheck();
+  await pass(0);
+  expect([await check.prove(), names.length]).toEqual([undefined, 2]);
+  store.list.mockRejectedValueOnce(new Error(refusal));
+  const proof = check.prove();
+  check.reset();
+  expect([await proof, check.problem]).toEqual([refusal, undefined]);
+});
+
+test("a proof ends although the location hangs", async () => {
+  const { check, store, timers } = lockedCheck();
+  store.list.mockImplementationOnce(() => new Promise(() => {}));
+  const proof = check.prove();
+  timers[0]!();
+  expect(await proof).toContain("does not answer");
 });

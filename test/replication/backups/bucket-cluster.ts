@@ -11,8 +11,9 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import type { BackupReport, PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import type { AccessCheck } from "../../../src/replication/backups/access-check.js";
-import { type BackupOptions, Backups } from "../../../src/replication/backups/backups.js";
+import { Backups } from "../../../src/replication/backups/backups.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
+import type { BackupOptions } from "../../../src/replication/backups/ports.js";
 import { listRestorable } from "../../../src/replication/backups/restorable-ranges.js";
 import { type FoundRestore, findRestore } from "../../../src/replication/backups/restore.js";
 import { withClosedStore } from "../../../src/server/data-dir/closed-store.js";

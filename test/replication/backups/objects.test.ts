@@ -266,30 +266,25 @@ describe("encryption", () => {
     expect(await cluster.restore(undefined, identityFile)).toMatchObject({ revision: 7 });
   });
 
-  test("a directory goes from no key to one, to another and back without a gap", async () => {
+  test("a directory goes from no key to one and to another without a gap", async () => {
     const keys = await tempPath();
     const [first, second] = [await makeAgeKey(keys, "first"), await makeAgeKey(keys, "second")];
     const options = { isDirectory: true, kept: 9 };
     const cluster = await running(options);
-    for (const { recipientsFile, identityFile } of [
-      first,
-      second,
-      { recipientsFile: "", identityFile: "" },
-    ]) {
+    for (const { recipientsFile, identityFile } of [first, second]) {
       cluster.put();
       await (await cluster.start({ ...options, recipientsFile })).write(1);
-      expect(cluster.warnings.some((text) => text.includes("in plaintext"))).toBe(recipientsFile === "");
       expect(await cluster.restore(undefined, identityFile)).toMatchObject({
         revision: cluster.log.revision,
       });
     }
-    expect(await cluster.ranges()).toEqual(["2-11"]);
+    expect(await cluster.ranges()).toEqual(["2-9"]);
     await expect(cluster.restore(at(7), second.identityFile)).rejects.toThrow("none of the keys");
     expect(await cluster.restore(at(7), first.identityFile)).toMatchObject({ revision: 7 });
     for (const path of (await cluster.paths(snapshots)).filter((path) => !path.endsWith("00-00-01.db")))
       await rm(path);
     await writeFile(first.identityFile, `${first.privateKey}\n${second.privateKey}`);
-    expect(await cluster.restore(undefined, first.identityFile)).toMatchObject({ revision: 11 });
+    expect(await cluster.restore(undefined, first.identityFile)).toMatchObject({ revision: 9 });
   });
 });
 

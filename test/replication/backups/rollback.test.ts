@@ -77,20 +77,17 @@ test("a standby follows the log back into the plain backup, and on after the nex
   expect(await look()).toEqual([9, 10]);
 });
 
-test.each([true, false])(
-  "after the next upgrade, that log stays as long as the snapshot before it (encrypted: %s)",
-  async (isEncrypted) => {
-    const { cluster, options, downMs, rollBack, revisionAt } = await rolledBack();
-    await rollBack();
-    await cluster.start({ ...options, kept: 2, ...(isEncrypted ? {} : { recipientsFile: "" }) });
-    await cluster.write(1);
-    expect([await cluster.ranges(), cluster.backups.status().problem]).toEqual([["2-10"], undefined]);
-    expect(await revisionAt({ kind: "revision", revision: 8 })).toBe(8);
-    expect(await revisionAt({ kind: "time", timeMs: downMs })).toBe(7);
-    await cluster.pass(hourMs);
-    expect(await cluster.ranges()).toEqual(["9-10"]);
-  },
-);
+test("after the next upgrade, that log stays as long as the snapshot before it", async () => {
+  const { cluster, options, downMs, rollBack, revisionAt } = await rolledBack();
+  await rollBack();
+  await cluster.start({ ...options, kept: 2 });
+  await cluster.write(1);
+  expect([await cluster.ranges(), cluster.backups.status().problem]).toEqual([["2-10"], undefined]);
+  expect(await revisionAt({ kind: "revision", revision: 8 })).toBe(8);
+  expect(await revisionAt({ kind: "time", timeMs: downMs })).toBe(7);
+  await cluster.pass(hourMs);
+  expect(await cluster.ranges()).toEqual(["9-10"]);
+});
 
 test("without a rollback, the plain backup expires as usual", async () => {
   const { cluster, options } = await rolledBack();
