@@ -2,7 +2,7 @@
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv6, type Socket } from "node:net";
-import { networkInterfaces } from "node:os";
+import { hostAddresses } from "../../base/runtime/host-addresses.js";
 import { setInterval } from "../../base/timers.js";
 import { dnsLimits } from "./limits.js";
 
@@ -111,7 +111,7 @@ class UdpSockets {
 
 /** The addresses of this machine; with `withIPv6`, of both versions. An address that is valid on one link only needs its name. */
 function localAddresses(withIPv6: boolean): ReadonlySet<string> {
-  const addresses = Object.entries(networkInterfaces()).flatMap(([link, all = []]) =>
+  const addresses = Object.entries(hostAddresses()).flatMap(([link, all = []]) =>
     all
       .filter(({ family }) => withIPv6 || family === "IPv4")
       .map(({ address, scopeid }) => (scopeid ? `${address}%${link}` : address)),

@@ -3,7 +3,7 @@
  * and no flag gives its address. Works only on Linux; returns undefined on other systems.
  */
 import { readFileSync } from "node:fs";
-import { networkInterfaces } from "node:os";
+import { hostAddresses } from "../../base/runtime/host-addresses.js";
 
 export function findDefaultHost(): string | undefined {
   let routes: string;
@@ -12,7 +12,7 @@ export function findDefaultHost(): string | undefined {
   } catch {
     return undefined;
   }
-  const addresses = networkInterfaces()[defaultInterface(routes) ?? ""];
+  const addresses = hostAddresses()[defaultInterface(routes) ?? ""];
   return addresses?.find((address) => address.family === "IPv4")?.address;
 }
 
