@@ -40,7 +40,7 @@ tls:
   serverSecret: ""
   # For the peer port, from a CA that signs nothing else. Valid for <name>-members and *.<name>-members.
   peerSecret: ""
-  # The members get that Secret, but still listen without TLS: the first step of adding it to a running release.
+  # The members get that Secret, but still accept peers without TLS: the first step of adding it to a running release.
   peerPlaintext: false
   # Clients of a port with TLS need a certificate.
   clientCertAuth: true

@@ -11,7 +11,7 @@
 - --data-dir=/var/lib/etcd/data
 - --listen-client-urls={{ $client }}://0.0.0.0:2379
 - --advertise-client-urls={{ $client }}://$(NAME).{{ $name }}-members.$(NAMESPACE).svc:2379
-- --listen-peer-urls={{ $peer }}://0.0.0.0:2380
+- --listen-peer-urls={{ $peer }}://0.0.0.0:2380{{ if and .Values.tls.peerPlaintext (include "quorate.peerSecret" .) }},https://0.0.0.0:2380{{ end }}
 - --initial-advertise-peer-urls={{ $peer }}://$(NAME).{{ $name }}-members:2380
 - --listen-metrics-urls=http://0.0.0.0:2381
 - --initial-cluster={{ join "," $initial }}

@@ -7,8 +7,9 @@ import { limits } from "../../base/limits.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { noTls } from "../../server/flags/no-tls.js";
+import { isExposed } from "../../server/flags/open-ports.js";
 import { tlsPolicy } from "../../server/flags/tls-policy.js";
-import { parseEndpointUrl, parseServerUrl } from "../../server/flags/urls.js";
+import { parseEndpointUrl, parseServerUrl, usesTls } from "../../server/flags/urls.js";
 import { endpointsOf } from "./endpoints.js";
 
 export type ProxyConfig = Readonly<ReturnType<typeof buildProxyConfig>>;
@@ -29,9 +30,17 @@ export function buildProxyConfig(flags: FlagValues) {
   const autoTls = flags.bool("auto-tls") && !givesTls;
   const scheme = givesTls || autoTls ? "https" : "http";
   const metricsText = flags.string("metrics-addr");
+  const listenUrl = parseEndpointUrl(flags.string("listen-addr"), scheme);
+  const metricsUrl = metricsText === "" ? undefined : parseServerUrl(metricsText);
+  const hasTlsUrl = usesTls(listenUrl) || (metricsUrl !== undefined && usesTls(metricsUrl));
+  if ((scheme === "https" || listenTls.crlFile !== "") && !hasTlsUrl && isExposed(listenUrl)) {
+    throw new ConfigError(
+      `the TLS flags for clients have no effect, so anybody could use ${listenUrl.text}; give --listen-addr no scheme and a certificate, or remove them`,
+    );
+  }
   return {
-    listenUrl: parseEndpointUrl(flags.string("listen-addr"), scheme),
-    metricsUrl: metricsText === "" ? undefined : parseServerUrl(metricsText),
+    listenUrl,
+    metricsUrl,
     listenTls: { ...listenTls, autoTls },
     policy: tlsPolicy({
       minVersion: flags.string("tls-min-version"),

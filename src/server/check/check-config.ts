@@ -17,9 +17,10 @@ import { FlagTable } from "../flags/flag-table.js";
 import { FlagValues, type Notice } from "../flags/flag-values.js";
 import { configFileOf, type LoadSources, readArguments, readSettings } from "../flags/load-config.js";
 import { buildLogConfig } from "../flags/log-config.js";
+import { listenFlags } from "../flags/open-ports.js";
 import { UsageError } from "../flags/parse-arguments.js";
 import type { ServerConfig } from "../flags/server-config.js";
-import { isUnix, type ServerUrl, usesTls } from "../flags/urls.js";
+import { isUnix, usesTls } from "../flags/urls.js";
 import { nodeClock } from "../process/node-clock.js";
 import { parseInitialCluster, verifyCluster } from "../start/discovery/initial-cluster.js";
 import { surveyOptions } from "../start/peer-calls.js";
@@ -30,6 +31,8 @@ import { dialTls, listenTls } from "../tls/tls.js";
 import { readTokenConfig } from "../token-config.js";
 import { Checker } from "./checker.js";
 import { strayVariables } from "./stray-variables.js";
+
+const sides = ["client", "peer"] as const;
 
 /** Returns the problems, one line for each. */
 export async function checkConfig(sources: LoadSources): Promise<readonly string[]> {
@@ -73,11 +76,10 @@ async function checkSettings(
   await checker.passes(() =>
     checkBootstrap(buildServerConfig(values, { ...context, extensions: [] }), isNew),
   );
-  for (const flag of listenFlags(values))
+  for (const flag of sides.flatMap((side) => listenFlags(values, side)))
     for (const { host } of values.urls(flag).filter((url) => !isUnix(url) && isIP(url.host) !== 0))
       await checker.listenAddress(flag, host);
-  for (const side of ["client", "peer"] as const)
-    await checker.passes(() => checkTls(values, { ...context, side }, checker));
+  for (const side of sides) await checker.passes(() => checkTls(values, { ...context, side }, checker));
   checker.keyPair("discovery-cert", values.text("discovery-cert"), values.text("discovery-key"));
   checker.bundle("discovery-cacert", values.text("discovery-cacert"));
   await checker.passes(() =>
@@ -135,18 +137,8 @@ function checkTls(
   if (checker.problems.size > before) return;
   const policy = buildTlsPolicy(values, context);
   if (side === "peer") dialTls(tls, policy, silentLogger);
-  const secure = listenUrlsOf(values, side).find(usesTls);
+  const secure = listenFlags(values, side)
+    .flatMap((flag) => values.urls(flag))
+    .find(usesTls);
   if (secure) listenTls(tls, policy, { url: secure.text, endpoint: side, alsoPlain: false }, deps);
-}
-
-/** Also those of extensions. The defaults need no check. */
-function listenFlags(values: FlagValues): readonly string[] {
-  return values.givenNames().filter((name) => /^listen-.*urls$/.test(name));
-}
-
-/** All ports but the peers' use the clients' certificate. */
-function listenUrlsOf(values: FlagValues, side: "client" | "peer"): readonly ServerUrl[] {
-  return listenFlags(values)
-    .filter((name) => (name === "listen-peer-urls") === (side === "peer"))
-    .flatMap((name) => values.urls(name));
 }

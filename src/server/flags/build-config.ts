@@ -11,6 +11,7 @@ import { dataDirOf, separateWalDirOf, usualWalDir } from "./data-dir-flag.js";
 import type { FlagValues } from "./flag-values.js";
 import { buildLogConfig } from "./log-config.js";
 import { noTls } from "./no-tls.js";
+import { refuseOpenPort } from "./open-ports.js";
 import { checkListenUrls, type ServerUrl, urlTexts, usesTls } from "./urls.js";
 
 const defaultInitialCluster = "default=http://localhost:2380";
@@ -55,6 +56,8 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
   const tlsPolicy = buildTlsPolicy(values, context);
   const peerTls = buildTls(values, "peer");
   const clientTls = buildTls(values, "client");
+  refuseOpenPort(values, "peer", peerTls.autoTls);
+  refuseOpenPort(values, "client", clientTls.autoTls);
   const listenMetricsUrls = values.urls("listen-metrics-urls");
   if (clientTls.certFile === "" && !clientTls.autoTls && listenMetricsUrls.some(usesTls)) {
     throw new ConfigError(

@@ -25,6 +25,13 @@ const ownGroups: readonly FlagGroup[] = [
   unsafeFlags,
 ];
 
+/** The flags of those groups that etcd does not have. */
+const addedToEtcd = [
+  ...["quota-auto-disarm", "cluster-version-max", "allow-untested-etcd", "degraded-mitigation"],
+  ...["peer-service-url", "cluster-size-file", "discard-data", "json-cert-auth"],
+  ...["restore-from", "restore-accept-revision", "restore-as-primary", "restore-request-dir"],
+];
+
 export class FlagTable {
   /** In the order of the help text. */
   readonly groups: readonly FlagGroup[];
@@ -32,9 +39,16 @@ export class FlagTable {
   readonly flags: ReadonlyMap<string, FlagSpec>;
   /** All flags, and the settings that only a configuration file can have. */
   readonly settings: ReadonlyMap<string, FlagSpec>;
+  /** The names of the flags that etcd does not have. */
+  readonly notInEtcd: ReadonlySet<string>;
 
   constructor(extensions: readonly { readonly flags?: FlagGroup }[]) {
-    this.groups = [...ownGroups, ...extensions.flatMap(({ flags = [] }) => flags)];
+    const added = extensions.flatMap(({ flags = [] }) => flags);
+    this.groups = [...ownGroups, ...added];
+    this.notInEtcd = new Set([
+      ...addedToEtcd,
+      ...added.flatMap(({ flags }) => flags.map(({ name }) => name)),
+    ]);
     const flags = [...this.groups.flatMap((group) => group.flags), ...hiddenFlags];
     this.flags = new Map(flags.map((spec) => [spec.name, spec]));
     this.settings = new Map([...flags, ...fileSettings].map((spec) => [spec.name, spec]));

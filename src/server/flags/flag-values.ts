@@ -3,6 +3,7 @@
  * text is checked when it is set, so that the error can name its source.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { assert } from "../../base/assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../../base/go/values.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
@@ -71,6 +72,12 @@ export class FlagValues {
   /** True if the flag was set, even to its default value. */
   isGiven(name: string): boolean {
     return this.given.has(name);
+  }
+
+  /** True if the flag has its default value, set or not. */
+  isDefault(name: string): boolean {
+    const spec = this.table.settings.get(name)!;
+    return isDeepStrictEqual(this.values.get(name), parseFlagText(spec, spec.defaultText));
   }
 
   /** Returns the names of all flags that were set, in sorted order. */

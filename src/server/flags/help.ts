@@ -19,7 +19,8 @@ export const usageText = `Usage:
     List the flags.
 
   etcd --config-file <path>
-    Start a member with the settings of a YAML file. Other flags and the environment are ignored.
+    Start a member with the settings of a YAML file. Other flags and the environment are ignored,
+    but it is an error if only they have a setting of TLS, or one that etcd lacks.
     Durations in the file are integers in nanoseconds (600000000000) or strings ("10m").
 ${programs.map(({ name, help }) => `\n  etcd ${name}\n    ${help}\n`).join("")}`;
 

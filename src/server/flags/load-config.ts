@@ -11,6 +11,7 @@ import type { ConfigDocument } from "./config-yaml.js";
 import { applyEnvironment, type Environment, shadowedVariables } from "./environment.js";
 import { FlagTable } from "./flag-table.js";
 import { FlagValues, type Notice } from "./flag-values.js";
+import { protectingFlags } from "./open-ports.js";
 import { parseArguments, UsageError } from "./parse-arguments.js";
 import type { ServerConfig } from "./server-config.js";
 
@@ -40,6 +41,7 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
   try {
     const request = readArguments(sources.args, given);
     if (request !== "run") return { kind: request };
+    if (given.bool("check-config")) throw new ConfigError("a member cannot start with --check-config");
     const fromFile = configFileOf(given, sources.environment) !== "";
     const [shadowed] = fromFile ? [] : shadowedVariables(sources.environment, given);
     if (shadowed !== undefined) return { kind: "shadowedVariable", variable: shadowed };
@@ -77,8 +79,8 @@ export function configFileOf(given: FlagValues, environment: Environment): strin
 }
 
 /**
- * Returns the settings in effect: those of the configuration file, or else `given` with the environment. `refuse` gets each wrong
- * variable. Errors: ConfigError for a file that cannot be used.
+ * Returns the settings in effect: those of the configuration file, or else `given` with the environment. `refuse` gets each setting
+ * that is wrong or would be lost. Errors: ConfigError for a file that cannot be used.
  */
 export async function readSettings(
   given: FlagValues,
@@ -93,7 +95,21 @@ export async function readSettings(
   }
   const values = new FlagValues(given.table);
   notices.push(...(await applyConfigFile(path, values)));
+  // As in etcd, a wrong value of a variable does not matter beside a file.
+  applyEnvironment(environment, given, () => {});
+  const lost = given.givenNames().filter((name) => mustTakeEffect(given, name) && values.isDefault(name));
+  if (lost.length > 0) {
+    const names = lost.map((name) => `--${name}`).join(", ");
+    const remedy = `move each such flag or variable into ${path}, or remove it`;
+    refuse(new ConfigError(`beside a configuration file, ${names} would have no effect; ${remedy}`));
+  }
   return values;
+}
+
+/** Beside a file, etcd ignores all its flags, and units rely on that. Nobody wants to lose protection or a feature of quorate that way. */
+function mustTakeEffect(given: FlagValues, name: string): boolean {
+  if (name === "initial-cluster-state") return given.text(name) === "auto";
+  return (given.table.notInEtcd.has(name) || protectingFlags.includes(name)) && !given.isDefault(name);
 }
 
 async function applyConfigFile(path: string, values: FlagValues): Promise<readonly Notice[]> {

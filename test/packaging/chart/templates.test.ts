@@ -44,6 +44,12 @@ helmTest(
   },
 );
 
+helmTest("members with tls.peerPlaintext listen with and without TLS, or they would not start", async () => {
+  expect(await render("--set=tls.peerSecret=peer,tls.peerPlaintext=true")).toContain(
+    "--listen-peer-urls=http://0.0.0.0:2380,https://0.0.0.0:2380\n",
+  );
+});
+
 helmTest("each render is the same, at an upgrade too, and has no hook or script", async () => {
   const first = await render(everything);
   expect(await render(everything, "--is-upgrade")).toBe(first);

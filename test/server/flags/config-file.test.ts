@@ -1,6 +1,8 @@
 import { truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { extensions } from "../../../src/server/extensions.js";
+import { loadConfig } from "../../../src/server/flags/load-config.js";
 import { urlTexts } from "../../../src/server/flags/urls.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { configOf, mistakeOf, warningsOf } from "./loaded.js";
@@ -24,6 +26,32 @@ describe("a configuration file", () => {
     expect(config.name).toBe("file");
     const viaEnvironment = await configOf([], { ETCD_CONFIG_FILE: argument.slice("--config-file=".length) });
     expect(viaEnvironment.name).toBe("file");
+  });
+
+  test.each([
+    [["--root-password-file=p"], {}, "--root-password-file"],
+    [[], { ETCD_BACKUP_DIR: "/b", ETCD_STANDBY_OF: "/p" }, "--backup-dir, --standby-of"],
+    [
+      ["--initial-cluster-state=auto"],
+      { ETCD_CLIENT_CERT_AUTH: "true" },
+      "--client-cert-auth, --initial-cluster-state",
+    ],
+  ])("must not make a member lose %j %j", async (args, environment, lost) => {
+    const sources = {
+      args: [await file("name: file\n"), ...args],
+      environment,
+      defaultHost: undefined,
+      extensions,
+    };
+    expect(await loadConfig(sources)).toMatchObject({
+      kind: "invalid",
+      message: expect.stringContaining(`${lost} would have no effect; move each`),
+    });
+  });
+
+  test("may stand beside a flag that it sets too, or that has its default", async () => {
+    const args = [await file("discard-data: a\n"), "--discard-data=b", "--client-cert-auth=false"];
+    expect((await configOf(args, { ETCD_DATA_DIR: "/var/lib/quorate" })).discardData).toEqual(["a"]);
   });
 
   test("is refused with one line if it is another, large file", async () => {

@@ -6,27 +6,6 @@ import { FlagValues } from "../../../src/server/flags/flag-values.js";
 import { parseArguments, UsageError } from "../../../src/server/flags/parse-arguments.js";
 import { etcdFlagNames } from "./etcd-flag-names.js";
 
-/** Flags that etcd does not have. */
-const ownFlagNames = [
-  ...["enable-dashboard", "dashboard"],
-  ...["quota-auto-disarm", "backup-dir", "backup-interval", "backup-keep"],
-  ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation", "discard-data"],
-  ...["backup-max-age", "backup-recipients-file", "backup-identity-file"],
-  ...[
-    "peer-service-url",
-    "cluster-size-file",
-    "restore-from",
-    "restore-accept-revision",
-    "restore-as-primary",
-    "restore-request-dir",
-  ],
-  ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
-  ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
-  ...["standby-forward", "standby-practice", "root-password-file", "json-cert-auth"],
-  ...["dns-listen", "dns-zones", "dns-prefix"],
-  ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
-];
-
 const table = new FlagTable(extensions);
 
 function parsed(...args: readonly string[]): FlagValues {
@@ -48,7 +27,7 @@ function usageErrorOf(...args: readonly string[]): string {
 describe("a script written for etcd works with the same command line", () => {
   test("our help text lists every flag of etcd's help text in the same order", () => {
     const shown = table.groups.flatMap((group) => group.flags).map((spec) => spec.name);
-    expect(shown.filter((name) => !ownFlagNames.includes(name))).toEqual(etcdFlagNames);
+    expect(shown.filter((name) => !table.notInEtcd.has(name))).toEqual(etcdFlagNames);
   });
 
   test.each(etcdFlagNames.map((name) => [name]))("--%s accepts its own default in both forms", (name) => {

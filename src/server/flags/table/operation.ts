@@ -149,7 +149,7 @@ export const unsafeFlags: FlagGroup = {
 
 /** Flags that the command line accepts but the help text omits. */
 export const hiddenFlags: readonly FlagSpec[] = [
-  flag("config-file", "string", "", "Path of a YAML file. All other settings are then ignored."),
+  flag("config-file", "string", "", "Path of a YAML file, which then is the only source of settings."),
   flag(
     "check-config",
     "bool",
