@@ -12,7 +12,6 @@
  */
 
 import { atMost } from "../base/async/at-most.js";
-import type { Revision } from "../base/brand.js";
 import { isTimeout, StoreError } from "../base/etcd/errors.js";
 import { RequestField, requestFieldOf } from "../core/apply/raft-request.js";
 import type { Caller } from "../core/auth/caller.js";
@@ -32,39 +31,33 @@ interface GateDeps extends PartContext<"core" | "driver" | "clock"> {
   readonly keeper: Pick<StoreKeeper, "busy" | "onBusyChange" | "installed" | "apart" | "checkJoined">;
 }
 
-/** A user with open streams. */
-interface StreamingUser {
-  /** An auth revision at which it existed. */
-  readonly since: Revision;
-  readonly listeners: Set<() => void>;
-}
-
 export class ClientGate implements Gate {
   /** Only ever rises. */
   private known: KnownPermissions = "none";
   /** Set while no call passes. A member that can catch up mostly does so within an election timeout, so until then none is refused. */
   private closure: Closure | undefined;
-  private hadAuth: boolean;
-  private authEpoch: symbol | undefined;
-  private readonly users = new Map<string, StreamingUser>();
+  authEpoch = 0;
+  awaitsUsers = false;
+  /** Of the auth store, when `authEpoch` last rose. */
+  private notedEpoch: symbol | undefined;
   private readonly holds: (() => string | undefined)[] = [];
   private readonly changeListeners: (() => void)[] = [];
-  private readonly revokeListeners = new Set<(error: Error) => void>();
+  private readonly authListeners: (() => void)[] = [];
 
   constructor(
     private readonly options: Settings<"memberId"> & Timers,
     private readonly deps: GateDeps,
   ) {
-    this.hadAuth = deps.core.state.auth.enabled;
+    this.noteAuth();
     this.review();
     deps.driver.onTick(() => this.review());
     deps.keeper.onBusyChange(() => {
-      this.noteAuth({ isLate: true });
+      this.noteAuth();
       this.review();
     });
     // Before the events and answers of the turn.
     deps.driver.on("note", News.State | News.Reads | News.Leader, ({ reads }) => {
-      this.noteAuth({ isLate: deps.core.state.replication.isReadOnly });
+      this.noteAuth();
       if (this.known === "current" && this.closure === undefined) return;
       if (reads.length > 0 || deps.core.decidesAlone) this.known = "current";
       this.review();
@@ -106,19 +99,8 @@ export class ClientGate implements Gate {
     this.changeListeners.push(listener);
   }
 
-  onRevoke(listener: (error: Error) => void): () => void {
-    this.revokeListeners.add(listener);
-    return () => this.revokeListeners.delete(listener);
-  }
-
-  onUserDeleted(name: string, listener: () => void): () => void {
-    const user = this.users.get(name) ?? { since: this.deps.core.state.auth.revision, listeners: new Set() };
-    this.users.set(name, user);
-    user.listeners.add(listener);
-    return () => {
-      user.listeners.delete(listener);
-      if (user.listeners.size === 0 && this.users.get(name) === user) this.users.delete(name);
-    };
+  onAuthChange(listener: () => void): void {
+    this.authListeners.push(listener);
   }
 
   private async catchUp(caller: Caller): Promise<void> {
@@ -168,29 +150,15 @@ export class ClientGate implements Gate {
     return isStuck && (auth.enabled || !core.ahead.some(enablesAuth));
   }
 
-  /**
-   * As in etcd, a watch from before `auth enable` continues. But a read-only site, or a member that needs a snapshot, hears of that entry at any
-   * time later, so its open streams may be from after it.
-   */
-  private noteAuth({ isLate }: { readonly isLate: boolean }): void {
-    const { auth } = this.deps.core.state;
-    if (auth.epoch === this.authEpoch) return;
-    this.authEpoch = auth.epoch;
-    this.noteDeletedUsers();
-    if (auth.enabled === this.hadAuth) return;
-    this.hadAuth = auth.enabled;
-    if (!auth.enabled || !isLate) return;
-    const error = unavailable("authentication was enabled; open the stream again");
-    for (const listener of [...this.revokeListeners]) listener(error);
-  }
-
   /** Compares states instead of following the log, because a snapshot does not say which entries it replaces. */
-  private noteDeletedUsers(): void {
-    for (const [name, { since, listeners }] of this.users) {
-      if (!this.deps.core.state.auth.wasDeleted(name, since)) continue;
-      this.users.delete(name);
-      for (const listener of listeners) listener();
-    }
+  private noteAuth(): void {
+    const { auth, replication } = this.deps.core.state;
+    const awaitsUsers = auth.enabled && replication.isResyncing;
+    if (auth.epoch === this.notedEpoch && awaitsUsers === this.awaitsUsers) return;
+    this.notedEpoch = auth.epoch;
+    this.awaitsUsers = awaitsUsers;
+    this.authEpoch++;
+    for (const listener of this.authListeners) listener();
   }
 }
 

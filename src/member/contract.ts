@@ -134,10 +134,12 @@ export interface Gate {
   closeWhile(reason: () => string | undefined): void;
   /** Calls `listener` after `admits("stored")` has changed. */
   onChange(listener: () => void): void;
-  /** Calls `listener` when the open streams must end with this error. Call the result to unsubscribe. */
-  onRevoke(listener: (error: Error) => void): () => void;
-  /** Calls `listener` when the user that has this name now is deleted, before any later event is sent. Call the result to unsubscribe. */
-  onUserDeleted(name: string, listener: () => void): () => void;
+  /** Rises with each change that may take a right from an open call, before any later event is sent. */
+  readonly authEpoch: number;
+  /** True while a resync brings keys ahead of the permissions that apply to them. `authEpoch` rises when this changes. */
+  readonly awaitsUsers: boolean;
+  /** Calls `listener` after `authEpoch` has risen. */
+  onAuthChange(listener: () => void): void;
 }
 
 /** Names, sizes and revisions of all keys, without their values. They follow the newest state. */

@@ -14,7 +14,7 @@ function restarted() {
   let nowMs = 0;
   const state = {
     auth: { enabled: false, epoch: Symbol() },
-    replication: { isReadOnly: false },
+    replication: { isResyncing: false },
     membership: { member: () => own },
   };
   const deps = {
@@ -85,22 +85,17 @@ test("a serializable read waits for a short load of a snapshot, and is refused d
   await expect(gate.pass("stored", ownServer)).rejects.toThrow("applying a snapshot");
 });
 
-test.each<[string, number, Step]>([
-  ["its own log", 0, ({ turn }) => turn(0)],
-  ["a snapshot", 1, ({ setBusy }) => setBusy(false)],
-  [
-    "its primary",
-    1,
-    ({ replication, turn }) => [Object.assign(replication, { isReadOnly: true }), turn(0), turn(0)],
-  ],
-])("a member that hears of `auth enable` from %s ends its streams %d times", (_source, times, hear) => {
+test.each<[string, Step]>([
+  ["its own log", ({ turn }) => [turn(0), turn(0)]],
+  ["a snapshot", ({ setBusy }) => setBusy(false)],
+])("a member that hears of `auth enable` from %s has its open calls reviewed, once", (_source, hear) => {
   const member = restarted();
-  const revoked = vi.fn();
+  const review = vi.fn();
   member.turn(0, [1]);
-  member.gate.onRevoke(revoked);
+  member.gate.onAuthChange(review);
   Object.assign(member.auth, { enabled: true, epoch: Symbol() });
   hear(member);
-  expect(revoked).toHaveBeenCalledTimes(times);
+  expect(review).toHaveBeenCalledOnce();
 });
 
 test("a state that is empty or half replaced says nothing about the users", () => {

@@ -58,9 +58,11 @@ export interface AuthStoreDeps {
 }
 
 export class AuthStore {
-  /** Replaced whenever open streams may have to end: authentication is switched, a user is deleted, or the records are replaced. */
+  /** Replaced by each change that may take a right from somebody, and when authentication is switched or the records are replaced. */
   epoch!: symbol;
   private isEnabled!: boolean;
+  /** The `epoch` in which authentication was last enabled. */
+  private enabledEpoch: symbol | undefined;
   private currentRevision!: Revision;
   private users!: StoredTable<User>;
   private roles!: StoredTable<Role>;
@@ -122,6 +124,12 @@ export class AuthStore {
     return this.isEnabled && (added === undefined || added >= since);
   }
 
+  /** All that a user's rights depend on. A change replaces each item that it concerns. */
+  recordsOf(name: string): readonly unknown[] {
+    const user = this.users.get(name);
+    return [this.enabledEpoch, user, ...(user?.roles ?? []).map((role) => this.roles.get(role))];
+  }
+
   /** The permissions of a user; undefined if there is none with this name. */
   grantsOf(name: string): Grants | undefined {
     const known = this.grants.get(name);
@@ -159,6 +167,7 @@ export class AuthStore {
     if (!root.roles.includes(rootName)) throw storeError("RootRoleNotExist");
     this.isEnabled = true;
     this.epoch = Symbol();
+    this.enabledEpoch = this.epoch;
     this.deps.records.setState(authRecords.enabled, emptyBytes);
   }
 
@@ -207,6 +216,7 @@ export class AuthStore {
     const user = this.requireUser(name);
     if (passwordHash === undefined && !user.noPassword) throw noPasswordHash();
     this.setUser({ ...user, passwordHash: (!user.noPassword && passwordHash) || emptyBytes });
+    this.epoch = Symbol();
     this.deps.sessions.endOf(name);
   }
 
@@ -224,6 +234,7 @@ export class AuthStore {
     const user = this.requireUser(name);
     if (!user.roles.includes(role)) throw storeError("RoleNotGranted");
     this.setUser({ ...user, roles: user.roles.filter((held) => held !== role) });
+    this.epoch = Symbol();
   }
 
   /** Errors: RoleEmpty, RoleAlreadyExist. */
@@ -239,6 +250,7 @@ export class AuthStore {
     if (this.isEnabled && name === rootName) throw storeError("InvalidAuthMgmt");
     this.requireRole(name);
     this.roles.delete(name);
+    this.epoch = Symbol();
     for (const user of this.users.all()) {
       if (!user.roles.includes(name)) continue;
       this.users.set({ ...user, roles: user.roles.filter((held) => held !== name) }, this.currentRevision);
@@ -271,7 +283,9 @@ export class AuthStore {
     // The bytes of a log entry are reused.
     const { permType, key, rangeEnd } = permission;
     const added = { permType, key: copyBytes(key), rangeEnd: copyBytes(rangeEnd) };
+    const mayNarrow = permType !== Permission_Type.READWRITE && held.some((old) => isSameRange(old, added));
     this.setRole({ name, permissions: merge(held, added) });
+    if (mayNarrow) this.epoch = Symbol();
   }
 
   /** Errors: RoleNotFound, PermissionNotGranted unless a permission has exactly this range. */
@@ -280,6 +294,7 @@ export class AuthStore {
     const permissions = role.permissions.filter((held) => !isSameRange(held, range));
     if (permissions.length === role.permissions.length) throw storeError("PermissionNotGranted");
     this.setRole({ name, permissions });
+    this.epoch = Symbol();
   }
 
   /** Errors: UserNotFound. */

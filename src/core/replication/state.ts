@@ -40,6 +40,7 @@ import {
 import {
   decodeReplicationRecord,
   encodeReplicationRecord,
+  isResyncing,
   type KeptRecord,
   type ReplicationRecord,
   replicationKey,
@@ -95,6 +96,10 @@ export class ReplicationState implements Replication, KeptRecord {
   /** True if this cluster follows another one. */
   get follows(): boolean {
     return this.role.kind === "standby";
+  }
+
+  get isResyncing(): boolean {
+    return isResyncing(this.record);
   }
 
   get isReadOnly(): boolean {

@@ -69,6 +69,7 @@ function auditSearch(member: Member, path: string): ServiceMethod {
     json: ["audit/search"],
     needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     handle: async (request, _caller, call) => {
       await turnOf(call, limits.listingBytes);

@@ -35,6 +35,7 @@ function keyListMethod(member: Member): ServiceMethod {
     needs: { voter: false, caller: "its keys", permissions: "stored" },
     keys: (request) => reading(spanOf(request)),
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     check: ({ order }) => {
       if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");

@@ -57,6 +57,7 @@ function limitSet(member: Member): ServiceMethod {
     json: ["limits/set"],
     needs: { voter: true, caller: "admin" },
     effect: "write",
+    recheck: "never",
     logged: "each",
     about: limitIn,
     limited: false,
@@ -92,6 +93,7 @@ function limitList(member: Member): ServiceMethod {
     json: ["limits/list"],
     needs: { voter: true, caller: "admin" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     limited: false,
     handle: async (_request, caller) => {

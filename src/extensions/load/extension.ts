@@ -45,6 +45,7 @@ function memberLoad(
     json: ["member/load"],
     needs: { voter: false, caller: "name", permissions: "none" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     handle: async (_request, caller) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
@@ -92,6 +93,7 @@ function slowRequests({ member, measured }: MemberExtensionContext): ServiceMeth
     json: ["slow-requests"],
     needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     handle: async () => ({ header: generatedHeader(member), requests: [...measured.slowest.list()] }),
   });

@@ -20,6 +20,8 @@ export interface CallRow<Request> {
   readonly keys?: (request: Request) => NamedKeys;
   /** Router and proxy read this before they send a call again. */
   readonly effect: Effect | ((request: Request) => Effect);
+  /** What is checked again while the call is open, after a change of users, roles, permissions or passwords (auth/call-right.ts). */
+  readonly recheck: Recheck;
   /** True for a request that reads little, however large the store is. Other reads share the time of a turn (shared-time.ts). */
   readonly isShort?: (request: Request) => boolean;
   readonly logged: Logged | ((request: Request) => Logged);
@@ -31,6 +33,12 @@ export interface CallRow<Request> {
 
 /** "read": a second attempt does no harm, whatever became of the first. That includes logins and keep-alives. */
 export type Effect = "read" | "write";
+
+/**
+ * "never": the call has no caller, or gives one answer without waiting for other clients. "request": its login, and `needs.caller` for its
+ * single request. "watches": its login, and the keys of each watch. "login": only that, because each request is checked and answered once.
+ */
+export type Recheck = "never" | "request" | "watches" | "login";
 
 export interface Needs<Request> {
   /** True if a request needs a member with a vote. Learners refuse such requests, as in etcd. */
@@ -55,9 +63,12 @@ export function permissionsFor<Request>(
 }
 
 /** Of the calls by which administrators change the cluster. */
-export const administration: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
+export const administration: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> & {
+  readonly recheck: "never";
+} = {
   needs: { voter: true, caller: "admin" },
   effect: "write",
+  recheck: "never",
   logged: "each",
 };
 

@@ -33,6 +33,7 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
       json: ["cluster/member/list"],
       needs: { voter: true, caller: "name", permissions: "none" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       handle: async (request, caller, call, renew) => {
         // A joining member has no list yet, or one from before its time.

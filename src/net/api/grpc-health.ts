@@ -80,6 +80,7 @@ export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod
     json: [],
     needs: { voter: true, caller: "nothing", permissions: "none" },
     effect: "read",
+    recheck: "never",
     isShort: () => true,
     logged: "refusals",
   } as const;

@@ -3,6 +3,7 @@
 import { followed } from "../../base/async/later.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.js";
+import type { CallRight } from "./auth/call-right.js";
 import type { Admit, Renew, ServiceMethod } from "./service.js";
 
 /**
@@ -51,6 +52,7 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
           admit: Admit<unknown>,
           call: CallContext,
           sink: ResponseSink<unknown>,
+          right: CallRight,
         ) => {
           const admitted = (request: unknown, caller: Caller): Caller => {
             hear(request, caller, call)?.ended(undefined);
@@ -62,7 +64,7 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
               ? caller.then((late) => admitted(request, late))
               : admitted(request, caller);
           };
-          return method.handle(requests, admitHeard, call, sink);
+          return method.handle(requests, admitHeard, call, sink, right);
         },
       };
   }

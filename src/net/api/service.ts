@@ -26,8 +26,9 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
+import type { CallRight, CallRightDeps } from "./auth/call-right.js";
 import { CallerCheck, type CallerCheckDeps, type Refused, type WaitRules } from "./auth/caller-check.js";
-import { StreamUser } from "./auth/stream-user.js";
+import { guarded, reviewedRights } from "./auth/right-reviews.js";
 import type { CallRow, Needs } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
@@ -57,13 +58,14 @@ interface SingleRequest<Request> {
 
 /**
  * A linearizable read calls this after its wait, because users and permissions may have changed meanwhile. Returns the
- * caller as it is identified now. Errors: as of `Admit`.
+ * caller as it is identified now. Errors: as of `Admit`. A unary call with `recheck: "request"` calls it before it answers.
  */
 export type Renew<Request> = (request: Request, caller: Caller, call: CallContext) => Caller;
 
 export interface UnaryService<Request, Response>
   extends Omit<Declared<UnaryMethod<Request, Response>, Request>, "borrowsRequest">,
     SingleRequest<Request> {
+  readonly recheck: "never" | "request";
   /**
    * Returns the request with memory that stays valid. Define it only if the handler uses no bytes of a request after it
    * has returned. The transport then copies no request, and this function is called only for those that must wait for
@@ -100,6 +102,7 @@ export function unary<Service extends GeneratedService, Name extends CallName<Se
 export interface ServerStreamService<Request, Response>
   extends Declared<ServerStreamMethod<Request, Response>, Request>,
     SingleRequest<Request> {
+  readonly recheck: "never" | "request";
   /** As in etcd, a caller without permission gets an empty stream and no error. */
   readonly emptyIfDenied?: true;
   handle(
@@ -121,6 +124,7 @@ export type Admit<Request> = (request: Request) => Caller | Promise<Caller>;
 /** `needs` is checked when the stream opens, before its first request. */
 export interface BidiService<Request, Response> extends Declared<BidiMethod<Request, Response>, Request> {
   readonly needs: Needs<Request> & { readonly voter: boolean };
+  readonly recheck: "watches" | "login";
   /** The inverse of `decode`, to forward the stream (routing/router.ts). */
   readonly encodeRequest?: (request: Request) => Uint8Array;
   handle(
@@ -128,6 +132,7 @@ export interface BidiService<Request, Response> extends Declared<BidiMethod<Requ
     admit: Admit<Request>,
     call: CallContext,
     sink: ResponseSink<Response>,
+    right: CallRight,
   ): Promise<void>;
 }
 
@@ -168,8 +173,11 @@ export function served(methods: readonly ServiceMethod[], deps: ServeDeps): read
     unary: new ClientVersions("unary", registry),
     stream: new ClientVersions("stream", registry),
   };
+  const withRights = { ...deps, open: reviewedRights(deps.member.gate) };
   return methods.map((method) => {
-    const plain = serve(method, deps, versions);
+    const isUnchecked = method.kind !== "unary" && method.recheck === "never";
+    assert(!isUnchecked || method.needs.caller === "nothing", "a stream lives only as long as its right");
+    const plain = serve(method, withRights, versions);
     const checking = method.kind !== "unary" || isLongLived(method) ? holdingToken(plain, deps) : plain;
     return servesData(method) && isLongLived(method) ? untilStop(checking, deps.member) : checking;
   });
@@ -198,7 +206,7 @@ function untilStop(method: RpcMethod, { identity }: ServeDeps["member"]): RpcMet
   return { ...method, handle } as RpcMethod;
 }
 
-function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcMethod {
+function serve(method: ServiceMethod, deps: ServeDeps & CallRightDeps, versions: Versions): RpcMethod {
   const callers = versions[method.kind === "unary" ? "unary" : "stream"];
   const { cluster, identity, gate } = deps.member;
   const isAboutData = servesData(method);
@@ -217,7 +225,12 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
   const callerCheck = new CallerCheck(method, deps);
   switch (method.kind) {
     case "unary":
-      return serveUnary(method, callerCheck, { check, checkRole }, { cluster, needsVoter });
+      return serveUnary(
+        whileRight(method, callerCheck, deps),
+        callerCheck,
+        { check, checkRole },
+        { cluster, needsVoter },
+      );
     case "serverStream":
       return serveStream(method, callerCheck, { check, checkRole }, deps);
     case "bidi":
@@ -250,6 +263,28 @@ interface Checks {
 interface Voting {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
   readonly needsVoter: (request: unknown) => boolean;
+}
+
+/** It does not look at the token again, which may have expired. */
+function renewing(right: CallRight): Renew<unknown> {
+  return (_request, caller) => ({ ...caller, identity: right.confirm() ?? caller.identity });
+}
+
+/** Returns a unary method that ends with its caller's right, if its row asks for that. */
+function whileRight(
+  method: UnaryService<unknown, unknown>,
+  callerCheck: CallerCheck,
+  deps: CallRightDeps,
+): UnaryService<unknown, unknown> {
+  if (method.recheck === "never") return method;
+  return {
+    ...method,
+    handle: async (request, caller, call) => {
+      using right = callerCheck.rightOf(request, call, deps);
+      right.admitted(caller.identity);
+      return await method.handle(request, caller, call, renewing(right));
+    },
+  };
 }
 
 function serveUnary(
@@ -298,9 +333,9 @@ function serveStream(
   method: ServerStreamService<unknown, unknown>,
   callerCheck: CallerCheck,
   { check, checkRole }: Checks,
-  { member, leaderLoss }: ServeDeps,
+  deps: ServeDeps & CallRightDeps,
 ): RpcMethod {
-  const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
+  const { member, leaderLoss } = deps;
   const rules = { cluster: member.cluster, catchUpMsMax: leaderLoss.detectionMs };
   const handle = async (request: unknown, call: CallContext, sink: ResponseSink<unknown>): Promise<void> => {
     method.checkShape?.(request);
@@ -308,16 +343,16 @@ function serveStream(
     await callerCheck.passGate(request, call, untilMs);
     checkRole(request);
     await callerCheck.catchUp(call, untilMs);
-    using user = new StreamUser(call, member.gate);
+    using right = callerCheck.rightOf(request, call, deps);
     let caller: Caller;
     try {
-      caller = await callerCheck.streamCallers(call, untilMs, { ...rules, user })(request);
+      caller = await callerCheck.streamCallers(call, untilMs, { ...rules, right })(request);
     } catch (error) {
       if (method.emptyIfDenied && error instanceof StoreError) return;
       throw error;
     }
     method.check?.(request);
-    await callerCheck.untilRevoked(call, method.handle(request, caller, call, sink, renew));
+    await method.handle(request, caller, call, guarded(sink, right), renewing(right));
   };
   return {
     ...method,
@@ -333,8 +368,9 @@ function serveBidi(
   method: BidiService<unknown, unknown>,
   callerCheck: CallerCheck,
   { check, checkRole }: Checks,
-  { member, leaderLoss }: ServeDeps,
+  deps: ServeDeps & CallRightDeps,
 ): RpcMethod {
+  const { member, leaderLoss } = deps;
   return {
     ...method,
     handle: async (requests: RequestStream<unknown>, call: CallContext, sink: ResponseSink<unknown>) => {
@@ -344,18 +380,15 @@ function serveBidi(
         await callerCheck.passGateOrWithdraw(call, leaderLoss.detectionMs);
       checkRole(undefined);
       await callerCheck.catchUp(call, untilMs);
-      using user = method.keys && new StreamUser(call, member.gate);
+      using right = callerCheck.rightOf(undefined, call, deps);
       const rules = {
-        user,
+        right,
         cluster: member.cluster,
         catchUpMsMax: leaderLoss.detectionMs,
         counts: requests.counts,
       };
       const admit = callerCheck.streamCallers(call, untilMs, rules);
-      await leaderLoss.watch(
-        call,
-        callerCheck.untilRevoked(call, method.handle(requests, admit, call, sink)),
-      );
+      await leaderLoss.watch(call, method.handle(requests, admit, call, sink, right));
     },
   };
 }

@@ -18,6 +18,7 @@ export function timelineMethods(member: Member): readonly ServiceMethod[] {
       json: ["timeline/check"],
       needs: { voter: true, caller: "name" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       check: ({ revision }) => {
         if (revision < 0n) throw new RpcStatus(StatusCode.InvalidArgument, "the revision is negative");

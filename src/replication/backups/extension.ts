@@ -96,6 +96,7 @@ function checkMethod(member: Member, backups: () => Backups | undefined): Servic
     json: ["backup/check"],
     needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     handle: async () => ({ problem: (await backups()?.check()) ?? "", header: generatedHeader(member) }),
   });

@@ -148,6 +148,7 @@ export function tokenUserMethod(member: Member, own: () => Tokens | undefined): 
     json: [],
     needs: { voter: false, caller: "nothing", waitsAtGate: false },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     handle: async ({ token }, caller) => {
       if (own()?.mayComeLater(token)) {

@@ -115,6 +115,7 @@ export class Primary {
       needs: { voter: false, caller: "admin", waitsAtGate: false },
       // The standby gets everything, also the hashes of the passwords.
       effect: "write",
+      recheck: "request",
       logged: "each",
       limited: false,
       decode: generatedCodec(requestType, responseType).decode,
@@ -147,6 +148,7 @@ export class Primary {
       json: [],
       needs: { voter: false, caller: "admin", waitsAtGate: false },
       effect: "write",
+      recheck: "request",
       logged: "each",
       limited: false,
       ...generatedCodec(requestType, responseType),
@@ -182,6 +184,7 @@ export class Primary {
       json: [],
       needs: { voter: false, caller: "admin" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
@@ -214,6 +217,7 @@ export class Primary {
       json: ["standby/wait"],
       needs: { voter: false, caller: "name" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       handle: async ({ revision, standby }, caller) => {
         const confirmed = await this.confirmations.wait(Number(revision), standby, caller);

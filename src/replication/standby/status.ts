@@ -50,6 +50,7 @@ export class StandbyStatus {
       // The other site asks too, and may have no user here.
       needs: { voter: false, caller: "anyone", permissions: "none" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       handle: async (_request, { identity }) => {
         await this.findDivergedWrites();

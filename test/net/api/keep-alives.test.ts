@@ -44,13 +44,19 @@ function answer(
   };
   let drained: Promise<void> | undefined;
   const { handle } = keepAliveMethod(member, { voter: true, caller: "nothing" });
-  return handle(requestStream(requests), () => patientClient, call, {
-    write: ({ id }) => {
-      drained = take(Number(id));
-      return drained === undefined;
+  return handle(
+    requestStream(requests),
+    () => patientClient,
+    call,
+    {
+      write: ({ id }) => {
+        drained = take(Number(id));
+        return drained === undefined;
+      },
+      drained: () => drained ?? Promise.resolve(),
     },
-    drained: () => drained ?? Promise.resolve(),
-  });
+    {} as never,
+  );
 }
 
 async function answered(

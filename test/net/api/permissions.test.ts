@@ -262,7 +262,7 @@ test("a read is checked with the users of the moment when it reads", async () =>
   expect(await read()).toBe("etcdserver: invalid auth token");
 });
 
-test("a keep-alive stream is checked at each message, as its token is worth then", async () => {
+test("a keep-alive stream is checked at each message, by the permissions of that moment", async () => {
   const { auth } = access;
   const method = methodsOf(access).find(({ path }) => path.endsWith("/LeaseKeepAlive"))!;
   /** Opens a stream that sends a keep-alive, then makes the change, then sends another one. */
@@ -278,11 +278,8 @@ test("a keep-alive stream is checked at each message, as its token is worth then
   auth.disable();
   expect(await errorAfter("nobody", () => auth.enable())).toBe(refusalOf("nobody"));
   auth.logIn("writer", "token of writer");
-  auth.logIn("both", "token of both");
   const revoke = () => auth.revokeRole("writer", "writer");
   expect(await errorAfter("writer", revoke)).toBe("etcdserver: permission denied");
-  const changePassword = () => auth.changePassword("both", empty);
-  expect(await errorAfter("both", changePassword)).toBe("etcdserver: invalid auth token");
 });
 
 // Known bug (access): LeaseTimeToLive showed the names of keys (3.5.9).

@@ -191,6 +191,7 @@ const open = {
   json: [],
   needs: { voter: false, caller: "nothing" },
   effect: "read",
+  recheck: "never",
   logged: "refusals",
 } as const;
 
@@ -227,6 +228,7 @@ describe("a client that sends hasleader", () => {
     kind: "bidi",
     path: "/etcdserverpb.Watch/Watch",
     ...common,
+    recheck: "login",
     handle: (requests, _admit, _call, sink) =>
       requests.takeEach({ take: () => void sink.write(newMessage(PutResponse)) }),
   };

@@ -82,8 +82,7 @@ test.each(["has a new password", "was deleted"])(
     const admin = first.client(root).auth;
     await (name === "was deleted" ? admin.userDelete(name) : admin.userChangePassword(name, "new"));
     await cluster.advance({ seconds: ttlSeconds / 2 });
-    if (name === "was deleted") expect((await stream.ended).details).toBe("etcdserver: permission denied");
-    else expect(await addWatch(stream)).toBe(invalid);
+    expect((await stream.ended).details).toMatch(name === "was deleted" ? /permission denied/ : /log in/);
     expect(await verdicts(token)).toEqual([invalid, invalid, invalid]);
   },
 );

@@ -17,6 +17,7 @@ export const openGate: Gate = {
   knowsPermissions: true,
   closeWhile() {},
   onChange() {},
-  onRevoke: () => () => {},
-  onUserDeleted: () => () => {},
+  authEpoch: 0,
+  awaitsUsers: false,
+  onAuthChange() {},
 };

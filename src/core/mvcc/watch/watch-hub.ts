@@ -20,7 +20,6 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { keyAlone } from "../../../base/collections/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { PreviousWatches, StoreWatches } from "../fetch-values.js";
 import type { MvccStore } from "../store.js";
@@ -28,7 +27,7 @@ import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
-import type { Watch, WatchGroup } from "./watch.js";
+import { type Watch, type WatchGroup, watchedInterval } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask, WatchOption } from "./watch-options.js";
 import type { StreamHub } from "./watch-stream.js";
@@ -318,10 +317,9 @@ function anyOf(live: PreviousWatches, behind: PreviousWatches, parked: PreviousW
 }
 
 /** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
-function hasMissedNothing({ store, readable }: WatchSource, { key, rangeEnd, next }: Watch): boolean {
+function hasMissedNothing({ store, readable }: WatchSource, watch: Watch): boolean {
+  const { next } = watch;
   if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
     return false;
-  const keys =
-    rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
-  return store.index.isUnchangedFrom(keys, next, limits.watchUnchangedKeysMax);
+  return store.index.isUnchangedFrom(watchedInterval(watch), next, limits.watchUnchangedKeysMax);
 }

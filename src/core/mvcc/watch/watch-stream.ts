@@ -17,6 +17,8 @@ import { WatchOption } from "./watch-options.js";
  * or the hub.
  */
 export interface WatchOutlet {
+  /** While this is true, the stream counts as behind. It becomes true only between deliveries; call `WatchStream.proceed` after it. */
+  readonly isHeld?: boolean;
   /** Events of whole revisions. With them the watch has received everything up to `revision` that it asked for. */
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean;
   /** The watch has ended, because the next revision that it needs is compacted. */
@@ -45,7 +47,8 @@ export interface StreamHub {
 }
 
 export class WatchStream implements StreamOfWatch {
-  behind = false;
+  /** The client does not keep up. */
+  private isFull = false;
   lagging = 0;
   readonly parked = new Set<Watch>();
   readonly watches = new Map<WatchId, Watch>();
@@ -55,6 +58,10 @@ export class WatchStream implements StreamOfWatch {
     private readonly outlet: WatchOutlet,
     private readonly hub: StreamHub,
   ) {}
+
+  get behind(): boolean {
+    return this.isFull || this.outlet.isHeld === true;
+  }
 
   /** Returns a new watch, or why there is none. Its first event comes later, never inside this call. */
   create(request: WatchCreate): Watch | WatchRefusal {
@@ -99,25 +106,31 @@ export class WatchStream implements StreamOfWatch {
    * Before the client resumes its watches: sends a progress notification to those that asked for them, or to all, unless the client is
    * behind. Older clientv3 resumes at that revision, not after it, so a watch that has got that revision gets none.
    */
-  notifyNow(which: "asked" | "all"): void {
-    if (this.behind) return;
-    const { deliveredRevision } = this.hub;
+  *notifyNow(which: "asked" | "all"): Steps<void> {
+    if (this.isFull) return;
+    let looked = 0;
     // There is no later chance, so these do not wait for the client. Each is far smaller than its watch.
     for (const watch of this.watches.values()) {
-      const isWanted = which === "all" || watch.has(WatchOption.ProgressNotify);
-      if (isWanted && watch.told < deliveredRevision && this.isUpToDate(watch))
-        this.behind = !this.outlet.progress(watch.id, deliveredRevision);
+      if (++looked % limits.sliceKeysMax === 0) yield;
+      if (which === "asked" && !watch.has(WatchOption.ProgressNotify)) continue;
+      const revision = this.progressOf(watch);
+      if (watch.told < revision) this.isFull = !this.outlet.progress(watch.id, revision);
     }
   }
 
   /** The client did not take an answer that was sent outside this class. Nothing more is sent until `resume`. */
   pause(): void {
-    this.behind = true;
+    this.isFull = true;
   }
 
   /** The client keeps up again. */
   resume(): void {
-    this.behind = false;
+    this.isFull = false;
+    this.hub.unpark(this);
+  }
+
+  /** The outlet is no longer held. */
+  proceed(): void {
     this.hub.unpark(this);
   }
 
@@ -128,7 +141,7 @@ export class WatchStream implements StreamOfWatch {
 
   /** Ends the stream and all of its watches, of which there may be a million. From the first step on, nothing more is sent. */
   *close(): Steps<void> {
-    this.behind = true;
+    this.isFull = true;
     let ended = 0;
     for (const watch of this.watches.values()) {
       this.hub.end(watch);
@@ -143,11 +156,11 @@ export class WatchStream implements StreamOfWatch {
     assert(revision >= watch.next, "a watch gets no revision twice");
     watch.idle = false;
     watch.told = revision;
-    this.behind = !this.outlet.events(watch, events, revision);
+    this.isFull = !this.outlet.events(watch, events, revision);
   }
 
   sendCompacted(watch: Watch, compactRevision: Revision): void {
-    this.behind = !this.outlet.compacted(watch.id, compactRevision);
+    this.isFull = !this.outlet.compacted(watch.id, compactRevision);
   }
 
   /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */
@@ -159,13 +172,19 @@ export class WatchStream implements StreamOfWatch {
       if (!this.isUpToDate(watch)) return false;
       running = true;
     }
-    if (running) this.behind = !this.outlet.progress(noWatchId, this.hub.deliveredRevision);
+    if (running) this.isFull = !this.outlet.progress(noWatchId, this.hub.deliveredRevision);
     return true;
   }
 
   private notify(watch: Watch): void {
     if (this.behind || !this.isUpToDate(watch)) return;
-    this.behind = !this.outlet.progress(watch.id, this.hub.deliveredRevision);
+    this.isFull = !this.outlet.progress(watch.id, this.hub.deliveredRevision);
+  }
+
+  /** The watch has received everything up to this revision. -1 if its client knows as much. */
+  private progressOf(watch: Watch): Revision {
+    if (this.isUpToDate(watch)) return this.hub.deliveredRevision;
+    return watch.state === "parked" && watch.next > watch.startRevision ? watch.next - 1 : -1;
   }
 
   private isUpToDate(watch: Watch): boolean {

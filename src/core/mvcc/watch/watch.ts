@@ -1,7 +1,7 @@
 /** One watch: its keys, its options, and how far it has been served. */
 
 import type { Revision } from "../../../base/brand.js";
-import type { KeySpan } from "../../../base/collections/key-interval.js";
+import { type KeyInterval, type KeySpan, keyAlone } from "../../../base/collections/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
 import type { LongEvents } from "./long-events.js";
@@ -76,6 +76,10 @@ export class Watch {
   has(option: (typeof WatchOption)[keyof typeof WatchOption]): boolean {
     return (this.options & option) !== 0;
   }
+}
+
+export function watchedInterval({ key, rangeEnd }: Watch): KeyInterval {
+  return rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
 }
 
 export type WatchKeys = KeySpan | Pick<Watch, "key" | "rangeEnd">;

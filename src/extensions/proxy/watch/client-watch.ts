@@ -7,25 +7,12 @@ import type { RpcStatus } from "../../../http2/rpc.js";
 
 const watchIdField = 2;
 
-/** How a stream at a member has ended, and the token that it was opened with. */
-export interface StreamEnd {
-  readonly status: RpcStatus;
-  readonly token: string | undefined;
-}
-
-/** A stream that is kept open at the member for the token of a watch (token-stream.ts). */
-export interface TokenHold {
-  remove(watch: ClientWatch): void;
-}
-
 /** The watch at a member that feeds watches of clients (member-watch.ts). */
 export interface EventSource {
   readonly latestHeader: ResponseHeader | undefined;
   askProgress(): void;
   /** Ends the watch at the member with its last client. */
   remove(watch: ClientWatch): void;
-  /** Removes `watches`, which then continue on another stream, or fail. */
-  lose(watches: readonly ClientWatch[], end: StreamEnd): void;
 }
 
 /** The call of a client, with all its watches (watch-call.ts). */
@@ -41,6 +28,8 @@ export interface WatchClient {
   created(watch: ClientWatch): void;
   /** The member has ended the watch, or refused it. */
   ended(watch: ClientWatch): void;
+  /** Its user has lost the right to it. */
+  denied(watch: ClientWatch, status: RpcStatus): void;
   /** All events up to the revision of the header have been sent. */
   progressed(watch: ClientWatch, header: ResponseHeader): void;
   /** Ends the call. */
@@ -50,8 +39,6 @@ export interface WatchClient {
 export class ClientWatch {
   /** The watch at a member that feeds this one. Undefined while none does. */
   source: EventSource | undefined;
-  /** Set while `source` may have been opened with another token. */
-  hold: TokenHold | undefined;
   isCreated = false;
   /** The client does not want it any more. */
   isOver = false;
@@ -73,11 +60,6 @@ export class ClientWatch {
     readonly shape: string,
   ) {
     this.idField = id === 0n ? emptyBytes : new ProtoWriter(11).bigField(watchIdField, id).finish();
-  }
-
-  get token(): string | undefined {
-    const { token, authorization } = this.client.metadata;
-    return token ?? authorization;
   }
 
   /**

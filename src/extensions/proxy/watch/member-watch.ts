@@ -9,15 +9,10 @@ import {
 import type { GrpcChannel, GrpcClientStream } from "../../../http2/client/client.js";
 import { pathOf } from "../../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import type { ClientWatch, EventSource, StreamEnd } from "./client-watch.js";
-import { TokenStream } from "./token-stream.js";
+import type { ClientWatch, EventSource } from "./client-watch.js";
 
 const progressRequest = WatchRequest.encode({
   requestUnion: { $case: "progressRequest", value: {} },
-}).finish();
-
-const cancelRequest = WatchRequest.encode({
-  requestUnion: { $case: "cancelRequest", value: { watchId: 0n } },
 }).finish();
 
 /** The id in answers to a request for progress, and in refusals. */
@@ -35,9 +30,7 @@ export interface WatchOwner {
   /** It needs no stream any more. */
   closed(source: MemberWatch): void;
   /** A stream has ended. `watches` continue at another member, or fail. */
-  lost(source: MemberWatch, end: StreamEnd, watches: readonly ClientWatch[]): void;
-  /** The streams that are kept open on `channel`, by their token. */
-  tokenStreams(channel: GrpcChannel): Map<string, TokenStream>;
+  lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void;
 }
 
 export class MemberWatch implements EventSource {
@@ -51,10 +44,7 @@ export class MemberWatch implements EventSource {
   isPartial = false;
   /** See `ClientWatch`. */
   readonly shape: string;
-  private readonly token: string | undefined;
   private closed = false;
-  /** Set if the stream has outlived its watch. */
-  private keptAs: TokenStream | undefined;
   private readonly stream: GrpcClientStream;
 
   /**
@@ -66,8 +56,7 @@ export class MemberWatch implements EventSource {
     private readonly startRevision: bigint,
     private readonly deps: { readonly channel: GrpcChannel; readonly owner: WatchOwner },
   ) {
-    const { request, client, shape, token } = watches[0]!;
-    this.token = token;
+    const { request, client, shape } = watches[0]!;
     this.shape = shape;
     for (const watch of watches) this.add(watch);
     this.stream = deps.channel.openStream(pathOf(WatchDefinition, "watch"), client.metadata, {
@@ -93,7 +82,6 @@ export class MemberWatch implements EventSource {
   remove(watch: ClientWatch): void {
     this.watches.delete(watch);
     watch.source = undefined;
-    watch.hold?.remove(watch);
     if (this.watches.size === 0) this.close();
   }
 
@@ -101,10 +89,6 @@ export class MemberWatch implements EventSource {
   moveTo(other: MemberWatch): void {
     const watches = [...this.watches];
     this.watches.clear();
-    // A watch without a hold has the token of this stream.
-    for (const watch of watches)
-      if (watch.hold === undefined && watch.token !== undefined && watch.token !== other.token)
-        this.tokenStream(watch.token).add(watch);
     this.close();
     for (const watch of watches) other.add(watch);
     if (watches.some(({ owesProgress }) => owesProgress)) other.askProgress();
@@ -114,32 +98,18 @@ export class MemberWatch implements EventSource {
     this.stream.write(progressRequest);
   }
 
-  lose(watches: readonly ClientWatch[], end: StreamEnd): void {
-    for (const watch of watches) this.remove(watch);
-    this.deps.owner.lost(this, end, watches);
-  }
-
-  /** The stream that is kept for `token`. If there is none yet, it is this one. */
-  private tokenStream(token: string): TokenStream {
-    const streams = this.deps.owner.tokenStreams(this.channel);
-    const known = streams.get(token);
-    if (known !== undefined) return known;
-    this.keptAs = new TokenStream(token, this.stream, () => streams.delete(token));
-    streams.set(token, this.keptAs);
-    return this.keptAs;
-  }
-
   private close(): void {
     if (this.closed) return;
     this.closed = true;
     this.deps.owner.closed(this);
-    if (this.keptAs === undefined) this.stream.cancel();
-    else this.stream.write(cancelRequest);
+    this.stream.cancel();
   }
 
   private end(status: RpcStatus): void {
-    if (this.closed) this.keptAs?.end(status);
-    else this.lose([...this.watches], { status, token: this.token });
+    if (this.closed) return;
+    const watches = [...this.watches];
+    for (const watch of watches) this.remove(watch);
+    this.deps.owner.lost(this, status, watches);
   }
 
   private receive(bytes: Uint8Array): void {

@@ -22,6 +22,7 @@ import {
   StatusCode,
 } from "../../../http2/rpc.js";
 import { metadataOf } from "../../../net/api/routing/relay.js";
+import { deniedReason } from "../../../net/api/watch/lost-watches.js";
 import type { Translation } from "../forward.js";
 import { decoded } from "../namespace.js";
 import { ClientWatch, type WatchClient } from "./client-watch.js";
@@ -113,6 +114,12 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     this.answered();
   }
 
+  /** As at a member, the call fails with its last watch (net/api/watch/lost-watches.ts). */
+  denied(watch: ClientWatch, status: RpcStatus): void {
+    if (this.watches.size === 1 || !watch.isCreated) this.fail(status);
+    else this.cancel(watch.id, deniedReason);
+  }
+
   progressed(watch: ClientWatch, header: ResponseHeader): void {
     watch.owesProgress = false;
     this.progressOwed--;
@@ -145,17 +152,18 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
 
   private shapeOf(request: WatchCreateRequest): string {
     const bytes = WatchCreateRequest.encode({ ...request, startRevision: 0n, watchId: 0n }).finish();
-    // Without a leader, the watches of clients with this metadata end.
-    return `${this.metadata.hasleader ?? ""} ${bytesToLatin1(bytes)}`;
+    // Without a leader, the watches of clients with "hasleader" end.
+    const { hasleader, token, authorization } = this.metadata;
+    return `${JSON.stringify([hasleader, token, authorization])} ${bytesToLatin1(bytes)}`;
   }
 
-  private cancel(id: bigint): void {
+  private cancel(id: bigint, cancelReason = ""): void {
     const watch = this.watches.get(id);
     if (watch === undefined) return;
     const header = watch.source?.latestHeader;
     this.forget(watch);
     release(watch);
-    this.respond({ header, watchId: id, canceled: true });
+    this.respond({ header, watchId: id, canceled: true, cancelReason });
   }
 
   private forget(watch: ClientWatch): void {

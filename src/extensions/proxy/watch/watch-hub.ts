@@ -5,22 +5,20 @@
  *     client a ──▶ watch "k" ──▶ member        client a ──┬─▶ watch "k" ──▶ member
  *     client b ──▶ watch "k" ──▶ member        client b ──┘
  *
- * A client with a token keeps a stream without watches at the member, which ends when its user is deleted (token-stream.ts).
+ * Only clients with the same token, or without one, share a watch. So the member ends it exactly when they lose their right to it.
  *
  * After the loss of a member, each watch continues at the next member, from its own revision. quorate's client does that itself.
  */
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
-import type { GrpcChannel } from "../../../http2/client/client.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { ClusterLink } from "../../../net/api/routing/cluster-link.js";
 import { cannotServe } from "../../../net/api/routing/relay.js";
 import type { Translation } from "../forward.js";
 import { proxyLimits } from "../limits.js";
 import { decoded } from "../namespace.js";
-import type { ClientWatch, StreamEnd } from "./client-watch.js";
+import type { ClientWatch } from "./client-watch.js";
 import { MemberWatch, type WatchOwner } from "./member-watch.js";
-import type { TokenStream } from "./token-stream.js";
 
 export interface WatchHubDeps {
   readonly link: ClusterLink;
@@ -32,7 +30,6 @@ export interface WatchHubDeps {
 export class WatchHub implements WatchOwner {
   /** The watches at the members, by shape. */
   private readonly sources = new Map<string, Set<MemberWatch>>();
-  private readonly keptStreams = new WeakMap<GrpcChannel, Map<string, TokenStream>>();
 
   constructor(private readonly deps: WatchHubDeps) {
     deps.registry.gauge("etcd_grpc_proxy_watchers_coalescing_total").follow(() => this.savedWatches());
@@ -95,31 +92,23 @@ export class WatchHub implements WatchOwner {
     if (equal?.size === 0) this.sources.delete(source.shape);
   }
 
-  tokenStreams(channel: GrpcChannel): Map<string, TokenStream> {
-    if (!this.keptStreams.has(channel)) this.keptStreams.set(channel, new Map());
-    return this.keptStreams.get(channel)!;
-  }
-
-  /**
-   * The watches continue at the next member. A denial is final, but only for the watches with the token that it is about. A member that
-   * ended the stream before it answered would do so again.
-   */
-  lost(source: MemberWatch, { status, token }: StreamEnd, all: readonly ClientWatch[]): void {
-    const isDenial = status.code === StatusCode.PermissionDenied;
-    const [denied, watches] = split(all, (watch) => isDenial && watch.token === token);
-    for (const { client } of denied) client.fail(status);
-    const hasNoReason = status.code === StatusCode.Ok || isDenial;
-    const reason = hasNoReason
-      ? new RpcStatus(StatusCode.Unavailable, "the member has ended the watch")
-      : status;
-    if (!isDenial && cannotServe(reason)) this.deps.link.leave(source.channel);
+  /** The watches continue at the next member, unless they are denied. A member that ended the stream before it answered would do so again. */
+  lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void {
+    if (status.code === StatusCode.PermissionDenied) {
+      for (const watch of watches) watch.client.denied(watch, status);
+      return;
+    }
+    const reason =
+      status.code === StatusCode.Ok
+        ? new RpcStatus(StatusCode.Unavailable, "the member has ended the watch")
+        : status;
+    if (cannotServe(reason)) this.deps.link.leave(source.channel);
     const mayGoOn = source.next > 0n && !source.isPartial;
     const [going, failing] = split(
       watches,
       ({ next, client }) => mayGoOn && next > 0n && !client.checksTimeline,
     );
-    // The member checks if the user of a token may watch. Its answer must not concern the clients of other users.
-    for (const group of byToken(going)) void this.open(group);
+    if (going.length > 0) void this.open(going);
     for (const { client } of failing) client.fail(reason);
   }
 
@@ -137,14 +126,4 @@ function lowestNext(watches: readonly ClientWatch[]): bigint {
 /** Those that pass the test, and the others. */
 function split<Item>(items: readonly Item[], test: (item: Item) => boolean): [Item[], Item[]] {
   return [items.filter(test), items.filter((item) => !test(item))];
-}
-
-function byToken(watches: readonly ClientWatch[]): Iterable<readonly ClientWatch[]> {
-  const groups = new Map<string | undefined, ClientWatch[]>();
-  for (const watch of watches) {
-    const group = groups.get(watch.token);
-    if (group === undefined) groups.set(watch.token, [watch]);
-    else group.push(watch);
-  }
-  return groups.values();
 }

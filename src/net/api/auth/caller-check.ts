@@ -9,8 +9,8 @@ import { cancelledStatus } from "../../../http2/served-call.js";
 import type { Member } from "../../../member/contract.js";
 import { type CallRow, permissionsFor, reading } from "../call-row.js";
 import { withdrawn } from "../routing/clients.js";
+import { CallRight, type CallRightDeps } from "./call-right.js";
 import type { Identification } from "./identification.js";
-import type { StreamUser } from "./stream-user.js";
 
 /** A call that its caller may not make. */
 export interface Refusal {
@@ -41,8 +41,7 @@ export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
   /** The later requests of the stream wait too. */
   readonly catchUpMsMax: number;
-  /** Undefined for a stream that delivers no keys. */
-  readonly user: StreamUser | undefined;
+  readonly right: CallRight;
 }
 
 /** A request that had to wait for its caller. */
@@ -94,10 +93,13 @@ export class CallerCheck {
     if (call.cancelled) throw cancelledStatus();
   }
 
-  /** Ends a stream if the gate revokes it before `handled` settles. */
-  untilRevoked(call: CallContext, handled: Promise<void>): Promise<void> {
-    if (this.row.needs.permissions === "none") return handled;
-    return handled.finally(this.deps.member.gate.onRevoke((error) => call.abort(error)));
+  /** The right of a call that stays open. `request`: undefined for a stream of requests. */
+  rightOf(request: unknown, call: CallContext, deps: CallRightDeps): CallRight {
+    const { recheck } = this.row;
+    const checkRequest = (identity: Identity): void => {
+      if (deps.member.access.auth.enabled) this.check(request, identity);
+    };
+    return new CallRight(call, recheck, recheck === "request" ? checkRequest : undefined, deps);
   }
 
   /** Returns a promise to wait for before `admit`, if this member may not know the caller's token yet. */
@@ -135,19 +137,21 @@ export class CallerCheck {
   streamCallers(
     call: CallContext,
     untilMs: number,
-    { cluster, catchUpMsMax, counts, user }: StreamRules,
+    { cluster, catchUpMsMax, counts, right }: StreamRules,
   ): (request: unknown) => Caller | Promise<Caller> {
     const { identification, clock } = this.deps;
     let caughtUpCount = 0;
+    // A stream of keep-alives outlasts its token. A new watch needs a valid one.
+    const known = (): Identity | undefined => (this.row.recheck === "login" ? right.confirm() : undefined);
     return (request) => {
-      const caller = this.admitNow(request, call, untilMs);
+      const caller = this.admitNow(request, call, untilMs, known());
       if (caller !== undefined) {
-        user?.admitted(caller);
+        right.admitted(caller.identity);
         return caller;
       }
       const admit = (): Caller => {
-        const late = this.admit(request, call, untilMs);
-        user?.admitted(late);
+        const late = this.admit(request, call, untilMs, known());
+        right.admitted(late.identity);
         return late;
       };
       if (cluster.isWithoutLeader || (counts !== undefined && counts.taken <= caughtUpCount)) return admit();
@@ -160,17 +164,22 @@ export class CallerCheck {
     };
   }
 
-  /** Errors: InvalidAuthToken, and those of the row. */
-  admit(request: unknown, call: CallContext, untilMs: number): Caller {
-    return this.callerAs(this.identify(request, call, this.row.refused), call, untilMs);
+  /** `known`: stands for the call's token. Errors: InvalidAuthToken, and those of the row. */
+  admit(request: unknown, call: CallContext, untilMs: number, known?: Identity): Caller {
+    return this.callerAs(this.identify(request, call, known, this.row.refused), call, untilMs);
   }
 
   /**
    * Returns undefined instead of a refusal, which may be out of date: another member may just have answered a change of users.
    */
-  private admitNow(request: unknown, call: CallContext, untilMs: number): Caller | undefined {
+  private admitNow(
+    request: unknown,
+    call: CallContext,
+    untilMs: number,
+    known?: Identity,
+  ): Caller | undefined {
     try {
-      return this.callerAs(this.identify(request, call), call, untilMs);
+      return this.callerAs(this.identify(request, call, known), call, untilMs);
     } catch (error) {
       if (error instanceof StoreError) return undefined;
       throw error;
@@ -190,12 +199,12 @@ export class CallerCheck {
     return { identity, untilMs, way: call.way, call, oneStepCall: this.isOneStep ? call : undefined };
   }
 
-  private identify(request: unknown, call: CallContext, refused?: Refused): Identity {
+  private identify(request: unknown, call: CallContext, known?: Identity, refused?: Refused): Identity {
     const { row } = this;
     const { member, identification } = this.deps;
     let identity: Identity = anonymous;
     try {
-      if (row.needs.caller !== "nothing") identity = identification.of(call);
+      if (row.needs.caller !== "nothing") identity = known ?? identification.of(call);
       if (member.access.auth.enabled) this.check(request, identity);
     } catch (error) {
       refused?.({ row, request, call, identity }, error);

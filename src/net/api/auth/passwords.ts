@@ -40,13 +40,19 @@ export class Passwords {
     this.tries = new WrongTries(deps);
   }
 
-  /** Errors: RpcStatus Unknown above 72 bytes, RequestTooManyRequests. */
-  async hash(password: string, call: CallOfClient): Promise<string> {
+  /**
+   * Returns `present` if that is a hash of this password with today's cost, because another one would end the user's streams. Errors:
+   * RpcStatus Unknown above 72 bytes, RequestTooManyRequests.
+   */
+  async hash(password: string, call: CallOfClient, present = ""): Promise<string> {
     if (utf8Bytes(password).length > limits.passwordBytesMax)
       throw new RpcStatus(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
     const address = hostOf(call);
-    const salt = this.options.cost;
-    return this.queue.hash(`${this.count++}`, { password, salt, call, address, waitMs: () => 0 });
+    const { cost } = this.options;
+    const hashWith = (salt: string | number): Promise<string> =>
+      this.queue.hash(`${this.count++}`, { password, salt, call, address, waitMs: () => 0 });
+    const isSame = Number(bcryptHash.exec(present)?.[1]) === cost && (await hashWith(present)) === present;
+    return isSame ? present : hashWith(cost);
   }
 
   /**

@@ -73,6 +73,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       json: method.json,
       needs: { voter: true, caller: method.caller ?? "admin" },
       effect: method.says === undefined ? "read" : "write",
+      recheck: "never",
       logged: method.says === undefined ? "refusals" : "each",
       about: method.about,
       handle: async (request, caller, call) => {
@@ -139,8 +140,8 @@ function stateMethods(logged: Logged): readonly ServiceMethod[] {
 }
 
 function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly ServiceMethod[] {
-  const hashed = async (password: string, call: CallContext): Promise<string> =>
-    base64Text(utf8Bytes(await passwords.hash(password, call)));
+  const hashed = async (password: string, call: CallContext, user?: User): Promise<string> =>
+    base64Text(utf8Bytes(await passwords.hash(password, call, user && utf8Text(user.passwordHash))));
   return [
     logged("userAdd", {
       json: ["auth/user/add"],
@@ -161,8 +162,10 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
       // As in etcd, a client can send the hash itself.
       prepare: async (request, call) => {
         const { name, password, hashedPassword } = request;
-        if (password !== "") return { name, password: "", hashedPassword: await hashed(password, call) };
-        const isUsed = member.access.auth.user(name)?.noPassword === false;
+        const user = member.access.auth.user(name);
+        if (password !== "")
+          return { name, password: "", hashedPassword: await hashed(password, call, user) };
+        const isUsed = user?.noPassword === false;
         if (isUsed && !isBase64(hashedPassword)) throw noPasswordHash();
         return request;
       },
@@ -266,6 +269,7 @@ function authenticateMethod(deps: AuthDeps): ServiceMethod {
     // It catches up by itself. A client with a password logs in before it asks why a member serves nobody.
     needs: { voter: true, caller: "nothing", permissions: "none" },
     effect: "read",
+    recheck: "never",
     logged: "failures",
     handle: async ({ name, password }, caller, call) => {
       while (true) {

@@ -114,6 +114,7 @@ function rangeMethod(
     path: "/etcdserverpb.KV/Range",
     json: ["kv/range"],
     ...rangeRow,
+    recheck: "never",
     isShort: ({ message }) => isShort(message),
     decode: keepBytes(decodeRangeRequest),
     checkShape: ({ message }) => checkRange(message),
@@ -178,6 +179,7 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     },
     keys: ({ message }) => changing(oneKey(message.key)),
     effect: "write",
+    recheck: "never",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep,
@@ -211,6 +213,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
     },
     keys: ({ message }) => changing(message),
     effect: "write",
+    recheck: "never",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep: copier(decodeDeleteRangeRequest),
@@ -298,6 +301,7 @@ function txnMethod(
     },
     keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
     effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),
+    recheck: "never",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep,
@@ -360,6 +364,7 @@ function compactMethod(member: Member): UnaryService<Received<CompactionRequest>
     essential: true,
     needs: { voter: true, caller: "admin" },
     effect: "write",
+    recheck: "never",
     logged: "each",
     about: ({ message }) => ({ revision: String(message.revision) }),
     decode: keepBytes(decodeCompactionRequest),

@@ -252,6 +252,7 @@ export function rangeStreamMethod(
     path: "/etcdserverpb.KV/RangeStream",
     json: [],
     ...rangeRow,
+    recheck: "request",
     decode: keepBytes(decodeRangeRequest),
     encode: (parts) => parts,
     checkShape: ({ message }) => {

@@ -42,6 +42,7 @@ export function keepAliveMethod(
     essential: true,
     limited: false, // A refused renewal would end the lease.
     effect: "read",
+    recheck: "login",
     logged: "refusals",
     decode: decodeLeaseId,
     decodeInPlace: decodeLeaseId,

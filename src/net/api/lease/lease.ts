@@ -75,6 +75,7 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     json: ["lease/grant"],
     needs: { voter: true, caller: "name" },
     effect: "write",
+    recheck: "never",
     logged: "each",
     handle: async ({ ID, TTL }, caller, call) => {
       refuseWithoutMemory(member, call, "records");
@@ -96,6 +97,7 @@ function revokeMethod(member: Member): ServiceMethod {
     essential: true,
     needs: { voter: true, caller: ({ ID }, identity, access) => checkWrite(ID, identity, access) },
     effect: "write",
+    recheck: "never",
     logged: "each",
     handle: async (request, caller) => {
       const body = LeaseRevokeRequest.encode(request).finish();
@@ -113,6 +115,7 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     // The handler checks the names of the keys, once this member has caught up.
     needs: { voter: true, caller: "name" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
@@ -173,6 +176,7 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
       permissions: "stored",
     },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,

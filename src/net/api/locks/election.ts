@@ -79,8 +79,10 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
   return unary(ElectionDefinition, "campaign", {
     json: ["election/campaign"],
     ...entering,
+    recheck: "request",
     failsAsClient: true,
-    handle: async ({ name, lease: given, value }, caller, call) => {
+    handle: async (request, caller, call, renew) => {
+      const { name, lease: given, value } = request;
       const lease = await leaseFor(member, given, options, caller);
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value, lease }, caller);
@@ -91,7 +93,9 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
         const leader = { name, key, rev: BigInt(createRevision), lease };
         const whenFirst = waitUntilFirst(member, candidates(name), { key, createRevision }, call, notLeader);
         const elected = whenFirst.then(() => ({ header: generatedHeader(member, entered.revision), leader }));
-        return await waitOrForward({ call, lease: given }, CampaignResponse, elected);
+        const response = await waitOrForward({ call, lease: given }, CampaignResponse, elected);
+        renew(request, caller, call);
+        return response;
       } catch (error) {
         await leaveQueue(member, key, createRevision);
         throw error;
@@ -122,6 +126,7 @@ function proclaimMethod(member: Member, options: LeaseOptions): ServiceMethod {
   return unary(ElectionDefinition, "proclaim", {
     json: ["election/proclaim"],
     ...leading,
+    recheck: "never",
     failsAsClient: true,
     handle: async ({ leader, value }, caller) => {
       const { key, rev, lease: given } = requireLeaderKey(leader);
@@ -140,6 +145,7 @@ function resignMethod(member: Member): ServiceMethod {
   return unary(ElectionDefinition, "resign", {
     json: ["election/resign"],
     ...leading,
+    recheck: "never",
     failsAsClient: true,
     handle: async ({ leader }, caller) => {
       const { key, rev } = requireLeaderKey(leader);
@@ -173,6 +179,7 @@ function leaderMethod(member: Member): ServiceMethod {
   return unary(ElectionDefinition, "leader", {
     json: ["election/leader"],
     ...observing,
+    recheck: "never",
     failsAsClient: true,
     handle: async (request, caller, call, renew) => {
       const { pair, revision } = await findLeader(member, request, caller, call, renew);
@@ -188,6 +195,7 @@ function observeMethod(member: Member): ServerStreamService<LeaderRequest, Leade
     path: "/v3electionpb.Election/Observe",
     json: ["election/observe"],
     ...observing,
+    recheck: "request",
     emptyIfDenied: true,
     failsAsClient: true,
     ...generatedCodec(LeaderRequest, LeaderResponse),

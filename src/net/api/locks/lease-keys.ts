@@ -3,8 +3,8 @@
  * lease. The client whose key was created first holds the lock or leads. Every other client waits until the key created
  * right before its own is deleted, so each deletion wakes one client. When a lease ends, its key leaves the queue.
  *
- * A client can wait for long, and users and permissions may change meanwhile. Its permission to read the queue is checked when
- * it comes; after that, this server reads the queue by itself.
+ * A client can wait for long, and users and permissions may change meanwhile. This server reads the queue by itself, and the
+ * call ends if its client loses the right to wait (auth/call-right.ts).
  */
 
 import { assert } from "../../../base/assert.js";

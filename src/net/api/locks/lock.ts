@@ -31,8 +31,10 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
   return unary(LockDefinition, "lock", {
     json: ["lock/lock"],
     ...entering,
+    recheck: "request",
     failsAsClient: true,
-    handle: async ({ name, lease: given }, caller, call) => {
+    handle: async (request, caller, call, renew) => {
+      const { name, lease: given } = request;
       const lease = await leaseFor(member, given, options, caller);
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value: emptyBytes, lease }, caller);
@@ -48,7 +50,9 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
         return { header: generatedHeader(member, waited ? undefined : entered.revision), key };
       };
       try {
-        return await waitOrForward({ call, lease: given }, LockResponse, whenFirst());
+        const response = await waitOrForward({ call, lease: given }, LockResponse, whenFirst());
+        renew(request, caller, call);
+        return response;
       } catch (error) {
         // The client does not get the lock, so its key must leave the queue, whatever its permissions are now.
         await leaveQueue(member, key, own.createRevision);
@@ -68,6 +72,7 @@ function unlockMethod(member: Member): ServiceMethod {
     needs: { voter: true, caller: "its keys" },
     keys: ({ key }) => changing(oneKey(key)),
     effect: "write",
+    recheck: "never",
     logged: "changes of keys",
     failsAsClient: true,
     checkShape: ({ key }) => {

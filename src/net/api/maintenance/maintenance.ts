@@ -38,6 +38,7 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
       json: ["maintenance/status"],
       needs: { voter: false, caller: "name", permissions: "none" },
       effect: "read",
+      recheck: "never",
       logged: "refusals",
       handle: (_request, caller) => statusOf(member, caller, options),
     }),
@@ -45,6 +46,7 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
       json: ["maintenance/defragment"],
       needs: { voter: false, caller: "admin", permissions: "stored" },
       effect: "write",
+      recheck: "never",
       logged: "each",
       handle: async () => {
         await options.whileDefragmenting(() => member.upkeep.defragment());
@@ -145,9 +147,10 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
 }
 
 function hashMethods(member: Member): readonly ServiceMethod[] {
-  const row: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
+  const row: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> & { readonly recheck: "never" } = {
     needs: { voter: false, caller: "admin", permissions: "stored" },
     effect: "read",
+    recheck: "never",
     logged: "refusals",
   };
   return [
@@ -187,6 +190,7 @@ function alarmMethod(member: Member): ServiceMethod {
       permissions: ({ action }) => (asksOnly(action) ? "none" : "current"),
     },
     effect: ({ action }) => (asksOnly(action) ? "read" : "write"),
+    recheck: "never",
     logged: ({ action }) => (asksOnly(action) ? "refusals" : "each"),
     handle: async (request, caller, call, renew) => {
       const body = AlarmRequest.encode(request).finish();

@@ -53,6 +53,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     needs: { voter: false, caller: "admin", permissions: "stored" },
     // It changes nothing, but the client gets everything, also the hashes of the passwords.
     effect: "read",
+    recheck: "request",
     logged: "each",
     decode: decodeRequest,
     encode: encodeResponse,

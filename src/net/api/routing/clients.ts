@@ -34,3 +34,10 @@ export const resumeWatches = new RpcStatus(noConnection.code, noConnection.messa
 
 /** `noConnection` as the failure of a waiting request that was taken back before it had any effect. */
 export const withdrawn = new StoreError({ code: "Other", status: "Unavailable", text: noConnection.message });
+
+/** Ends a stream of requests whose client may open it again with a new login. It says nothing about the member. */
+export const loginEnded = new StoreError({
+  code: "Other",
+  status: "Unavailable",
+  text: "etcdserver: the password has changed, or authentication was enabled; log in, and open the stream again",
+});

@@ -13,6 +13,7 @@ import {
   StatusCode,
 } from "../../../http2/rpc.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
+import { loginEnded } from "./clients.js";
 
 /** The metadata that etcd's members read, and the identity of a trace. */
 const relayedKeys = [
@@ -49,7 +50,7 @@ export function wasRefused(error: unknown): boolean {
 
 /** True if another member may serve a call that has failed with `error`. */
 export function cannotServe(error: unknown): boolean {
-  return isUnavailable(error) || wasRefused(error);
+  return (isUnavailable(error) && error.message !== loginEnded.shown[1]) || wasRefused(error);
 }
 
 /**

@@ -6,11 +6,13 @@
 
 import { assert } from "../../../base/assert.js";
 import { inSteps } from "../../../base/async/next-turn.js";
+import { finish, type Steps } from "../../../base/async/steps.js";
 import type { Revision } from "../../../base/brand.js";
 import { zeroByte } from "../../../base/bytes.js";
 import type { KeySpan } from "../../../base/collections/key-interval.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { sleepAt } from "../../../base/etcd/failpoint.js";
+import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { Counter, MetricRegistry } from "../../../base/etcd/metrics.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/protobuf/long-message.js";
@@ -33,10 +35,12 @@ import type { Clock } from "../../../core/ports/clock.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../../http2/rpc.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
+import type { CallRight } from "../auth/call-right.js";
 import { reading } from "../call-row.js";
 import { errorText, goErrorText } from "../error-table.js";
 import type { ResumableTaker } from "../routing/streams.js";
 import type { Admit, BidiService, ServiceMethod } from "../service.js";
+import { keepOnly } from "./lost-watches.js";
 import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
 import { WatchMemory } from "./watch-memory.js";
 
@@ -69,7 +73,7 @@ interface Backlog {
 
 /** Only requests for a new watch are admitted. An empty key stands for the first key of all. */
 function watchedKeys(request: WatchRequest): KeySpan {
-  assert(request.kind === "create", "a running watch is not checked again");
+  assert(request.kind === "create", "only a request for a new watch names keys");
   const { key, rangeEnd } = request.create;
   return { key: key.length === 0 ? zeroByte : key, rangeEnd };
 }
@@ -88,17 +92,19 @@ export function watchMethods(
     needs: { voter: true, caller: "its keys" },
     keys: (request) => reading(watchedKeys(request)),
     effect: "read",
+    recheck: "watches",
     logged: "refusals",
     decode: decodeWatchRequest,
     encode: (parts) => parts,
     encodeRequest: encodeWatchRequest,
-    handle: (requests, admit, call, sink) =>
+    handle: (requests, admit, call, sink, right) =>
       new WatchCall(sink as ResponseSink<WatchResponseBytes>, options, {
         ...deps,
         member,
         backlog,
         admit,
         call,
+        right,
       }).run(requests),
   };
   return [method];
@@ -132,12 +138,22 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       readonly backlog: Backlog;
       readonly admit: Admit<WatchRequest>;
       readonly call: CallContext;
+      readonly right: CallRight;
     },
   ) {
     this.memory = new WatchMemory(deps.call.account);
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
     this.stream = deps.member.keys.watch(this);
     this.openedRevision = deps.member.header().revision;
+    deps.right.watches = {
+      keepOnly: (mayRead) => keepOnly(this.stream, mayRead, (id, reason) => this.cancel(id, reason)),
+      prepareEnd: () => this.notifyIfCompacted(clientHas(deps.call, "acceptsAnyProgress") ? "all" : "asked"),
+      proceed: () => this.stream.proceed(),
+    };
+  }
+
+  get isHeld(): boolean {
+    return this.deps.right.isInDoubt;
   }
 
   async run(requests: RequestStream<WatchRequest>): Promise<void> {
@@ -167,10 +183,13 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return ++this.handled % limits.watchRequestsPerTurn === 0 ? this.nextStep() : undefined;
   }
 
-  /** A client resumes a watch after its last response, which a compaction may have passed since. */
   prepareResume(which?: "asked" | "all"): void {
-    if (which !== undefined || this.stream.isCompactedAfter(this.openedRevision))
-      this.stream.notifyNow(which ?? "asked");
+    finish(which === undefined ? this.notifyIfCompacted("asked") : this.stream.notifyNow(which));
+  }
+
+  /** A client resumes a watch after its last response, which a compaction may have passed since. */
+  private *notifyIfCompacted(which: "asked" | "all"): Steps<void> {
+    if (this.stream.isCompactedAfter(this.openedRevision)) yield* this.stream.notifyNow(which);
   }
 
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean {
@@ -303,12 +322,12 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     this.reply({ watchId: made.id, created: true });
   }
 
-  private cancel(watchId: WatchId): void {
+  private cancel(watchId: WatchId, cancelReason = ""): void {
     const watch = this.stream.watches.get(watchId);
     if (watch === undefined) return;
     this.stream.cancel(watchId);
     this.memory.remove(watch);
-    this.reply({ watchId, canceled: true });
+    this.reply({ watchId, canceled: true, cancelReason });
   }
 
   private refuse(cancelReason: string): void {

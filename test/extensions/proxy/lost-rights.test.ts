@@ -1,4 +1,4 @@
-/** Users share a watch at the member. If this fails, a deleted one is still fed by the watch of another, or takes the other's watch with it. */
+/** Clients share watches at the member. If this fails, one that has lost its right is still fed, or takes the watch of another with it. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { startServer, type TestServer } from "../../../src/embedded/testing.js";
@@ -35,7 +35,9 @@ afterAll(async () => {
 async function newUser() {
   const name = `app${++userCount}`;
   await root.auth.userAdd(name, { password });
-  await root.auth.userGrantRole(name, "root");
+  await root.auth.roleAdd(name);
+  for (const key of ["k", "kept"]) await root.auth.roleGrantPermission(name, "read", key);
+  await root.auth.userGrantRole(name, name);
   const { body } = await postJson(`${member.endpoint}/v3/auth/authenticate`, { name, password });
   return { name, token: (body as { readonly token: string }).token };
 }
@@ -61,31 +63,31 @@ async function watch({ token }: { readonly token: string }, keys = ["k"]): Promi
 const outcomeOf = (session: WatchSession) =>
   Promise.race([session.ended.then(({ code }) => code), session.takeEvents(1).then(() => "event")]);
 
-test.each([
-  ["has opened", 0],
-  ["has joined", 1],
-])("if the user who %s a shared watch is deleted, only that user's watch ends", async (_, deleted) => {
-  const users = [await newUser(), await newUser(), await newUser()];
-  const sessions: WatchSession[] = [];
-  for (const user of users) {
-    sessions.push(await watch(user));
-    await root.kv.put("k", "shared");
-    for (const session of sessions) await session.takeEvents(1);
-    await expectAtMember({ streams: sessions.length, watches: 1 });
-  }
-  await root.auth.userDelete(users[deleted]!.name);
+test.each<[string, number, (name: string) => Promise<unknown>]>([
+  ["user delete", StatusCode.PermissionDenied, (name) => root.auth.userDelete(name)],
+  ["user revoke-role", StatusCode.PermissionDenied, (name) => root.auth.userRevokeRole(name, name)],
+  ["user passwd", StatusCode.Unavailable, (name) => root.auth.userChangePassword(name, "new")],
+])("%s ends the shared watches of that user, and no equal watch of another", async (_, code, change) => {
+  const [first, second] = [await newUser(), await newUser()];
+  const sessions = [await watch(first), await watch(first), await watch(second), await watch(second)];
+  await root.kv.put("k", "shared");
+  for (const session of sessions) await session.takeEvents(1);
+  await expectAtMember({ streams: 2, watches: 2 });
+  await change(first.name);
   await root.kv.put("k", "later");
-  const expected = users.map((_user, at) => (at === deleted ? StatusCode.PermissionDenied : "event"));
-  expect(await Promise.all(sessions.map(outcomeOf))).toEqual(expected);
+  expect(await Promise.all(sessions.map(outcomeOf))).toEqual([code, code, "event", "event"]);
 });
 
-test("a token keeps one stream at the member for all its shared watches, and none after the last", async () => {
-  const [first, second] = [await newUser(), await newUser()];
-  await watch(first, ["a", "b"]);
-  const sessions = [await watch(second, ["a"]), await watch(second, ["b"]), await watch(first, ["a"])];
-  await root.kv.put("a", "");
-  await root.kv.put("b", "");
-  await expectAtMember({ streams: 3, watches: 2 });
-  for (const session of sessions) session.close();
-  await expectAtMember({ streams: 2, watches: 2 });
+test("a lost permission cancels its watch, and the others of the stream continue", async () => {
+  const user = await newUser();
+  const session = await watch(user, ["k", "kept"]);
+  await root.auth.roleRevokePermission(user.name, "k");
+  await root.kv.put("k", "later");
+  expect(await session.take()).toMatchObject({
+    watchId: 0n,
+    canceled: true,
+    cancelReason: expect.stringContaining("permission denied"),
+  });
+  await root.kv.put("kept", "");
+  expect(await session.takeEvents(1)).toEqual([expect.stringMatching(/^kept=/)]);
 });

@@ -12,9 +12,11 @@ import {
 } from "../../src/embedded/testing.js";
 import { StatusCode } from "../../src/http2/rpc.js";
 import { serverOf, takeOverHealth } from "../net/api/routing/degrade.js";
+import { writeTlsFiles } from "../support/certificates/certificates.js";
 import { jsonLines, openPost, postJson } from "../support/clients/http-post.js";
 import { RawClient, type WatchSession } from "../support/clients/watch-session.js";
 import { TestWebSocket } from "../support/clients/web-socket.js";
+import { freePorts } from "../support/network/ports.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 type Target = Pick<TestMember, "endpoint">;
@@ -27,12 +29,14 @@ let cluster: TestCluster;
 let root: QuorateClient;
 let userCount = 0;
 
-async function enableAuth(target: Pick<TestCluster, "client">): Promise<QuorateClient> {
-  const { auth } = target.client();
+async function enableAuth(target: Pick<TestCluster, "client">, ...users: string[]): Promise<QuorateClient> {
+  const client = target.client();
+  const { auth } = client;
   await auth.userAdd("root", { password });
   await auth.userGrantRole("root", "root");
   await auth.roleAdd("app");
   await auth.roleGrantPermission("app", "readwrite", "k", { prefix: true });
+  for (const name of users) await addUser(client, name);
   await auth.enable();
   return target.client(as("root"));
 }
@@ -41,6 +45,18 @@ async function alone(flags: ServerFlags = {}) {
   const server = await startServer({ bcryptCost: 4, ...flags });
   onTestFinished(() => server.stop());
   return server;
+}
+
+async function tempPath(): Promise<string> {
+  const directory = await makeTempDir("rights");
+  onTestFinished(directory.remove);
+  return directory.path;
+}
+
+async function aloneWithJwt(options = "") {
+  const keyFile = join(await tempPath(), "key");
+  writeFileSync(keyFile, "a secret");
+  return alone({ authToken: `jwt,sign-method=HS256,priv-key=${keyFile}${options}` });
 }
 
 beforeAll(async () => {
@@ -191,17 +207,39 @@ test("a watch at a standby ends", async () => {
 });
 
 test("a watch with a JWT ends, but not because the deletion has outdated the tokens of others", async () => {
-  const directory = await makeTempDir("jwt");
-  onTestFinished(directory.remove);
-  const keyFile = join(directory.path, "key");
-  writeFileSync(keyFile, "a secret");
-  const server = await alone({ authToken: `jwt,sign-method=HS256,priv-key=${keyFile}` });
+  const server = await aloneWithJwt();
   const admin = await enableAuth(server);
   const [gone, other] = [await addUser(admin), await addUser(admin)];
   const [ofGone, ofOther] = [await watch(gone, server), await watch(other, server)];
   await admin.auth.userDelete(gone);
   await admin.kv.put("k", "later");
   await Promise.all([expectDenied(ofGone), expectEvent(ofOther)]);
+});
+
+test("a JWT from before a new password opens no snapshot", async () => {
+  const server = await aloneWithJwt();
+  const admin = await enableAuth(server);
+  const headers = { authorization: await logIn("root", server) };
+  await admin.auth.userChangePassword("root", "new");
+  const lines = jsonLines(await openPost(`${server.endpoint}/v3/maintenance/snapshot`, "{}", { headers }));
+  expect((await lines.next()).value).toMatchObject({
+    error: { message: "etcdserver: revision of auth store is old" },
+  });
+});
+
+test("a watch outlasts its JWT, also when its user then loses another permission", async () => {
+  const server = await aloneWithJwt(",ttl=2s");
+  const { auth, kv } = await enableAuth(server, "app");
+  await auth.roleGrantPermission("app", "read", "other");
+  const session = await watch("app", server);
+  const refusal = async () => {
+    session.create("idle");
+    return (await session.take()).cancelReason;
+  };
+  await expect.poll(refusal).toContain("invalid auth token");
+  await auth.roleRevokePermission("app", "other");
+  await kv.put("k", "later");
+  await expectEvent(session);
 });
 
 test("a watch that was admitted only after its member had caught up ends", async () => {
@@ -223,25 +261,87 @@ test("a watch that was admitted only after its member had caught up ends", async
   await expectDenied(session);
 });
 
-test("no other change of users, roles or authentication ends a watch", async () => {
+test("a lost permission cancels its watches, also one that lags, and the others of the stream continue", async () => {
   const server = await alone();
-  const { auth, kv } = await enableAuth(server);
-  const name = await addUser(server.client(as("root")));
-  const session = await watch(name, server);
-  for (const change of [
-    () => auth.userChangePassword(name, "another"),
-    () => auth.roleRevokePermission("app", "k", { prefix: true }),
-    () => auth.userRevokeRole(name, "app"),
-    () => auth.roleDelete("app"),
-    () => auth.userAdd("other", { password }),
-    () => auth.userDelete("other"),
-    () => auth.disable(),
-    () => auth.enable(),
-  ]) {
-    await change();
-    await kv.put("k", "later");
-    await expectEvent(session);
-  }
+  const { auth, kv } = await enableAuth(server, "app");
+  await auth.roleGrantPermission("app", "read", "other");
+  const session = await watch("app", server);
+  session.create("other");
+  await session.take();
+  session.stopReading();
+  for (let at = 0; at < 16; at++) await kv.put("k", new Uint8Array(1 << 20));
+  await auth.roleRevokePermission("app", "k", { prefix: true });
+  await kv.put("k", "later");
+  await kv.put("other", "later");
+  session.read();
+  let answer = await session.take();
+  for (; !answer.canceled; answer = await session.take())
+    expect(answer.events.at(-1)!.kv!.value.length).toBe(1 << 20);
+  expect(answer).toMatchObject({ watchId: 0n, cancelReason: expect.stringContaining(denial.message) });
+  expect(await session.takeEvents(1)).toEqual([expect.stringMatching(/^other=later/)]);
+});
+
+test("after a new password, the client library resumes an idle watch beyond a compaction, and keeps its lease", async () => {
+  const [name, member] = [await addUser(), cluster.members[0]!];
+  let current = password;
+  const client = member.client({ auth: { user: name, password: () => current } });
+  await using watcher = client.watch("k-idle");
+  await watcher.ready();
+  const onRenewed = vi.fn();
+  await using lease = await client.leases.keep(3, { onRenewed });
+  await root.kv.put("filler", "");
+  await root.kv.compact((await root.kv.put("filler", "")).header!.revision);
+  current = "new";
+  await root.auth.userChangePassword(name, current);
+  const { header } = await root.kv.put("k-idle", "later");
+  const { value } = await watcher[Symbol.asyncIterator]().next();
+  expect(value).toMatchObject({ events: [{ kv: { modRevision: header!.revision } }] });
+  onRenewed.mockClear();
+  await expect.poll(() => onRenewed).toHaveBeenCalled();
+  expect(lease.lost.aborted).toBe(false);
+});
+
+test("the watch of a certificate outlasts `auth enable` and a new password, but not its role", async () => {
+  const tls = await writeTlsFiles(await tempPath());
+  const [port] = await freePorts(1);
+  const server = await alone({
+    listenClientUrls: ["http://127.0.0.1:0", `https://127.0.0.1:${port}`],
+    advertiseClientUrls: `https://127.0.0.1:${port}`,
+    ...{ certFile: tls.server.cert, keyFile: tls.server.key, trustedCaFile: tls.ca, clientCertAuth: true },
+  });
+  const connection = new RawClient(`localhost:${port}`, tls);
+  onTestFinished(() => connection.close());
+  const session = connection.watch();
+  session.create("k");
+  await session.take();
+  const { auth, kv } = await enableAuth(server, "alice");
+  await auth.userChangePassword("alice", "new");
+  await kv.put("k", "later");
+  await expectEvent(session);
+  await auth.userRevokeRole("alice", "app");
+  await kv.put("k", "later");
+  await expectDenied(session);
+});
+
+test("a standby gets no write after its password has changed, and its resync sends none to a watch that has lost its right", async () => {
+  const primary = await alone({ snapshotCount: 10, snapshotCatchupEntries: 5 });
+  const admin = await enableAuth(primary, "standby", "gone", "other");
+  await admin.auth.userGrantRole("standby", "root");
+  const standby = await alone({ standbyOf: [primary.endpoint], standbyUser: `standby:${password}` });
+  await expect.poll(() => logIn("other", standby)).toBeDefined();
+  const [ofGone, ofOther] = [await watch("gone", standby), await watch("other", standby)];
+  const { member } = serverOf(standby as never);
+  const { revision } = member.header();
+  await admin.auth.userChangePassword("standby", "new");
+  await admin.auth.userRevokeRole("gone", "app");
+  await admin.kv.put("k", "later");
+  const { log } = serverOf(primary as never).member;
+  // The resync has several parts.
+  for (const { applied } = log; log.appliedTermAt(applied) !== undefined; )
+    await admin.kv.put("filler", new Uint8Array(1 << 18));
+  expect(member.header().revision).toBe(revision);
+  await admin.auth.userChangePassword("standby", password);
+  await Promise.all([expectDenied(ofGone), expectEvent(ofOther)]);
 });
 
 test("a deletion ends no watch while authentication is off, but when it is on again", async () => {
@@ -257,14 +357,4 @@ test("a deletion ends no watch while authentication is off, but when it is on ag
   await admin.auth.enable();
   await admin.kv.put("k", "later");
   await Promise.all(sessions.map(expectDenied));
-});
-
-test("a stream that has ended leaves nothing at its member", async () => {
-  const server = await alone();
-  const name = await addUser(await enableAuth(server));
-  const { users } = serverOf(server as never).member.gate as unknown as { users: Map<string, unknown> };
-  const session = await watch(name, server);
-  expect([...users.keys()]).toEqual([name]);
-  session.close();
-  await expect.poll(() => users.size).toBe(0);
 });
