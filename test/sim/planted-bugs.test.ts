@@ -150,6 +150,17 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     foundBy: ["watch bookmarkable", "watch reliable"],
     overrides: { watchers: 3 },
   },
+  "watch-not-held-until-review": {
+    seeds: 20,
+    foundBy: ["stream rights"],
+    overrides: {
+      members: 3,
+      keys: 3,
+      thinkMs: 20,
+      watchers: 1,
+      faults: new Set(["users", "pause", "partition"]),
+    },
+  },
   "watch-not-told-of-snapshot": {
     seeds: 10,
     first: 4,

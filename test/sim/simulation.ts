@@ -23,6 +23,7 @@ import { BalancedClient } from "./clients/balanced-client.js";
 import { SimulatedClient } from "./clients/clients.js";
 import { LeaseClient } from "./clients/lease-clients.js";
 import { clientUsers, UserAdmin } from "./clients/user-admin.js";
+import { UserWatch } from "./clients/user-watch.js";
 import { WatchClient } from "./clients/watch-clients.js";
 import { BadLink } from "./faults/bad-link.js";
 import { ChangeFaults } from "./faults/change-faults.js";
@@ -146,6 +147,8 @@ class Simulation {
       { length: options.watchers },
       (_, at) => new WatchClient(`w${at}`, { ...deps, processes }),
     );
+    if (options.faults.has("users") && options.watchers > 0)
+      for (const user of clientUsers.slice(1)) new UserWatch(user, { ...deps, processes }).start();
     this.leaseClients = Array.from(
       { length: options.leaseClients },
       (_, at) => new LeaseClient(`l${at}`, at, { ...deps, processes, leases: leaseChecks }),

@@ -129,6 +129,7 @@ export const branches = [
   "lease/revoked by its client",
   "lease/request lost between members",
   "users/enabled",
+  "users/watch lost its right",
   "users/disabled",
   "users/refused at the door",
   "users/permission gone when applied",

@@ -7,6 +7,7 @@
  */
 
 import type { Index } from "../../../src/base/brand.js";
+import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { type PlainErrorCode, StoreError } from "../../../src/base/etcd/errors.js";
 import { type RaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
@@ -17,7 +18,12 @@ import {
   decodePutRequest,
   decodeTxnRequest,
 } from "../../../src/core/mvcc/codec.js";
-import type { RangeRequest, RequestOp, TxnRequest } from "../../../src/core/mvcc/requests.js";
+import {
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+  wholeRange,
+} from "../../../src/core/mvcc/requests.js";
 import { isAllowed, needsOf } from "../../core/auth/permission-model.js";
 import type { Coverage } from "./coverage.js";
 import {
@@ -61,6 +67,19 @@ export class UserChecks {
   isDeletedAfter(index: Index, name: string): boolean {
     const hasUser = (at: number): boolean => this.states[at]?.state.users.has(name) === true;
     return this.states.some((known, at) => known.index > index && hasUser(at - 1) && !hasUser(at));
+  }
+
+  mayRead(name: string, key: string, index: Index): boolean {
+    return mayRead(this.at(index), name, key);
+  }
+
+  /** True if the user was deleted or could not read the key, at `index` or later. */
+  hasLost(name: string, key: string, index: Index): boolean {
+    const later = this.states.filter((known) => known.index > index).map(({ state }) => state);
+    return (
+      this.isDeletedAfter(index, name) ||
+      [this.at(index), ...later].some((state) => !mayRead(state, name, key))
+    );
   }
 
   /** Call this when the first member has applied an entry. Throws Violation. */
@@ -127,6 +146,14 @@ function refusalOf(state: UsersState, { field, body, identity }: RaftRequest): P
 }
 
 const emptyTxn: TxnRequest = { compares: [], success: [], failure: [] };
+
+function mayRead(state: UsersState, name: string, key: string): boolean {
+  const request = { ...wholeRange, key: latin1ToBytes(key), rangeEnd: emptyBytes };
+  const identity = { kind: "user", name, authRevision: state.revision } as const;
+  return (
+    !state.enabled || !keyRefusal(state, identity, { ...emptyTxn, success: [{ kind: "range", request }] })
+  );
+}
 
 function adminRefusal(state: UsersState, identity: Identity): PlainErrorCode | undefined {
   if (identity.kind === "server") return undefined;

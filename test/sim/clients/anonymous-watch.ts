@@ -6,9 +6,7 @@ import type { MemberProcess } from "../machine/member-process.js";
 import type { Scheduler } from "../scheduler.js";
 import type { Trace } from "../trace.js";
 import { nearRoute, StreamCall, type Written } from "./stream-call.js";
-import { decodeAnswer, encodeCreate } from "./watch-wire.js";
-
-const plain = { noPut: false, noDelete: false, prevKv: false, fragment: false, progressNotify: false };
+import { decodeAnswer, encodeCreate, plainWatch } from "./watch-wire.js";
 
 export function watchAnonymously(
   process: MemberProcess,
@@ -29,5 +27,5 @@ export function watchAnonymously(
   const call = new StreamCall(process, { windowBytes: 65_536 }, { route, trace, received, ended: () => {} });
   call.certificateCommonName = undefined;
   call.start((running) => running.services.watch);
-  call.send(encodeCreate({ ...plain, key: "\0", rangeEnd: "\0" }, 0, 0));
+  call.send(encodeCreate({ ...plainWatch, key: "\0", rangeEnd: "\0" }, 0, 0));
 }

@@ -20,6 +20,8 @@ export interface Written {
   readonly bytes: Uint8Array;
   /** Revision of the newest compaction that the member had applied. */
   readonly compacted: number;
+  /** Index of the last entry that the member had applied. */
+  readonly applied: number;
   /** The service wrote this answer although it had back-pressure. */
   readonly whileBehind: boolean;
 }
@@ -178,8 +180,9 @@ export class StreamCall implements CallContext {
     const bytes = encoded instanceof Uint8Array ? copyBytes(encoded) : concatBytes(encoded);
     const { route, trace } = this.deps;
     trace.bytes(bytes);
-    const compacted = this.process.running!.core.state.mvcc.compactedRevision;
-    this.answers.push({ bytes, compacted, whileBehind: this.roomWaiter !== undefined });
+    const { state, applied } = this.process.running!.core;
+    const compacted = state.mvcc.compactedRevision;
+    this.answers.push({ bytes, compacted, applied, whileBehind: this.roomWaiter !== undefined });
     this.windowUsed += bytes.length;
     route.toClient(bytes.length, () => this.arriveAtClient());
     return this.hasRoom;

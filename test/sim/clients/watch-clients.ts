@@ -205,8 +205,7 @@ export class WatchClient {
         received: (answer) => this.received(stream, answer),
         ended: (error) => {
           // These clients call without a router, which would try a withdrawn stream again.
-          const isOfGate =
-            error === withdrawn || isNotBegun(error) || error?.message.includes("authentication was enabled");
+          const isOfGate = error === withdrawn || isNotBegun(error);
           // These clients are root, who can be deleted while authentication is off.
           const isOfDeletion =
             isStoreError(error, "PermissionDenied") && this.deps.users.isDeletedAfter(applied, "root");

@@ -101,3 +101,12 @@ function readEvent(reader: ProtoReader): WatchEvent {
   }
   return { kind, pair, previous };
 }
+
+/** A `WatchSpec` without options and keys. */
+export const plainWatch = {
+  noPut: false,
+  noDelete: false,
+  prevKv: false,
+  fragment: false,
+  progressNotify: false,
+};

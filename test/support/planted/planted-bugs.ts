@@ -47,6 +47,7 @@ export const plantedBugs = [
   "progress-overtakes-events",
   "event-lost-at-seam",
   "watch-not-told-of-snapshot",
+  "watch-not-held-until-review",
   "previous-pair-of-wrong-revision",
   "compacted-watch-goes-on",
   "promoted-too-early",
@@ -326,6 +327,14 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   "watch-not-told-of-snapshot": {
     hub: (hub) => {
       replaceMembers(hub, { adopt: (store: MvccStore) => void replaceMembers(hub, { store }) });
+    },
+  },
+
+  /** A watch gets events until the review of the open calls has reached it. */
+  "watch-not-held-until-review": {
+    hub: (hub) => {
+      const open = hub.open.bind(hub);
+      hub.open = (outlet) => open(replaceMembers(outlet, { isHeld: false }));
     },
   },
 
