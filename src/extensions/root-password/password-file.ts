@@ -17,15 +17,22 @@ export type RootSecret = ({ readonly password: string } | { readonly hash: strin
 const bcryptStart = /^(?:[^:]*:)?\$2[a-z]?\$\d\d\$/;
 const advice = `write only the password, or the output of "htpasswd -nBC 10 ${rootName}"`;
 
-/** The file has one line: a password, whose spaces count, or a bcrypt hash. Errors: ConfigError. */
+/** Errors: ConfigError. */
 export function readRootSecret(path: string): RootSecret {
-  const invalid = (reason: string) => new ConfigError(`--root-password-file: ${path}: ${reason}`);
+  const name = `--root-password-file: ${path}`;
   let bytes: Buffer;
   try {
-    bytes = toUtf8(readFileSync(path));
+    bytes = readFileSync(path);
   } catch (error) {
-    throw invalid(fileErrorText(error));
+    throw new ConfigError(`${name}: ${fileErrorText(error)}`);
   }
+  return rootSecretIn(name, bytes);
+}
+
+/** The file has one line: a password, whose spaces count, or a bcrypt hash. Errors: ConfigError, which begins with `name`. */
+export function rootSecretIn(name: string, content: Buffer): RootSecret {
+  const invalid = (reason: string) => new ConfigError(`${name}: ${reason}`);
+  const bytes = toUtf8(content);
   if (!isUtf8(bytes) || bytes.includes(0)) throw invalid("the file is not text; save it as UTF-8");
   const [line, ...others] = bytes
     .toString()
