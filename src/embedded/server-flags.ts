@@ -121,7 +121,7 @@ export interface ServerFlags {
   readonly keyFile?: string | undefined;
   /** Require a certificate from every client (mutual TLS). Default: false */
   readonly clientCertAuth?: boolean | undefined;
-  /** With --client-cert-auth, a certificate logs JSON calls in too. If not given, only those that setup has issued do. Not in etcd. Default: false */
+  /** With --client-cert-auth, every certificate logs JSON calls in, also that of a proxy. Otherwise only those of setup app --json do. Not in etcd. Default: false */
   readonly jsonCertAuth?: boolean | undefined;
   /** Certificate for this member's calls to itself. Default: --cert-file. */
   readonly clientCertFile?: string | undefined;

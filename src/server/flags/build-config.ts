@@ -3,7 +3,6 @@
 import { formatDurationMs, GoValueError, parseDurationMs, splitOnce } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
 import type { AssembleOptions, AutoCompaction } from "../../member/settings.js";
-import type { CertificateLogin } from "../../net/api/http/certificate-login.js";
 import { type Extension, opener } from "../extension.js";
 import { buildTls, buildTlsPolicy } from "./build-tls.js";
 import { ConfigError } from "./config-error.js";
@@ -112,7 +111,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
       gateway: values.bool("enable-grpc-gateway"),
       corsOrigins: values.list("cors"),
       hostWhitelist: values.list("host-whitelist"),
-      certificateLogin: certificateLogin(values),
+      certificateLogin: values.bool("json-cert-auth") ? ("all" as const) : ("marked" as const),
     },
     auth: {
       token: values.text("auth-token"),
@@ -384,9 +383,4 @@ function initialCluster(values: FlagValues, name: string, advertisePeerUrls: rea
   if (isDiscovered) return "";
   if (name === "default" || given !== defaultInitialCluster) return given;
   return advertisePeerUrls.map((url) => `${name}=${url.text}`).join(",");
-}
-
-function certificateLogin(values: FlagValues): CertificateLogin {
-  if (values.bool("json-cert-auth")) return "all";
-  return values.isGiven("json-cert-auth") ? "none" : "setup";
 }

@@ -77,7 +77,7 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
     }
     const name = requesterName(identity, origin, (page) => isOwnPage(request, page, members));
     if (name && !isRefused) {
-      const reason = nameObjection(options.certificateLogin, identity.certificate!, request.headers);
+      const reason = nameObjection(options.certificateLogin, name, identity.certificate!, request.headers);
       if (reason === undefined) request.certificateName = name;
       else request.ignoredName = { name, reason };
     }

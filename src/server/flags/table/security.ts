@@ -10,7 +10,7 @@ export const securityFlags: FlagGroup = {
       "json-cert-auth",
       "bool",
       "false",
-      "With --client-cert-auth, a certificate logs JSON calls in too. If not given, only those that setup has issued do. Not in etcd.",
+      "With --client-cert-auth, every certificate logs JSON calls in, also that of a proxy. Otherwise only those of setup app --json do. Not in etcd.",
     ),
     flag(
       "client-cert-file",

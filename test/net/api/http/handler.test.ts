@@ -35,7 +35,7 @@ const options: HttpOptions = {
   log: silentLogger,
   corsOrigins: ["*"],
   hasPages: false,
-  certificateLogin: "none",
+  certificateLogin: "marked",
   memberOrigins: () => [],
   isValidToken: () => false,
   hostWhitelist: ["*"],
