@@ -10,6 +10,7 @@ const Id = {
   sha512: "2a8648ce3d040304",
   commonName: "550403",
   organization: "55040a",
+  unit: "55040b",
   subjectKeyIdentifier: "551d0e",
   keyUsage: "551d0f",
   subjectAltName: "551d11",
@@ -33,6 +34,8 @@ export type Purpose = "serverAuth" | "clientAuth";
 export interface Name {
   readonly attribute: "commonName" | "organization";
   readonly value: string;
+  /** An organizational unit, which stands before the other attribute. */
+  readonly unit?: string | undefined;
 }
 
 export interface CertificateContent {
@@ -74,7 +77,7 @@ export function writeCertificate(content: CertificateContent, signer: Signer): X
 }
 
 export interface RevocationContent extends Pick<CertificateContent, "notBefore" | "notAfter"> {
-  /** Hexadecimal, as `X509Certificate` shows those that `writeCertificate` draws. At least one. */
+  /** Hexadecimal, as `X509Certificate` shows those that `writeCertificate` draws. */
   readonly serials: readonly string[];
 }
 
@@ -91,7 +94,7 @@ export function writeRevocationList(
     distinguishedName(signer.name),
     time(notBefore),
     time(notAfter),
-    sequence(...entries),
+    ...(entries.length > 0 ? [sequence(...entries)] : []),
   );
   const lines = signed(body, signer)
     .toString("base64")
@@ -110,9 +113,12 @@ function signed(body: Buffer, signer: Signer): Buffer {
 }
 
 /** Section 4.1.2.4. Like Go, this prefers PrintableString. */
-function distinguishedName({ attribute, value }: Name): Buffer {
-  const tag = /^[a-z\d '()+,./:=?-]*$/i.test(value) ? Tag.PrintableString : Tag.Utf8String;
-  return sequence(element(Tag.Set, sequence(objectId(Id[attribute]), element(tag, Buffer.from(value)))));
+function distinguishedName({ attribute, value, unit }: Name): Buffer {
+  const part = (id: string, text: string): Buffer => {
+    const tag = /^[a-z\d '()+,./:=?-]*$/i.test(text) ? Tag.PrintableString : Tag.Utf8String;
+    return element(Tag.Set, sequence(objectId(id), element(tag, Buffer.from(text))));
+  };
+  return sequence(...(unit === undefined ? [] : [part(Id.unit, unit)]), part(Id[attribute], value));
 }
 
 /** The extensions of section 4.2.1. Strict verifiers demand the key usage of a CA, and both key identifiers. */

@@ -6,15 +6,16 @@ import type { Auth, QuorateClient } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
 import { CliFailure, ExitCode, failureText } from "../failure.js";
 import { unless } from "./app-rights.js";
-import { revocationOf, signerOf } from "./certificates.js";
+import { signerOf } from "./certificates.js";
 import { moveAway, save } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { staleAdvice } from "./history.js";
-import { addApp, addFolders, noteSerial, serialsOf } from "./layout.js";
+import { replaceKey } from "./issuance.js";
+import { addApp, addFolders, appLeaf } from "./layout.js";
 import { appOf, checkName, type Plan, userOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
+import { noteSerial, revokeUser } from "./revocations.js";
 import { newTag } from "./secrets.js";
-import { revocationFile } from "./settings.js";
 
 /** Errors: CliFailure without the key of the CA. */
 export function checkRevocable(draft: Draft, plan: Plan, app: string): void {
@@ -36,7 +37,7 @@ export async function setAppAside(
   if (!draft.has(`apps/${app}`)) return;
   draft.add(`serials/${app}`, "");
   try {
-    noteSerial(draft, { path: `apps/${app}/client`, commonName: userOf(plan, app) });
+    noteSerial(draft, appLeaf(plan, app));
   } catch (error) {
     context.host.error(`Warning: ${failureText(error)}; the revocation list may lack that certificate\n`);
   }
@@ -46,13 +47,12 @@ export async function setAppAside(
 
 /** Gives the application a new user, key and certificate in the directory. */
 export function revoke(draft: Draft, plan: Plan, app: string): Plan {
-  const serials = serialsOf(draft, userOf(plan, app));
-  const earlier = draft.has(revocationFile) ? draft.read(revocationFile).bytes.toString() : "";
-  if (serials.length > 0) draft.set(revocationFile, earlier + revocationOf(draft, serials));
+  revokeUser(draft, plan, userOf(plan, app));
   const users = new Map(plan.users).set(app, [...(plan.users.get(app) ?? [app]), `${app}@${newTag()}`]);
   const next = { ...plan, users };
   draft.set(planFile, planText(next));
-  addApp(draft, next, app, "with a new key");
+  replaceKey(draft, appLeaf(next, app));
+  addApp(draft, next, app);
   addFolders(draft, next, "none");
   return next;
 }
@@ -91,18 +91,9 @@ export async function usersOf(auth: Auth, plan: Plan, app: string): Promise<read
   );
 }
 
-/**
- * True if somebody has deleted the application's user, whose key must then stay without rights. Its role shows that, or `hadFolder`: the
- * directory has issued a certificate whose folder is gone. With neither, the cluster may just be empty. Errors: CliFailure for a stale directory.
- */
-export async function isWithdrawn(
-  { auth }: QuorateClient,
-  plan: Plan,
-  app: string,
-  { hadFolder }: { readonly hadFolder: boolean },
-): Promise<boolean> {
-  if ((await usersOf(auth, plan, app)).length > 0) return false;
-  return hadFolder || ((await unless("role-not-found", auth.roleGet(app)))?.perm.length ?? 0) > 0;
+/** True if the directory has issued a certificate for that name. Its record stays when the folder is deleted; 0.6.0 has kept only the folder. */
+export function hasHadCertificate(draft: Draft, { users }: Plan, app: string): boolean {
+  return users.has(app) || draft.has(`serials/${app}`) || draft.has(`apps/${app}/client.crt`);
 }
 
 /** For a directory that was lost: writes a folder for each user that has the role of its own name, as `setup app` makes it. */
@@ -116,7 +107,7 @@ export async function adoptApps({ auth }: QuorateClient, draft: Draft, plan: Pla
     if (user !== app) users.set(app, [user]);
   }
   const next = { ...plan, users, rotation: plan.rotation && { ...plan.rotation, lacksApps: false } };
-  for (const app of apps) addApp(draft, next, app, "none");
+  for (const app of apps) addApp(draft, next, app);
   return next;
 }
 

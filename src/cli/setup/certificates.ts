@@ -1,10 +1,10 @@
-/** The two CAs of a cluster and the certificates that they issue. A renewal keeps the keys; a rotation and a revocation replace them. */
+/** The two CAs of a cluster and the certificates that they sign. `issuance.ts` decides when. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { assert } from "../../base/assert.js";
+import { jsonLoginUnit } from "../../base/certificates/json-login.js";
 import { readCertificates, readKeyPair, readPrivateKey } from "../../base/certificates/pem.js";
 import {
   type Name,
-  type Purpose,
   type Signer,
   writeCertificate,
   writeRevocationList,
@@ -30,12 +30,12 @@ export interface Leaf {
   readonly path: string;
   readonly ca: Ca;
   readonly commonName: string;
-  readonly purposes: readonly Purpose[];
+  readonly holder: "member" | "root" | "app";
+  /** The addresses of a member. */
   readonly hosts: readonly string[];
+  /** It logs JSON calls in. */
+  readonly isForJson: boolean;
 }
-
-/** Which existing certificates are issued again. "old" leaves those of the last day, so that a second run changes nothing. */
-export type Renewal = "none" | "old" | "all" | "with a new key";
 
 /** Replaces any key. `clusterTag` makes the name unique: a browser that knows two clusters tells their CAs apart by it. */
 export function addCa(draft: Draft, ca: Ca, clusterTag: string): void {
@@ -67,30 +67,18 @@ function signCa(draft: Draft, ca: Ca, signer: Signer): void {
   draft.set(`${ca}.crt`, certificate.toString());
 }
 
-/** Issues the certificate if it is missing, or if `renewal` says so. */
-export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
-  const { path, ca, commonName, purposes, hosts } = leaf;
-  const isReplaced = renewal === "with a new key";
-  const old = draft.has(`${path}.crt`) && !isReplaced ? certificateOf(draft, path) : undefined;
-  if (old !== undefined && !isDue(old, renewal)) return;
-  const signer = signerOf(draft, ca);
-  // The folder may belong to an application, which could otherwise choose its user.
-  if (old !== undefined && !hasIssued(certificateOf(draft, ca), old))
-    throw new CliFailure(
-      ExitCode.Error,
-      `${draft.pathOf(path)}.crt is not from ${draft.pathOf(ca)}.crt, so it is not renewed; delete it to get a new one`,
-    );
-  if (isReplaced || (old === undefined && !draft.has(`${path}.key`))) draft.set(`${path}.key`, newKey());
+export function signLeaf(draft: Draft, leaf: Leaf, publicKey: KeyObject, signer: Signer): void {
+  const { path, ca, commonName, holder, hosts, isForJson } = leaf;
+  assert(ca === "ca" || holder === "member", "only a member has a certificate of the peers' CA");
+  assert(!isForJson || commonName !== "root", "root's certificate logs no JSON call in");
   const certificate = writeCertificate(
     {
-      // A folder that was copied or renamed must not make its key that of another user.
-      subject: named((old && commonNameOf(old)) ?? commonName),
-      // The operator may have moved the private key to its user.
-      publicKey: old?.publicKey ?? createPublicKey(privateKeyOf(draft, path)),
+      subject: { ...named(commonName), unit: isForJson ? jsonLoginUnit : undefined },
+      publicKey,
       ...validity(leafMs),
       isCa: false,
       usages: ["digitalSignature"],
-      purposes,
+      purposes: holder === "member" ? ["serverAuth", "clientAuth"] : ["clientAuth"],
       hosts,
     },
     signer,
@@ -98,9 +86,9 @@ export function issue(draft: Draft, leaf: Leaf, renewal: Renewal): void {
   draft.set(`${path}.crt`, certificate.toString());
 }
 
-function isDue(old: X509Certificate, renewal: Renewal): boolean {
-  if (renewal !== "old") return renewal === "all";
-  return Date.parse(old.validTo) <= Date.now() + leafMs - dayMs || isEarly(old);
+/** False for a certificate of the last day. */
+export function isOld(certificate: X509Certificate): boolean {
+  return Date.parse(certificate.validTo) <= Date.now() + leafMs - dayMs || isEarly(certificate);
 }
 
 /** It was issued while the clock was ahead. */
@@ -108,7 +96,7 @@ function isEarly({ validFrom }: X509Certificate): boolean {
   return Date.parse(validFrom) > Date.now();
 }
 
-function newKey(): string {
+export function newKey(): string {
   return generateKeyPairSync("ec", {
     namedCurve: "P-256",
     publicKeyEncoding: { type: "spki", format: "pem" },
@@ -116,9 +104,9 @@ function newKey(): string {
   }).privateKey;
 }
 
-/** Returns a list in PEM, by which the clients' CA revokes the certificates with these hexadecimal serial numbers. */
-export function revocationOf(draft: Draft, serials: readonly string[]): string {
-  return writeRevocationList({ serials, ...validity(caMs) }, signerOf(draft, "ca"));
+/** Returns a list in PEM, which revokes the signer's certificates with these hexadecimal serial numbers. */
+export function revocationListOf(serials: readonly string[], signer: Signer): string {
+  return writeRevocationList({ serials, ...validity(caMs) }, signer);
 }
 
 /** Errors: CliFailure. */
@@ -163,7 +151,7 @@ function orFailure<Value>(read: () => Value): Value {
   }
 }
 
-function named(value: string): Name {
+export function named(value: string): Name {
   return { attribute: "commonName", value };
 }
 

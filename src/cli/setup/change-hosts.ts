@@ -12,10 +12,11 @@ import { addLearner, asRoot } from "./as-root.js";
 import { readPlan, save, saveHosts } from "./directory.js";
 import type { Draft } from "./draft.js";
 import { unknownMemberText } from "./history.js";
-import { applySteps, removalSteps } from "./later-steps.js";
+import { applySteps, departureSteps, removalSteps } from "./later-steps.js";
 import { addFolders } from "./layout.js";
 import { newHostSteps, sizeSteps } from "./next-steps.js";
 import { checkPlan, folderOf, type Host, hostText, memberAt, type Plan, parseHost, urlOf } from "./plan.js";
+import { noteHost } from "./revocations.js";
 import { settingIn } from "./settings.js";
 
 /** A cluster takes one learner at a time. `apply` adds the others, and so does this command when it is repeated. */
@@ -90,8 +91,7 @@ export async function replaceHost(
   });
   await saveHosts(context, draft, next, { keepsLeaving: false });
   context.host.out(
-    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then erase ${old.address}, ` +
-      'because its keys stay valid until "quorate setup rotate".\n',
+    `${newHostSteps(draft, next, added)}\nWhen ${added.name} votes, ${old.name} is removed. Then erase ${old.address}, because it still has the data.\n`,
   );
 }
 
@@ -123,6 +123,7 @@ export async function moveHost(
       'the others would have no quorum while it moves; add hosts first, or use "quorate setup restore"',
     );
   const settings = `${folderOf(old)}/settings.env`;
+  noteHost(draft, old);
   addFolders(draft, next, "none");
   if (draft.has(settings)) keepOwnSettings(draft, settings, `${folderOf(moved)}/settings.env`);
   await asRoot(context, { draft, plan }, async (client) => {
@@ -166,11 +167,7 @@ export async function removeHosts(
   texts: readonly string[],
 ): Promise<void> {
   const plan = readHosts(draft);
-  const removed = texts.map((text) => {
-    const host = findHost([...plan.hosts, ...plan.leaving], text);
-    if (host === undefined) throw noHost(plan, text);
-    return host;
-  });
+  const removed = namedHosts(plan, texts);
   const next = withHosts(
     draft,
     plan,
@@ -179,6 +176,39 @@ export async function removeHosts(
   if (next.hosts.length === 0) throw badArguments("a cluster needs a host");
   await saveHosts(context, draft, next, { keepsLeaving: true });
   context.host.out(removalSteps(draft, next));
+}
+
+/** Ends a departure without `apply`. Revoking the certificate of a member could cost the quorum, so the cluster is asked first. */
+export async function revokeHosts(
+  context: CommandContext,
+  draft: Draft,
+  texts: readonly string[],
+): Promise<void> {
+  const plan = readHosts(draft);
+  const named = namedHosts(plan, texts);
+  const staying = named.find((host) => plan.hosts.includes(host));
+  if (staying !== undefined)
+    throw badArguments(`${staying.name} is a host of the cluster; first run this command without --revoke`);
+  const members = await asRoot(context, { draft, plan }, (client) => membersOf(client, plan));
+  const member = named.find((host) => memberAt(members, host) !== undefined);
+  if (member !== undefined)
+    throw new CliFailure(
+      ExitCode.Error,
+      `${member.name} is still a member; wait until its successor votes, or stop it and run "quorate member remove ${member.name}"`,
+    );
+  const next = { ...plan, leaving: plan.leaving.filter((host) => !named.includes(host)) };
+  // The plan will no longer lead to their folders.
+  for (const host of named) noteHost(draft, host);
+  await saveHosts(context, draft, next, { keepsLeaving: true });
+  context.host.out(departureSteps(draft, next));
+}
+
+function namedHosts(plan: Plan, texts: readonly string[]): readonly Host[] {
+  return texts.map((text) => {
+    const host = findHost([...plan.hosts, ...plan.leaving], text);
+    if (host === undefined) throw noHost(plan, text);
+    return host;
+  });
 }
 
 /** The hosts that are none any more are leaving. Errors: CliFailure. */

@@ -10,7 +10,7 @@ import { unknownMemberText } from "./history.js";
 import { addFolders, memberPrefix } from "./layout.js";
 import { folderOf, type Host, type Plan, rotationPhases, urlOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
-import { passwordFile, passwordIn } from "./secrets.js";
+import { rootPasswordOf } from "./secrets.js";
 
 const refusal = (text: string) => new CliFailure(ExitCode.Error, escapeControls(text, "\n"));
 
@@ -51,7 +51,7 @@ export async function continueRotation(
 }
 
 export async function setRootPassword({ auth }: QuorateClient, draft: Draft): Promise<void> {
-  await auth.userChangePassword("root", passwordIn(draft, passwordFile));
+  await auth.userChangePassword("root", rootPasswordOf(draft));
 }
 
 /** A line for each client that is connected with a certificate of another CA than the new one. */

@@ -2,7 +2,7 @@
 import { shell } from "../../base/text/printed-text.js";
 import type { Draft } from "./draft.js";
 import { appsIn, rootPair } from "./layout.js";
-import { installSteps, section, setupCommand } from "./next-steps.js";
+import { installSteps, revokeHostSteps, section, setupCommand } from "./next-steps.js";
 import { endpointsOf, type Host, hostText, type Plan } from "./plan.js";
 
 /** `added`: hosts that the cluster does not all expect yet. */
@@ -22,17 +22,22 @@ export function removalSteps(draft: Draft, plan: Plan): string {
   if (hosts.length === 1) return `The directory has one host now.\n${applySteps(draft, plan, [])}`;
   return (
     `The directory has ${hosts.length} hosts now.\n${applySteps(draft, plan, [])}` +
-    section(
-      "Without SSH, stop and remove one member at a time. Then install the other folders, and restart their members in turn:",
-      [
-        ...leaving.map(
-          ({ name, address }) =>
-            shell`systemctl disable --now quorate (on ${address}); quorate member remove ${name}`,
-        ),
-        ...(hosts.length % 2 === 1 ? [`quorate member scale ${hosts.length}`] : []),
-      ],
-    )
+    section("Without SSH, stop and remove one member at a time. Then revoke their certificates:", [
+      ...leaving.map(
+        ({ name, address }) =>
+          shell`systemctl disable --now quorate (on ${address}); quorate member remove ${name}`,
+      ),
+      ...(hosts.length % 2 === 1 ? [`quorate member scale ${hosts.length}`] : []),
+      ...revokeHostSteps(draft, plan),
+    ])
   );
+}
+
+export function departureSteps(draft: Draft, plan: Plan): string {
+  return section(
+    "The revocation list has their certificates. Install each folder, and restart its member if that asks for it:",
+    installSteps(draft, plan.hosts),
+  ).trimStart();
 }
 
 export function revocationSteps(draft: Draft, plan: Plan, app: string): string {
@@ -114,7 +119,7 @@ export function afterApplySteps(
   return (
     section("Give applications the endpoints:", hasMoved ? [endpointsOf(after).join()] : []) +
     section(
-      'These former hosts did not answer. If one comes back, stop its service. Its keys stay valid until "quorate setup rotate":',
+      "These former hosts did not answer. Their certificates are revoked, but they still have the data:",
       lost.map(({ address }) => address),
     ) +
     section(

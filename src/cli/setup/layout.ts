@@ -1,35 +1,28 @@
 /**
  * What is in the directory of a cluster. Each function adds what is missing and leaves the rest, so any command can be repeated.
+ * `issuance.ts` decides which certificates change.
  *
  *     setup.json, ca.key, peer-ca.key, …   the plan, and the originals of what the folders share
  *     hosts/ADDRESS/                       all that one member needs
  *     admin/                               the certificate of root, which admin.env names
  *     apps/NAME/                           all that one application needs
  *     serials/USER                         the serial numbers of all its certificates, for a revocation
+ *     host-serials/ADDRESS, revoked.crl    the same for a host, and the revocation lists of both CAs
  *     rotations/NUMBER/, replaced/         earlier secrets, and the folders of former hosts and revoked keys
  */
 
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { assert } from "../../base/assert.js";
 import { writePkcs12 } from "../../base/certificates/pkcs12.js";
-import { commonNameOf } from "../../http2/tls/certificate-name.js";
-import { CliFailure, ExitCode } from "../failure.js";
-import {
-  addCa,
-  type Ca,
-  cas,
-  certificateOf,
-  issue,
-  type Leaf,
-  privateKeyOf,
-  type Renewal,
-} from "./certificates.js";
+import { addCa, type Ca, cas, certificateOf, type Leaf, privateKeyOf } from "./certificates.js";
 import { addComposeProject, memberUser } from "./compose-project.js";
 import type { Draft } from "./draft.js";
 import { generationFile } from "./history.js";
 import { installScript } from "./install-script.js";
-import { appOf, bucketOf, folderOf, type Host, type Plan, revokedUsersOf, userOf } from "./plan.js";
+import { issue, type Renewal } from "./issuance.js";
+import { bucketOf, folderOf, type Host, type Plan, userOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
-import { bundleOf, renewalOf, replaceSecrets } from "./rotation.js";
+import { noteHost, noteSerial, revokeFormerHosts } from "./revocations.js";
+import { bundleOf, replaceSecrets } from "./rotation.js";
 import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, passwordHashOf } from "./secrets.js";
 import { addClientSettings, addMemberSettings, recipientsFile, revocationFile } from "./settings.js";
 
@@ -39,6 +32,7 @@ export const memberPrefix = "quorate member ";
 
 /** Only for a new cluster. If one of these is lost later, a new one would not replace it. */
 export function addSecrets(draft: Draft): void {
+  assert(!cas.some((ca) => draft.has(`${ca}.key`)), "only a rotation replaces the key of a CA");
   const clusterTag = newTag();
   for (const ca of cas) addCa(draft, ca, clusterTag);
   draft.add(passwordFile, newPassword());
@@ -51,18 +45,64 @@ export function addBackups(draft: Draft, bucketSettings: string | undefined): vo
   if (!draft.has(backupKeyFile) && !draft.has(recipientsFile)) addBackupKey(draft, "");
 }
 
+/** Makes the directory agree with `plan`: first its keys and certificates, and then the files that are copied or derived. */
 export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {
-  replaceSecrets(draft, plan);
+  addCertificates(draft, plan, renewal);
   draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
   const passwordHash = passwordHashOf(draft, `${folderOf(plan.hosts[0]!)}/${passwordFile}`);
   for (const host of plan.hosts) {
-    addHost(draft, plan, host, renewal);
+    addHost(draft, plan, host);
     draft.set(`${folderOf(host)}/${passwordFile}`, passwordHash);
   }
-  addAdmin(draft, plan, renewal);
-  for (const name of appsIn(draft)) addApp(draft, plan, name, renewal);
+  addAdmin(draft, plan);
+  for (const name of appsIn(draft)) addAppFiles(draft, plan, name);
   if (plan.isCompose) addComposeProject(draft, plan);
   draft.set(planFile, planText(plan));
+}
+
+function addCertificates(draft: Draft, plan: Plan, renewal: Renewal): void {
+  replaceSecrets(draft, plan);
+  revokeFormerHosts(draft, plan);
+  for (const host of plan.hosts) {
+    for (const leaf of memberLeaves(plan, host)) issue(draft, plan, leaf, renewal);
+    noteHost(draft, host);
+  }
+  issue(draft, plan, rootLeaf, renewal);
+  for (const name of appsIn(draft)) addAppCertificate(draft, plan, name, renewal);
+}
+
+function memberLeaves({ isCompose }: Plan, host: Host): readonly Leaf[] {
+  const folder = folderOf(host);
+  const member = { commonName: `${memberPrefix}${host.name}`, holder: "member", isForJson: false } as const;
+  // In a container, the health check and a published port use these.
+  const local = isCompose ? ["localhost", "127.0.0.1"] : [];
+  // Peers check the address that a connection comes from. Linux connects to all of 127.0.0.0/8 from 127.0.0.1.
+  const sources = new Set([host.address, host.address.replace(/^127\.[\d.]+$/, "127.0.0.1")]);
+  return [
+    { ...member, path: `${folder}/server`, ca: "ca", hosts: [host.address, ...local] },
+    { ...member, path: `${folder}/peer`, ca: "peer-ca", hosts: [...sources] },
+  ];
+}
+
+const rootLeaf: Leaf = {
+  path: rootPair,
+  ca: "ca",
+  commonName: "root",
+  holder: "root",
+  hosts: [],
+  isForJson: false,
+};
+
+export function appLeaf(plan: Plan, name: string): Leaf {
+  const [commonName, isForJson] = [userOf(plan, name), plan.jsonApps.includes(name)];
+  return { path: `apps/${name}/client`, ca: "ca", commonName, holder: "app", hosts: [], isForJson };
+}
+
+function addAppCertificate(draft: Draft, plan: Plan, name: string, renewal: Renewal): void {
+  const leaf = appLeaf(plan, name);
+  noteSerial(draft, leaf);
+  issue(draft, plan, leaf, renewal);
+  noteSerial(draft, leaf);
 }
 
 export function appsIn(draft: Draft): readonly string[] {
@@ -75,25 +115,10 @@ export function appsIn(draft: Draft): readonly string[] {
     );
 }
 
-function addHost(draft: Draft, plan: Plan, host: Host, renewal: Renewal): void {
+function addHost(draft: Draft, plan: Plan, host: Host): void {
   const folder = folderOf(host);
-  const member = {
-    commonName: `${memberPrefix}${host.name}`,
-    purposes: ["serverAuth", "clientAuth"],
-  } as const;
-  // In a container, the health check and a published port use these.
-  const local = plan.isCompose ? ["localhost", "127.0.0.1"] : [];
-  addPair(
-    draft,
-    plan,
-    { ...member, path: `${folder}/server`, ca: "ca", hosts: [host.address, ...local] },
-    renewal,
-  );
-  // Peers check the address that a connection comes from. Linux connects to all of 127.0.0.0/8 from 127.0.0.1.
-  const sources = new Set([host.address, host.address.replace(/^127\.[\d.]+$/, "127.0.0.1")]);
-  addPair(draft, plan, { ...member, path: `${folder}/peer`, ca: "peer-ca", hosts: [...sources] }, renewal);
   for (const ca of cas) addBundle(draft, plan, folder, ca);
-  if (draft.has(revocationFile)) copyTo(draft, folder, revocationFile);
+  copyTo(draft, folder, revocationFile);
   if (plan.backups !== undefined) copyTo(draft, folder, recipientsFile);
   addMemberSettings(draft, `${folder}/settings.env`, host, plan);
   if (plan.isCompose) draft.setOwner(folder, memberUser());
@@ -107,8 +132,7 @@ function addServiceFiles(draft: Draft, plan: Plan, folder: string): void {
   draft.set(`${folder}/install`, installScript);
 }
 
-function addAdmin(draft: Draft, plan: Plan, renewal: Renewal): void {
-  addPair(draft, plan, clientLeaf(rootPair, "root"), renewal);
+function addAdmin(draft: Draft, plan: Plan): void {
   addBundle(draft, plan, "admin", "ca");
   addBrowserFile(draft);
   const hasBucket = bucketOf(plan) !== undefined;
@@ -138,50 +162,14 @@ function addBrowserFile(draft: Draft): void {
   draft.set(file, writePkcs12({ name, certificate, privateKey: privateKeyOf(draft, rootPair), password }));
 }
 
-export function addApp(draft: Draft, plan: Plan, name: string, renewal: Renewal): void {
-  const folder = `apps/${name}`;
-  const leaf = clientLeaf(`${folder}/client`, userOf(plan, name));
-  const holder = draft.has(`${leaf.path}.crt`) ? commonNameOf(certificateOf(draft, leaf.path)) : undefined;
-  const isRevoked = holder !== undefined && appOf(holder) === name && revokedUsersOf(plan).includes(holder);
-  const chosen = isRevoked ? "with a new key" : renewalOf(draft, plan, leaf, renewal);
-  // The folder may belong to an application, or be a copy, so only its name says which user gets a new key.
-  if (chosen === "with a new key" && !isRevoked && holder !== undefined && holder !== leaf.commonName)
-    throw new CliFailure(
-      ExitCode.Error,
-      `${draft.pathOf(leaf.path)}.crt is not that of ${leaf.commonName}, so it gets no new key; move that folder away`,
-    );
-  noteSerial(draft, leaf);
-  issue(draft, leaf, chosen);
-  noteSerial(draft, leaf);
-  addBundle(draft, plan, folder, "ca");
-  addClientSettings(draft, `${folder}/client.env`, plan, { pair: "client", hasBucket: false });
+export function addApp(draft: Draft, plan: Plan, name: string): void {
+  addAppCertificate(draft, plan, name, "none");
+  addAppFiles(draft, plan, name);
 }
 
-/** A renewal replaces a certificate that stays valid. */
-export function noteSerial(draft: Draft, { path, commonName }: Pick<Leaf, "path" | "commonName">): void {
-  if (!draft.has(`${path}.crt`) || !draft.has("ca.crt")) return;
-  const certificate = certificateOf(draft, path);
-  if (commonNameOf(certificate) !== commonName || !hasIssued(certificateOf(draft, "ca"), certificate)) return;
-  const serials = new Set([...serialsOf(draft, commonName), certificate.serialNumber]);
-  draft.set(`serials/${commonName}`, `${[...serials].join("\n")}\n`);
-}
-
-export function serialsOf(draft: Draft, user: string): readonly string[] {
-  const path = `serials/${user}`;
-  return draft.has(path)
-    ? (draft
-        .read(path)
-        .bytes.toString()
-        .match(/^[\dA-F]+$/gm) ?? [])
-    : [];
-}
-
-function clientLeaf(path: string, commonName: string): Leaf {
-  return { path, ca: "ca", commonName, purposes: ["clientAuth"], hosts: [] };
-}
-
-function addPair(draft: Draft, plan: Plan, leaf: Leaf, renewal: Renewal): void {
-  issue(draft, leaf, renewalOf(draft, plan, leaf, renewal));
+function addAppFiles(draft: Draft, plan: Plan, name: string): void {
+  addBundle(draft, plan, `apps/${name}`, "ca");
+  addClientSettings(draft, `apps/${name}/client.env`, plan, { pair: "client", hasBucket: false });
 }
 
 function addBundle(draft: Draft, plan: Plan, folder: string, ca: Ca): void {

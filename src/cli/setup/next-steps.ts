@@ -6,7 +6,8 @@ import { serviceOf } from "./app-rights.js";
 import { expiryMs } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { rootPair } from "./layout.js";
-import { endpointsOf, folderOf, type Host, type Plan, urlOf, userOf } from "./plan.js";
+import { endpointsOf, folderOf, type Host, hostText, type Plan, urlOf, userOf } from "./plan.js";
+import { passwordFile } from "./secrets.js";
 
 /** A heading and its indented lines; nothing without lines. */
 export function section(heading: string, lines: readonly string[]): string {
@@ -49,6 +50,7 @@ export function clusterSteps(draft: Draft, plan: Plan): string {
     section(`The dashboard is ${dashboard}. Your browser needs:`, [
       `${draft.pathOf("ca.crt")}, as a CA`,
       `${draft.pathOf(rootPair)}.p12, as your certificate; its password is in root.p12-password`,
+      `the password in ${draft.pathOf(passwordFile)}, to log in as root`,
     ]) +
     section(`The certificates expire on ${dayOf(expiryMs(draft, rootPair))}. Before that, run:`, [
       setupCommand(draft, plan, "renew"),
@@ -70,6 +72,7 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
       (service === undefined ? "" : `, and the service ${service} with its DNS records`)
     );
   });
+  const isForJson = plan.jsonApps.includes(name);
   const write = shell`. ${folder.replace(/^-/, "./-")}/client.env && quorate put -- ${key} hello`.replace(
     / -- (?!'?-)/,
     " ",
@@ -82,12 +85,18 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     (prefixes.some(serviceOf)
       ? ""
       : "To let it register a service, repeat the command with --prefix=SERVICE/ added, in lower case and without dots.\n") +
-    section(`Give the application the folder ${folder}. It connects without a password, by gRPC or JSON:`, [
-      `endpoints    ${endpointsOf(plan).join()}`,
-      "CA           ca.crt",
-      `certificate  client.crt, which expires on ${dayOf(expiryMs(draft, `apps/${name}/client`))}`,
-      "key          client.key",
-    ]) +
+    section(
+      `Give the application the folder ${folder}. It connects without a password, by gRPC${isForJson ? " or JSON" : ""}:`,
+      [
+        `endpoints    ${endpointsOf(plan).join()}`,
+        "CA           ca.crt",
+        `certificate  client.crt, which expires on ${dayOf(expiryMs(draft, `apps/${name}/client`))}`,
+        "key          client.key",
+      ],
+    ) +
+    (isForJson
+      ? "Give this certificate to no HTTP proxy, whose clients would all act as this user.\n"
+      : "If it calls by JSON, as Patroni and curl do, repeat the command with --json added.\n") +
     section("Try it:", [
       plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${write}` : `(${write})`,
     ])
@@ -111,6 +120,9 @@ export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[
       : section("Install them on the hosts. The members reload their certificates without a restart:", [
           setupCommand(draft, plan, "apply"),
         ]) + section("Or do that yourself:", installSteps(draft, plan.hosts))) +
+    (changed.some((path) => path.endsWith("/settings.env"))
+      ? `\nThe members' settings have changed too, which takes effect when they are ${plan.isCompose ? "recreated" : "restarted"}, one at a time.\n`
+      : "") +
     section("Give each application client.crt and ca.crt from its folder, and let it reload them:", apps) +
     section("For the dashboard, import into your browser again:", [
       ...(issued.includes("ca.crt") ? [draft.pathOf("ca.crt")] : []),
@@ -132,12 +144,18 @@ export function newHostSteps(draft: Draft, plan: Plan, added: Host): string {
     section(`Repeat this until the last column of ${added.name} is "false", so that it votes:`, [
       shell`source ${draft.pathOf("admin.env")} && quorate member list`,
     ]) +
+    section("Then revoke the certificates of the former hosts:", revokeHostSteps(draft, plan)) +
     section(
       "Then give the other members the new list of members, one at a time:",
       installSteps(draft, others, " && systemctl restart quorate"),
     ) +
     section("Give applications the new endpoints:", [endpointsOf(plan).join()])
   );
+}
+
+export function revokeHostSteps(draft: Draft, plan: Plan): readonly string[] {
+  // A leaving host may share its name with a new one.
+  return plan.leaving.map((host) => setupCommand(draft, plan, shell`remove-host --revoke ${hostText(host)}`));
 }
 
 export function sizeSteps({ hosts }: Plan): string {

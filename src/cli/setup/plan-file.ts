@@ -22,6 +22,7 @@ interface Stored {
   readonly new?: true | undefined;
   readonly leaving?: readonly string[] | undefined;
   readonly users?: Readonly<Record<string, readonly string[]>> | undefined;
+  readonly json?: readonly string[] | undefined;
   readonly generations?: readonly string[] | undefined;
   readonly restore?: (Omit<Restore, "before"> & { readonly before: readonly string[] }) | undefined;
   readonly rotation?: Rotation | undefined;
@@ -38,6 +39,7 @@ export function planText(plan: Plan): string {
     new: plan.isNew || undefined,
     leaving: leaving.length > 0 ? leaving.map(hostText) : undefined,
     users: users.size > 0 ? Object.fromEntries(users) : undefined,
+    json: plan.jsonApps.length > 0 ? plan.jsonApps : undefined,
     generations: generations.length > 0 ? generations : undefined,
     restore: restore && { ...restore, before: restore.before.map(hostText) },
     rotation,
@@ -48,13 +50,14 @@ export function planText(plan: Plan): string {
 /** Throws for anything that `planText` does not write. */
 export function parsePlan(text: string): Plan {
   const stored = JSON.parse(text) as Stored;
-  const { leaving = [], users = {}, generations = [], restore, rotation } = stored;
+  const { leaving = [], users = {}, json = [], generations = [], restore, rotation } = stored;
   const hostsOf = (texts: readonly string[]) => texts.map((host) => parseHost(host, ""));
   for (const [app, names] of Object.entries(users)) {
     checkName("application", app);
     if (app === "root" || names.some((name) => appOf(name) !== app))
       throw new Error(`invalid user of ${app}`);
   }
+  for (const app of json) checkName("application", app);
   if (!generations.every(isGeneration) || restore?.source.some((argument) => /\p{Cc}/u.test(argument)))
     throw new Error("invalid restore");
   if (
@@ -69,6 +72,7 @@ export function parsePlan(text: string): Plan {
     isNew: stored.new === true,
     leaving: hostsOf(leaving),
     users: new Map(Object.entries(users)),
+    jsonApps: [...json],
     generations,
     restore: restore && { ...restore, before: hostsOf(restore.before) },
     rotation,

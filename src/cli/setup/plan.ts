@@ -29,6 +29,8 @@ export interface Plan {
   readonly leaving: readonly Host[];
   /** The users of each application that was revoked. The last is the present one. */
   readonly users: ReadonlyMap<string, readonly string[]>;
+  /** The applications whose certificates log JSON calls in. */
+  readonly jsonApps: readonly string[];
   /** An ID for each restore, the oldest first. */
   readonly generations: readonly string[];
   /** The last of them, until `apply` has finished it. */
@@ -59,7 +61,7 @@ export interface Rotation {
 
 export function newPlan(cluster: Pick<Plan, "hosts" | "backups" | "isCompose">): Plan {
   const later = { leaving: [], users: new Map(), generations: [], restore: undefined, rotation: undefined };
-  return { ...cluster, isNew: true, ...later };
+  return { ...cluster, isNew: true, jsonApps: [], ...later };
 }
 
 export function bucketOf({ backups }: Plan): string | undefined {

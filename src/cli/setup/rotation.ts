@@ -2,17 +2,8 @@
  * What a rotation does to the directory. It first copies the CAs, the root password and the backup key to `rotations/NUMBER`, then records
  * its phase, and only then replaces them. All else follows from the phase, so any later command completes an interrupted one.
  */
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
-import {
-  addCa,
-  type Ca,
-  cas,
-  certificateOf,
-  expiryMs,
-  type Leaf,
-  ownCaName,
-  type Renewal,
-} from "./certificates.js";
+import { assert } from "../../base/assert.js";
+import { addCa, type Ca, cas, ownCaName } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { historyOf, setHistory } from "./history.js";
 import type { Plan, Rotation } from "./plan.js";
@@ -35,6 +26,7 @@ export function oldPath({ number }: Rotation, name: string): string {
 
 /** It needs only the certificates of the old CAs. */
 export function beginRotation(draft: Draft, plan: Plan, { lacksApps }: Pick<Rotation, "lacksApps">): Plan {
+  assert(plan.rotation === undefined, "a second rotation would drop a CA that members still use");
   for (const ca of cas) ownCaName(draft, ca);
   const numbers = draft.list(rotationsFolder).map(Number).filter(Number.isSafeInteger);
   const rotation = { number: Math.max(0, ...numbers) + 1, phase: "trust", lacksApps } as const;
@@ -79,17 +71,4 @@ export function bundleOf(draft: Draft, { rotation }: Plan, ca: Ca): Buffer {
   const own = draft.read(`${ca}.crt`).bytes;
   if (rotation === undefined || rotation.phase === "only new") return own;
   return Buffer.concat([own, draft.read(oldPath(rotation, `${ca}.crt`)).bytes]);
-}
-
-/** Clients get new certificates at once, for their admins to hand out. Members keep theirs until all trust the new CAs, or until they expire. */
-export function renewalOf(
-  draft: Draft,
-  { rotation }: Plan,
-  { path, ca, hosts }: Leaf,
-  usual: Renewal,
-): Renewal {
-  if (rotation === undefined || !draft.has(`${path}.crt`)) return usual;
-  if (hasIssued(certificateOf(draft, ca), certificateOf(draft, path))) return usual;
-  const isKept = hosts.length > 0 && rotation.phase === "trust" && expiryMs(draft, path) > Date.now();
-  return isKept ? "none" : "with a new key";
 }

@@ -10,7 +10,7 @@ import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 /** Where a member finds the files of its folder. */
 export const installedFolder = "/etc/quorate";
 export const recipientsFile = "backup-recipients.txt";
-/** One list for each revocation. */
+/** The revocation lists of both CAs. */
 export const revocationFile = "revoked.crl";
 
 /** The value that the last line for `variable` gives it, without the spaces around name and value, as for systemd. */
@@ -44,7 +44,6 @@ ETCD_CERT_FILE=${installedFolder}/server.crt
 ETCD_KEY_FILE=${installedFolder}/server.key
 ETCD_TRUSTED_CA_FILE=${installedFolder}/ca.crt
 ETCD_CLIENT_CERT_AUTH=true
-ETCD_JSON_CERT_AUTH=true
 ETCD_PEER_CERT_FILE=${installedFolder}/peer.crt
 ETCD_PEER_KEY_FILE=${installedFolder}/peer.key
 ETCD_PEER_TRUSTED_CA_FILE=${installedFolder}/peer-ca.crt
@@ -54,14 +53,11 @@ ETCD_AUTO_COMPACTION_RETENTION=1h
 ETCD_ENABLE_DASHBOARD=true
 `,
   );
+  for (const variable of ["ETCD_CLIENT_CRL_FILE", "ETCD_PEER_CRL_FILE"])
+    appendUnless(draft, path, variable, `${variable}=${installedFolder}/${revocationFile}\n`);
   if (plan.backups !== undefined) appendUnless(draft, path, "ETCD_BACKUP_DIR", backups);
-  if (draft.has(revocationFile))
-    appendUnless(
-      draft,
-      path,
-      "ETCD_CLIENT_CRL_FILE",
-      `ETCD_CLIENT_CRL_FILE=${installedFolder}/${revocationFile}\n`,
-    );
+  // 0.7.0 has written it, and with it an HTTP proxy lends its certificate's name. The operator's own is in members.env.
+  replaceLine(draft, path, (line) => line.trim() === "ETCD_JSON_CERT_AUTH=true", []);
   keepCurrent(draft, path, members);
 }
 
@@ -91,7 +87,7 @@ export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
     appendUnless(draft, path, "bucket.env", `set -a; . "\${quorate_file%/*}/bucket.env"; set +a\n`);
   keepCurrent(draft, path, endpoints);
   // 0.6.0 has named the original.
-  replaceLine(draft, path, (line) => line === trust("ca.crt"), bundle);
+  replaceLine(draft, path, (line) => line === trust("ca.crt"), [bundle]);
 }
 
 /** A bucket can come later than the file. A line that the operator has changed or turned into a comment stays. */
@@ -104,12 +100,17 @@ function appendUnless(draft: Draft, path: string, mark: string, lines: string): 
 /** Replaces the line that sets the same variable, which lists the members. What the operator has changed in other lines stays. */
 function keepCurrent(draft: Draft, path: string, assignment: string): void {
   const start = assignment.slice(0, assignment.indexOf("=") + 1);
-  replaceLine(draft, path, (line) => line.startsWith(start), assignment);
+  replaceLine(draft, path, (line) => line.startsWith(start), [assignment]);
 }
 
-function replaceLine(draft: Draft, path: string, isOld: (line: string) => boolean, next: string): void {
+function replaceLine(
+  draft: Draft,
+  path: string,
+  isOld: (line: string) => boolean,
+  next: readonly string[],
+): void {
   const lines = draft.read(path).bytes.toString("latin1").split("\n");
-  draft.set(path, Buffer.from(lines.map((line) => (isOld(line) ? next : line)).join("\n"), "latin1"));
+  draft.set(path, Buffer.from(lines.flatMap((line) => (isOld(line) ? next : line)).join("\n"), "latin1"));
 }
 
 /** The others name files or agents of this host. */

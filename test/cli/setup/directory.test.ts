@@ -182,9 +182,9 @@ test("a renewal replaces only certificates, keeps names, keys and edits, and a s
   const before = contentsOf(directory);
   await succeeds("renew");
   const leaves = Object.keys(before).filter((path) => /(?:server|peer|root|client)\.crt$/.test(path));
-  const histories = Object.keys(before).filter((path) => path.endsWith("history"));
+  const records = Object.keys(before).filter((path) => /history$|^host-serials/.test(path));
   expect(changedSince(before).filter((path) => path in before)).toEqual(
-    [...leaves, ...histories, "admin/root.p12"].sort(),
+    [...leaves, ...records, "admin/root.p12"].sort(),
   );
   for (const path of leaves) {
     const [old, renewed] = [new X509Certificate(before[path]!), certificate(path)];

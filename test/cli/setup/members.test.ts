@@ -108,7 +108,9 @@ test("a host that is down is replaced, a second run changes nothing, and a chang
     expect(readFileSync(`${cluster.directory}/${file}`, "utf8")).toContain(
       `https://${first},https://${added},`,
     );
-  expect(Object.keys(before).filter((path) => path.includes("127.0.0.2"))[0]).toMatch(/^replaced\//);
+  expect(
+    Object.keys(before).filter((path) => path.includes("127.0.0.2") && path.endsWith(".key"))[0],
+  ).toMatch(/^replaced\//);
 });
 
 test("members whose certificates and CAs have expired serve after a renewal without a restart, and a host can be added", async () => {

@@ -3,7 +3,7 @@
  * website acts as the administrator who visits it.
  */
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -22,14 +22,22 @@ let cluster: SetupCluster;
 let app: ClientFiles;
 
 beforeAll(async () => {
-  cluster = await SetupCluster.start();
-  app = await cluster.addApp("app", "/service/");
+  cluster = await SetupCluster.write();
+  // At the second member, a browser's certificate gives rights, which no other website may get.
+  appendFileSync(join(cluster.folderOf(cluster.hosts[1]!), "settings.env"), "ETCD_JSON_CERT_AUTH=true\n");
+  await Promise.all(cluster.hosts.map((host) => untilReady(cluster.startMember(host))));
+  app = await cluster.addJsonApp("app", "/service/");
 });
 afterAll(() => cluster?.stop());
 
 const rootPassword = (): string => readFileSync(join(cluster.directory, "root-password"), "utf8").trim();
 
-async function curl({ ca, cert, key }: ClientFiles, path: string, body: object): Promise<string> {
+async function curl(
+  { ca, cert, key }: ClientFiles,
+  path: string,
+  body: object,
+  ...options: readonly string[]
+): Promise<string> {
   const tls = ["--cacert", ca, "--cert", cert, "--key", key];
   const url = `${cluster.endpoints[0]}/v3/${path}`;
   const { stdout, stderr } = await runToEnd("curl", [
@@ -37,11 +45,17 @@ async function curl({ ca, cert, key }: ClientFiles, path: string, body: object):
     "--noproxy",
     "*",
     ...tls,
+    ...options,
     url,
     "-d",
     JSON.stringify(body),
   ]);
   return stdout + stderr;
+}
+
+async function curlAsRoot(path: string, body: object): Promise<string> {
+  const login = await curl(cluster.root, "auth/authenticate", { name: "root", password: rootPassword() });
+  return curl(cluster.root, path, body, "-H", `Authorization: ${JSON.parse(login).token}`);
 }
 
 function openEtcd3(options: Partial<IOptions> = {}): Etcd3 {
@@ -106,38 +120,45 @@ describe("Chromium with root's certificate", () => {
     return page;
   }
 
-  test("the dashboard opens as root, reaches all members, and lets a password take precedence", async () => {
+  test("the dashboard asks for root's password, reaches all members, and admits another user", async () => {
     const page = await visit(`${cluster.endpoints[0]}/dashboard/#members`);
-    const switchUser = page.getByRole("button", { name: "Switch from root" });
-    await switchUser.waitFor();
+    const logIn = async (user: string, password: string): Promise<void> => {
+      await page.getByRole("textbox", { name: "User" }).fill(user);
+      await page.getByLabel("Password").fill(password);
+      await page.getByRole("button", { name: "Log in" }).click();
+      await page.getByRole("button", { name: `Log out ${user}` }).waitFor();
+    };
+    await logIn("root", rootPassword());
     await page.getByRole("cell", { name: "follower" }).nth(1).waitFor();
 
     // This page has a WebSocket.
     await page.goto(`${cluster.endpoints[0]}/dashboard/#services`);
     await page.getByText("No services").waitFor();
-    await curl(cluster.root, "kv/put", {
+    await curlAsRoot("kv/put", {
       key: btoa("/services/shop/10.0.0.7:80"),
       value: btoa("10.0.0.7:80"),
     });
     await page.getByRole("row", { name: /shop.*1 instance/ }).waitFor();
 
-    await curl(cluster.root, "auth/user/add", { name: "ann", password: "pw" });
-    await switchUser.click();
-    await page.getByRole("textbox", { name: "User" }).fill("ann");
-    await page.getByLabel("Password").fill("pw");
-    await page.getByRole("button", { name: "Log in" }).click();
-    await page.getByRole("button", { name: "Log out ann" }).waitFor();
+    await curlAsRoot("auth/user/add", { name: "ann", password: "pw" });
+    await page.getByRole("button", { name: "Log out root" }).click();
+    await logIn("ann", "pw");
     await page.goto(`${cluster.endpoints[0]}/dashboard/#keys`);
     await page.getByText("permission denied").first().waitFor();
     await page.goto(`${cluster.endpoints[0]}/dashboard/#members`);
     await page.getByRole("cell", { name: "follower" }).nth(1).waitFor();
-    await page.getByRole("button", { name: "Log out ann" }).click();
+  });
+
+  test("with --json-cert-auth, the dashboard opens as root, and offers the certificate after a logout", async () => {
+    const page = await visit(`${cluster.endpoints[1]}/dashboard/`);
+    const switchUser = page.getByRole("button", { name: "Switch from root" });
+    await switchUser.click();
     await page.getByRole("button", { name: "Use the certificate of root" }).click();
     await switchUser.waitFor();
   });
 
   test("a page at another port of the same host gains nothing from it", async () => {
-    const member = cluster.endpoints[0]!;
+    const member = cluster.endpoints[1]!;
     const put = `${member}/v3/kv/put`;
     const site = createServer(({ url }, response) => {
       response.writeHead(url === "/redirect" ? 307 : 200, { location: put, "content-type": "text/html" });
@@ -162,14 +183,14 @@ describe("Chromium with root's certificate", () => {
       `new Image().src = "${member}/debug/vars"`,
     ];
     // The member logs a refusal only after the handshake, so the browser has shown the certificate.
-    const { stderr } = cluster.members.get(cluster.hosts[0]!)!;
+    const { stderr } = cluster.members.get(cluster.hosts[1]!)!;
     const refusals = () => stderr.lines.filter((line) => line.includes("another website")).length;
     for (const attempt of attempts) {
       const before = refusals();
       await page.evaluate(`${attempt}; undefined`);
       await expect.poll(refusals, { message: attempt }).toBeGreaterThan(before);
     }
-    const answer = JSON.parse(await curl(cluster.root, "kv/range", { key })) as object;
+    const answer = JSON.parse(await curlAsRoot("kv/range", { key })) as object;
     expect(Object.keys(answer)).toEqual(["header"]);
   });
 });
@@ -185,7 +206,7 @@ longTest("with a password, a watcher of etcd3 outlives the rebuild of its only m
   await cluster.members.get(host)!.kill();
   rmSync(join(cluster.directory, `../data-${host.split(":")[1]}`), { recursive: true });
   await untilReady(cluster.startMember(host));
-  await curl(cluster.root, "kv/put", { key: btoa("rebuilt") });
+  await curlAsRoot("kv/put", { key: btoa("rebuilt") });
   await changed;
 });
 

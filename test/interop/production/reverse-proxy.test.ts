@@ -1,5 +1,5 @@
 /** Real nginx with a client certificate in front of a member. If this fails, whoever reaches the proxy acts as the user in its certificate. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startNginx } from "../../../cluster-test/scenarios/never-worse/nginx.js";
@@ -8,7 +8,7 @@ import { httpGet } from "../../support/clients/http-get.js";
 import { type PostOptions, postJson } from "../../support/clients/http-post.js";
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { findProgram, requireOurBinary } from "../../support/processes/server-binary.js";
-import { SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
+import { type ClientFiles, SetupCluster, untilReady } from "../../support/processes/setup-cluster.js";
 import { isLeftOut } from "../../support/vitest/leave-out.js";
 
 const nginxTest = test.skipIf(isLeftOut(findProgram("nginx") ? undefined : "nginx is not in PATH"));
@@ -55,33 +55,27 @@ nginxTest("by default, it passes metrics and tokens on, and lends nobody its nam
   expect(await call(proxy, "kv/put", key, { headers })).toBe("served");
 });
 
-nginxTest(
-  "the certificates of a setup without the flag log in, unless a header or the operator objects",
-  async () => {
-    await using cluster = await SetupCluster.write({ addresses: ["127.0.0.1"] });
-    const [host, url] = [cluster.hosts[0]!, cluster.endpoints[0]!];
-    const file = join(cluster.folderOf(host), "settings.env");
-    const settings = readFileSync(file, "utf8");
-    const flag = "ETCD_JSON_CERT_AUTH=true\n";
-    expect(settings).toContain(flag);
-    const restartWith = async (line: string): Promise<void> => {
-      await cluster.members.get(host)?.kill();
-      writeFileSync(file, settings.replace(flag, line));
-      await untilReady(cluster.startMember(host));
-    };
-    const [caPem, certPem, keyPem] = [cluster.root.ca, cluster.root.cert, cluster.root.key].map((path) =>
-      readFileSync(path),
-    );
-    const access = { endpoints: [host], tls: { caPem, certPem, keyPem } };
-    const pem = { ca: String(caPem), cert: String(certPem), key: String(keyPem) };
+nginxTest("it lends no name of a setup, also after a command has updated the settings of 0.7.0", async () => {
+  await using cluster = await SetupCluster.write({ addresses: ["127.0.0.1"] });
+  const host = cluster.hosts[0]!;
+  appendFileSync(join(cluster.folderOf(host), "settings.env"), "ETCD_JSON_CERT_AUTH=true\n");
+  await cluster.setup("renew");
+  await untilReady(cluster.startMember(host));
+  const proxyWith = (files: ClientFiles, directives?: string): Promise<string> => {
+    const [caPem, certPem, keyPem] = [files.ca, files.cert, files.key].map((path) => readFileSync(path));
+    return proxyTo({ endpoints: [host], tls: { caPem, certPem, keyPem } }, directives);
+  };
 
-    // As release 0.6.0 has written it.
-    await restartWith("");
-    expect(await call(url, "kv/put", key, { pem })).toBe("served");
-    const announced = await proxyTo(access, "proxy_set_header X-Forwarded-For $remote_addr;");
-    expect(await call(announced, "kv/put", key)).toContain("shows a proxy");
-
-    await restartWith("ETCD_JSON_CERT_AUTH=false\n");
-    expect(await call(await proxyTo(access), "kv/put", key)).toContain(needsFlag);
-  },
-);
+  const own = { key: btoa("shop/a") };
+  expect(
+    await call(await proxyWith(cluster.root), "auth/user/add", { name: "guest", password: "pw" }),
+  ).toContain("root's password");
+  expect(await call(await proxyWith(await cluster.addApp("shop")), "kv/put", own)).toContain(
+    "setup app NAME --json",
+  );
+  const announced = await proxyWith(
+    await cluster.addJsonApp("shop"),
+    "proxy_set_header X-Forwarded-For $remote_addr;",
+  );
+  expect(await call(announced, "kv/put", own)).toContain("shows a proxy");
+});

@@ -105,6 +105,12 @@ export class SetupCluster implements AsyncDisposable {
     return this.files(`apps/${name}`, "client");
   }
 
+  /** The same with --json. */
+  async addJsonApp(name: string, prefix = `${name}/`): Promise<ClientFiles> {
+    await this.setup("app", name, `--prefix=${prefix}`, "--json");
+    return this.files(`apps/${name}`, "client");
+  }
+
   folderOf(host: string): string {
     return join(this.directory, "hosts", host.replace(/^\[?(.*?)\]?:(\d+)$/, "$1_$2"));
   }

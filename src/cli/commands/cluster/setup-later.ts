@@ -13,7 +13,7 @@ import {
 import { apply } from "../../setup/apply/apply.js";
 import { sshFlags } from "../../setup/apply/sessions.js";
 import { asRoot } from "../../setup/as-root.js";
-import { moveHost, readHosts, removeHosts } from "../../setup/change-hosts.js";
+import { moveHost, readHosts, removeHosts, revokeHosts } from "../../setup/change-hosts.js";
 import { continueRotation } from "../../setup/continue-rotation.js";
 import { inDirectory, readPlan, save, saveHosts } from "../../setup/directory.js";
 import { applySteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
@@ -74,13 +74,19 @@ const moveHostCommand: Subcommand = {
 };
 
 const removeHostCommand: Subcommand = {
-  use: "remove-host <name or address>...",
+  use: "remove-host [options] <name or address>...",
   summary: "Removes hosts from the directory",
-  description: `The next apply stops their members, removes them from the cluster, and sets its size. Their data stay.`,
+  description: `The next apply stops their members, removes them from the cluster, sets its size, and revokes their certificates. Their data stay.`,
+  flags: [
+    switchFlag(
+      "revoke",
+      "without apply: revoke the certificates of removed or replaced hosts, once they are no members",
+    ),
+  ],
   run: (context) =>
     inDirectory(context, (draft) => {
       if (context.positional.length === 0) throw badArguments("setup remove-host needs a host");
-      return removeHosts(context, draft, context.positional);
+      return (context.flags.bool("revoke") ? revokeHosts : removeHosts)(context, draft, context.positional);
     }),
 };
 
@@ -160,15 +166,16 @@ const recoverCommand: Subcommand = {
   use: "recover [options] <address>...",
   summary: "Makes a new directory for a running cluster whose directory is lost",
   description: `Reads the settings and certificates of the hosts over SSH, and begins a rotation, because the keys of the CAs are lost. apply then
-writes the folders of the applications. Without the old backup key, only the backups from now on can be read, and only
-with the new key. Name all hosts, also one that is down.`,
+writes the folders of the applications; repeat "setup app" for those that need --json. Without the old backup key, only the backups
+from now on can be read, and only with the new key. Name all hosts, also one that is down.`,
   flags: sshFlags,
   run: (context) =>
     inDirectory(context, async (draft) => {
       const plan = await recover(context, draft);
       await save(draft, context);
       context.host.out(
-        `Wrote ${draft.directory} for ${plan.hosts.map(hostText).join(" ")}, with new CAs. Keep a copy of it in a safe place.\n${applySteps(draft, plan, [])}`,
+        `Wrote ${draft.directory} for ${plan.hosts.map(hostText).join(" ")}, with new CAs. Keep a copy of it in a safe place.\n${applySteps(draft, plan, [])}` +
+          '\nThe hosts do not know which applications log in by JSON, such as Patroni. After apply, repeat "setup app" with --json for those.\n',
       );
     }),
 };

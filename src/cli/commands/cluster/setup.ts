@@ -4,13 +4,13 @@ import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import { grantRights, keysOf } from "../../setup/app-rights.js";
-import { checkAppName, isWithdrawn, replaceUsers, revoke } from "../../setup/app-users.js";
+import { checkAppName, hasHadCertificate, replaceUsers, revoke, usersOf } from "../../setup/app-users.js";
 import { asRoot } from "../../setup/as-root.js";
 import { cas, renewCa } from "../../setup/certificates.js";
 import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
-import { addApp, addBackups, addFolders, addSecrets, serialsOf } from "../../setup/layout.js";
+import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
 import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
 import {
   bucketOf,
@@ -138,12 +138,15 @@ const appCommand: Subcommand = {
   use: "app [options] <name>",
   summary: "Creates the role, the user and the certificate of an application",
   description: `Creates a role and a user that may read and write the keys with a prefix, writes the user's certificate to apps/<name>, and
-prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records.
+prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records. To add --json later, repeat the command.
 
 It calls the cluster of the directory as root, and waits up to a minute for it, or as long as --command-timeout says.`,
   examples: `  quorate setup app shop
-  quorate setup app patroni --prefix /service/`,
-  flags: [listFlag("prefix", 'prefixes of its keys (default: the name and "/")')],
+  quorate setup app patroni --prefix /service/ --json`,
+  flags: [
+    listFlag("prefix", 'prefixes of its keys (default: the name and "/")'),
+    switchFlag("json", "its certificates also log JSON calls in, as Patroni needs; never for an HTTP proxy"),
+  ],
   run: (context) =>
     inDirectory(context, async (draft) => {
       const { flags, host, positional } = context;
@@ -155,10 +158,13 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
       let plan = readPlan(draft);
       const app = { name, keys: keysOf(prefixes), isKnown: draft.has(`apps/${name}`) };
-      const hadFolder = !app.isKnown && serialsOf(draft, userOf(plan, name)).length > 0;
-      addApp(draft, plan, name, "none");
+      const hadCertificate = hasHadCertificate(draft, plan, name);
+      if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
+      addApp(draft, plan, name);
       const isGranted = await asRoot(context, { draft, plan }, async (client) => {
-        if (await isWithdrawn(client, plan, name, { hadFolder })) plan = revoke(draft, plan, name);
+        const users = await usersOf(client.auth, plan, name);
+        // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
+        if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
         await replaceUsers(client, plan);
         return grantRights(client.auth, { ...app, user: userOf(plan, name) });
       });

@@ -1,0 +1,140 @@
+/**
+ * Records the certificates of applications and hosts, because a renewal replaces one that stays valid, and revokes them. One file has the
+ * lists of both CAs. Each member has it from its first start, so that no revocation needs a restart.
+ */
+import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { basename } from "node:path";
+import { assert } from "../../base/assert.js";
+import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
+import { parseRevocationLists } from "../../server/tls/revocation-list.js";
+import { CliFailure, ExitCode } from "../failure.js";
+import { cas, certificateOf, type Leaf, named, newKey, revocationListOf, signerOf } from "./certificates.js";
+import type { Draft } from "./draft.js";
+import { folderOf, type Host, type Plan } from "./plan.js";
+import { revocationFile } from "./settings.js";
+
+/** Has a file for each folder that `hosts` has had, with a line "SERIAL ISSUER" for each certificate. */
+const hostRecords = "host-serials";
+const recordLine = /^([\dA-F]+) (quorate (?:peer-)?ca \w+)$/;
+
+export function noteSerial(draft: Draft, { path, commonName }: Pick<Leaf, "path" | "commonName">): void {
+  if (!draft.has(`${path}.crt`) || !draft.has("ca.crt")) return;
+  const certificate = certificateOf(draft, path);
+  if (commonNameOf(certificate) !== commonName || !hasIssued(certificateOf(draft, "ca"), certificate)) return;
+  addLine(draft, `serials/${commonName}`, certificate.serialNumber);
+}
+
+export function revokeUser(draft: Draft, plan: Plan, user: string): void {
+  const serials = linesOf(draft, `serials/${user}`).filter((line) => /^[\dA-F]+$/.test(line));
+  addRevocationFile(draft, plan);
+  if (serials.length > 0) append(draft, revocationListOf(serials, signerOf(draft, "ca")));
+}
+
+export function noteHost(draft: Draft, host: Host): void {
+  noteFolder(draft, folderOf(host), basename(folderOf(host)));
+}
+
+/** Leaves out what cannot be read, which must not keep a host from leaving, and the certificates of the operator's own CA. */
+function noteFolder(draft: Draft, folder: string, record: string): void {
+  for (const pair of ["server", "peer"]) {
+    const certificate = unlessFailure(() => certificateOf(draft, `${folder}/${pair}`));
+    // A folder under another name is a copy, and its certificate may be in use.
+    if (!certificate || !isValidForHost(certificate, record.replace(/_\d+$/, ""), "etcd")) continue;
+    const line = `${certificate.serialNumber} ${certificate.issuer.replace("CN=", "")}`;
+    if (recordLine.test(line)) addLine(draft, `${hostRecords}/${record}`, line);
+  }
+}
+
+/** Revokes the certificates of each address that the plan no longer has. A leaving host keeps its own, because it may still vote. */
+export function revokeFormerHosts(draft: Draft, plan: Plan): void {
+  const kept = [...plan.hosts, ...plan.leaving];
+  for (const host of kept) noteHost(draft, host);
+  // Up to 0.7.0, these folders were the only record.
+  for (const name of draft.list("replaced")) {
+    const former = name.replace(/-\d+$/, "");
+    const isApp = draft.has(`serials/${former}`);
+    if (!isApp && draft.isFolder(`replaced/${name}`)) noteFolder(draft, `replaced/${name}`, former);
+  }
+  addRevocationFile(draft, plan);
+  const linesIn = (record: string) => linesOf(draft, `${hostRecords}/${record}`);
+  const inUse = new Set(kept.flatMap((host) => linesIn(basename(folderOf(host)))));
+  const revoked = revokedIn(draft);
+  const due = new Map<string, readonly string[]>();
+  for (const line of draft.filesIn(hostRecords).flatMap(linesIn)) {
+    const [, serial, issuer] = recordLine.exec(line) ?? [];
+    if (serial === undefined || inUse.has(line) || revoked.has(numberOf(serial))) continue;
+    due.set(issuer!, [...(due.get(issuer!) ?? []), serial]);
+  }
+  for (const [issuer, serials] of due) append(draft, listOf(draft, issuer, serials));
+  const after = revokedIn(draft);
+  assert(
+    [...revoked.keys(), ...[...due.values()].flat().map(numberOf)].every((serial) => after.has(serial)),
+    "members read every revocation",
+  );
+}
+
+/** `setup` draws 126 bits for a serial number, so the issuer does not matter here. */
+export function isRevoked(draft: Draft, { serialNumber }: X509Certificate): boolean {
+  return /^[\dA-F]+$/.test(serialNumber) && revokedIn(draft).has(numberOf(serialNumber));
+}
+
+function numberOf(serial: string): bigint {
+  return BigInt(`0x${serial}`);
+}
+
+/** Members check no signature of a list. So a host is revoked also if the key of its CA is kept elsewhere, or has been rotated away. */
+function listOf(draft: Draft, issuer: string, serials: readonly string[]): string {
+  const signers = cas.map((ca) => unlessFailure(() => signerOf(draft, ca)));
+  const signer = signers.find((one) => one?.name.value === issuer);
+  return revocationListOf(
+    serials,
+    signer ?? { name: named(issuer), privateKey: createPrivateKey(newKey()), hash: "sha256" },
+  );
+}
+
+/** An empty list in place of a lost original would admit the revoked keys again. */
+function addRevocationFile(draft: Draft, { hosts, leaving }: Plan): void {
+  if (draft.has(revocationFile)) return;
+  const copies = [...hosts, ...leaving].map((host) => `${folderOf(host)}/${revocationFile}`);
+  const copy = copies.find((path) => draft.has(path));
+  draft.set(revocationFile, copy ? draft.read(copy).bytes : listOf(draft, "quorate setup", []));
+}
+
+function append(draft: Draft, list: string): void {
+  const { name, bytes } = draft.read(revocationFile);
+  // Members would read only the new list.
+  if (!bytes.includes("-----BEGIN X509 CRL-----"))
+    throw new CliFailure(ExitCode.Error, `${name} is not in PEM; convert it with "openssl crl -inform DER"`);
+  draft.set(revocationFile, `${bytes.toString().trimEnd()}\n${list}`);
+}
+
+/** Errors: CliFailure. */
+function revokedIn(draft: Draft): ReadonlyMap<bigint, unknown> {
+  const { name, bytes } = draft.read(revocationFile);
+  try {
+    return parseRevocationLists(bytes);
+  } catch (error) {
+    throw new CliFailure(
+      ExitCode.Error,
+      `${name}: ${(error as Error).message}; replace it with its copy from the folder of a host`,
+    );
+  }
+}
+
+function linesOf(draft: Draft, path: string): readonly string[] {
+  return draft.has(path) ? (draft.read(path).bytes.toString().match(/.+/g) ?? []) : [];
+}
+
+function addLine(draft: Draft, path: string, line: string): void {
+  draft.set(path, `${[...new Set([...linesOf(draft, path), line])].join("\n")}\n`);
+}
+
+function unlessFailure<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof CliFailure) return undefined;
+    throw error;
+  }
+}
