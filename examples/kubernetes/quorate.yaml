@@ -2,8 +2,31 @@
 #
 # Put the image into your registry first, and write its name here (docs/operate/running.md). Clients in the cluster use
 # http://quorate:2379. For five members, change both "size" and "replicas".
+# If policies of your own limit who reaches the members, leave out the NetworkPolicy: it admits all clients.
 #
 # This is what the Helm chart renders with its defaults.
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate
+  labels: { app: quorate }
+spec:
+  podSelector:
+    matchLabels: { app: quorate }
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 2379 }, { port: 2380 }]
+      from:
+        - podSelector:
+            matchLabels: { app: quorate }
+    - ports: [{ port: 2379 }]
+    - ports: [{ port: 2381 }]
+    # All other ports stay open, for sidecars and for listeners that more flags add.
+    - ports:
+        - { port: 1, endPort: 2378 }
+        - { port: 2382, endPort: 65535 }
+        - { protocol: UDP }
 ---
 # Nodes are drained one at a time, so the quorum stays.
 apiVersion: policy/v1

@@ -77,10 +77,13 @@ backup:
     # Has a private key of age as "identity". Only this job mounts it.
     identitySecret: ""
 
-# Only members reach the peer port.
+# Only members reach the peer port. The chart adds no policy where one of yours already limits who reaches the members.
 networkPolicy:
-  enabled: false
-  # Who reaches the other two ports, as "from" of an ingress rule. Empty: everybody.
+  # true: always add the policy, and also close all ports but 2379, 2380 and 2381. false: add none.
+  # enabled: true
+  # Who else reaches the peer port, as "from" of an ingress rule: for example etcd's members, during a live migration.
+  peersFrom: []
+  # Who reaches the client port and the metrics port. Empty: everybody.
   clientsFrom: []
   metricsFrom: []
 

@@ -14,6 +14,7 @@ backup:
   verify: { schedule: "0 4 * * *", identitySecret: private-key }
 networkPolicy:
   enabled: true
+  peersFrom: [{ podSelector: { matchLabels: { app: etcd } } }]
   clientsFrom: [{ podSelector: { matchLabels: { app: shop } } }]
   metricsFrom: [{ namespaceSelector: { matchLabels: { team: monitoring } } }]
 monitoring: { serviceMonitor: true, alerts: true, labels: { release: prometheus } }

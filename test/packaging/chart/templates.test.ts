@@ -1,28 +1,13 @@
 /** What the chart renders. life-cycle.check.ts runs it. */
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { run } from "../../support/made-once.js";
-import { findProgram, repositoryRoot } from "../../support/processes/server-binary.js";
+import { repositoryRoot } from "../../support/processes/server-binary.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { condaTool } from "../../support/tools/conda.js";
-import { isLeftOut } from "../../support/vitest/leave-out.js";
-
-const hasHelm = ["helm", "micromamba"].some((name) => findProgram(name) !== undefined);
-const helmTest = test.skipIf(isLeftOut(hasHelm ? undefined : "neither helm nor micromamba is in PATH"));
-
-async function render(...flags: readonly string[]): Promise<string> {
-  const image = "--set=image.repository=registry.example.com/quorate/etcd";
-  const command = ["template", "quorate", "packaging/chart", "--namespace=shop", image, ...flags];
-  return run(await condaTool("helm"), command, repositoryRoot);
-}
-
-async function objectsOf(kind: string, ...flags: readonly string[]) {
-  return parseAllDocuments(await render(...flags))
-    .map((document) => document.toJS())
-    .filter((object) => object.kind === kind);
-}
+import { helmTest, objectsOf, render } from "./render.js";
 
 const everything = "--values=test/packaging/chart/all-values.yaml";
 
@@ -30,6 +15,7 @@ const exampleHead = `# Three members, each on a node of its own: kubectl apply -
 #
 # Put the image into your registry first, and write its name here (docs/operate/running.md). Clients in the cluster use
 # http://quorate:2379. For five members, change both "size" and "replicas".
+# If policies of your own limit who reaches the members, leave out the NetworkPolicy: it admits all clients.
 #
 # This is what the Helm chart renders with its defaults.
 `;
