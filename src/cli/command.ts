@@ -28,6 +28,8 @@ export interface CommandSpec {
   readonly children?: readonly CommandEntry[];
   /** The words that the first argument can be, for the completion of a shell. Default: any. */
   readonly firstArguments?: readonly string[];
+  /** The process list hides the positional arguments from this index on: passwords, values, another program's command line. Default: none. */
+  readonly secretArgumentsFrom?: number;
   /** True: the command reports a failed login itself. Default: `session()` logs in, and the exit code is 2. */
   readonly reportsLogIn?: boolean;
   /** True: the command waits without a limit. After a while, it says why it reaches no member. */

@@ -1,6 +1,7 @@
 /** Finds the command that a command line names. The rules are those of cobra, which etcdctl uses. */
 
 import { type FlagSpec, helpFlag } from "../base/go/flags.js";
+import { shownArguments } from "../base/text/shown-arguments.js";
 import { editCount } from "../base/text/similar-name.js";
 import type { CommandEntry, CommandSpec } from "./command.js";
 
@@ -47,6 +48,18 @@ export async function findCommand(root: CommandSpec, argv: readonly string[]): P
     };
     if (entry.rawArguments === true) return path;
   }
+}
+
+export function allFlags({ spec, inheritedFlags, names }: CommandPath): readonly FlagSpec[] {
+  return [...(spec.flags ?? []), ...(spec.sharedFlags ?? []), ...inheritedFlags, helpFlag(names.at(-1)!)];
+}
+
+/** Returns `argv` for the process list. Nobody has declared the arguments of a misspelled command, so they count as secret. */
+export async function shownCommand(root: CommandSpec, argv: readonly string[]): Promise<readonly string[]> {
+  const path = await findCommand(root, argv);
+  const { run, secretArgumentsFrom = Number.POSITIVE_INFINITY } = path.spec;
+  const commandWords = path.names.length - 1;
+  return shownArguments(argv, allFlags(path), commandWords + (run === undefined ? 0 : secretArgumentsFrom));
 }
 
 function ownFlags(spec: CommandSpec): FlagSpec[] {

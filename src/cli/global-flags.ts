@@ -6,6 +6,7 @@ import {
   type FlagValues,
   intFlag,
   listFlag,
+  secretFlag,
   shadowedMessage,
   switchFlag,
   textFlag,
@@ -19,7 +20,7 @@ import type { CliHost } from "./host.js";
 export const outputFormats = ["simple", "fields", "json", "protobuf", "table"] as const;
 
 export const globalFlags: readonly FlagSpec[] = [
-  textFlag("auth-jwt-token", "authentication token, instead of --user and --password"),
+  secretFlag("auth-jwt-token", "authentication token, instead of --user and --password"),
   textFlag("cacert", "CA bundle (PEM) that verifies the servers"),
   textFlag("cert", "file with the client certificate (PEM)"),
   durationFlag("command-timeout", 5, "timeout for commands that do not stream"),
@@ -41,8 +42,8 @@ export const globalFlags: readonly FlagSpec[] = [
   textFlag("key", "file with the private key (PEM) for --cert"),
   intFlag("max-recv-bytes", "maximum response size in bytes (0: no limit)"),
   intFlag("max-request-bytes", "maximum request size in bytes (0: 2 MiB)"),
-  textFlag("password", "password of --user"),
-  textFlag("user", "name[:password] for authentication (prompts for a missing password)"),
+  secretFlag("password", "password of --user"),
+  secretFlag("user", "name[:password] for authentication (prompts for a missing password)"),
   {
     name: "write-out",
     short: "w",
@@ -80,11 +81,10 @@ export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], 
       throw new CliExit(ExitCode.Error);
     }
     if (spec === undefined || value === "") {
-      // A misspelled name may belong to a password.
-      const shown = /PASS|TOKEN|USER|SECRET/.test(name) ? name : `${name}=${value}`;
+      // Unlike etcdctl, leave out the value: a misspelled name may belong to a password.
       const similar = spec === undefined ? similarName(name, byName.keys()) : undefined;
       log(host, "warn", "unrecognized environment variable", {
-        "environment-variable": shown,
+        "environment-variable": name,
         ...(similar === undefined ? {} : { "did-you-mean": similar }),
       });
       continue;

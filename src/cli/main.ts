@@ -9,8 +9,10 @@ import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../bas
 import { nameProcess } from "../base/text/shown-arguments.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
 import { warnOfChanged } from "./changed-words.js";
+import { rootCommand } from "./commands/index.js";
 import { execute } from "./execute.js";
 import { ExitCode } from "./failure.js";
+import { shownCommand } from "./find-command.js";
 import type { CliHost, ProgramName, TerminalScreen } from "./host.js";
 import { runCli } from "./run.js";
 import { StandardInput } from "./standard-input.js";
@@ -96,7 +98,7 @@ export async function main(args: readonly string[]): Promise<void> {
   });
   // The title replaces the command line that `exactArguments` reads.
   const exact = exactArguments(args);
-  nameProcess(host.program, args);
+  nameProcess(host.program, await shownCommand(rootCommand(host.program), args));
   process.exitCode = await runCli(exact, host);
   if (host.stdin.isOpen) process.stdin.destroy();
 }

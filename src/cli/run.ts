@@ -3,7 +3,6 @@
 import {
   checkRequired,
   FlagError,
-  helpFlag,
   helpFlagName,
   type ParsedArguments,
   parseArguments,
@@ -15,7 +14,7 @@ import { warnOfChanged } from "./changed-words.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
 import { CliExit, CliFailure, clientErrorText, ExitCode } from "./failure.js";
-import { type CommandPath, findCommand, unknownCommandText } from "./find-command.js";
+import { allFlags, type CommandPath, findCommand, unknownCommandText } from "./find-command.js";
 import type { CliHost } from "./host.js";
 import type { Session } from "./session.js";
 
@@ -101,7 +100,8 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
   };
   try {
     await path.spec.run!(context);
-    if (path.entry?.rawArguments !== true) warnOfChanged(shownArguments(path.rest), host);
+    if (path.entry?.rawArguments !== true)
+      warnOfChanged(shownArguments(path.rest, allFlags(path), path.spec.secretArgumentsFrom), host);
     return ExitCode.Success;
   } catch (error) {
     return reportFailure(error, host);
@@ -122,12 +122,6 @@ function reportFailure(error: unknown, host: CliHost): ExitCode {
     return ExitCode.Error;
   }
   throw error;
-}
-
-function allFlags(path: CommandPath) {
-  const { spec } = path;
-  const own = [...(spec.flags ?? []), ...(spec.sharedFlags ?? [])];
-  return [...own, ...path.inheritedFlags, helpFlag(path.names.at(-1)!)];
 }
 
 function rawArguments(path: CommandPath): ParsedArguments {

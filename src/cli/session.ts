@@ -2,6 +2,7 @@
 
 import type { FlagValues } from "../base/go/flags.js";
 import { silentLogger } from "../base/logger.js";
+import { withoutCredentials } from "../base/text/shown-arguments.js";
 import { pause } from "../base/timers.js";
 import type { CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
 import type { UserAndPassword } from "./ask-password.js";
@@ -133,9 +134,7 @@ function positive(value: bigint): number | undefined {
 
 function printSettings(flags: FlagValues, host: CliHost): void {
   for (const spec of globalFlags) {
-    const value =
-      spec.kind === "strings" ? `[${flags.strings(spec.name).join(",")}]` : settingText(flags, spec);
-    host.error(`${environmentName(spec.name)}=${value}\n`);
+    host.error(`${environmentName(spec.name)}=${settingText(flags, spec)}\n`);
   }
 }
 
@@ -145,7 +144,7 @@ function settingText(flags: FlagValues, spec: (typeof globalFlags)[number]): str
     case "string": {
       const text = flags.string(spec.name);
       if (spec.name === "user") return text.replace(/:.*/s, "");
-      return text !== "" && ["auth-jwt-token", "password"].includes(spec.name) ? "(hidden)" : text;
+      return text !== "" && spec.isSecret === true ? "(hidden)" : text;
     }
     case "bool":
       return String(flags.bool(spec.name));
@@ -156,7 +155,7 @@ function settingText(flags: FlagValues, spec: (typeof globalFlags)[number]): str
     case "duration":
       return `${flags.durationMs(spec.name)}ms`;
     case "strings":
-      return flags.strings(spec.name).join(",");
+      return `[${withoutCredentials(flags.strings(spec.name).join(","))}]`;
   }
 }
 

@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from "node:fs";
 
 import { exactArguments } from "../base/text/argument-bytes.js";
-import { nameProcess } from "../base/text/shown-arguments.js";
+import { nameProcess, shownArguments } from "../base/text/shown-arguments.js";
 import { versionText } from "./process/version-text.js";
 import { programs } from "./programs.js";
 
@@ -14,9 +14,11 @@ export async function main(args: readonly string[]): Promise<void> {
   }
   // The title replaces the command line that `exactArguments` reads.
   const exact = exactArguments(args);
-  if (process.env.QUORATE_ARGV0 === "quorate") nameProcess("quorate", ["server", ...args]);
-  else nameProcess("etcd", args);
   const program = programs.find(({ name }) => name === args[0]);
+  const flags = program ? await program.flags() : (await import("./run-server.js")).memberFlags();
+  const shown = shownArguments(args, flags);
+  if (process.env.QUORATE_ARGV0 === "quorate") nameProcess("quorate", ["server", ...shown]);
+  else nameProcess("etcd", shown);
   if (program !== undefined) return program.run(exact.slice(1));
   // Not by the parser, so that a check also reports a command line that it refuses.
   const has = (flag: RegExp): boolean => args.some((argument) => flag.test(argument));

@@ -7,7 +7,7 @@ import { optimizeEarly } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { exactEnvironment } from "../base/text/argument-bytes.js";
-import { shownArguments } from "../base/text/shown-arguments.js";
+import { type DeclaredFlag, shownArguments } from "../base/text/shown-arguments.js";
 import { DataGuard } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import type { RunningServer } from "./compose.js";
@@ -166,9 +166,13 @@ function openConfiguredLog(config: ServerConfig, memory: Memory): LogWriter {
   }
 }
 
+export function memberFlags(): readonly DeclaredFlag[] {
+  return [...new FlagTable(extensions).flags.values()];
+}
+
 /** The first line of each log says which program wrote it. */
 function logCommand(log: LogWriter, args: readonly string[]): void {
-  log.info("server/main", "Running: ", { args: shownArguments(args), ...versions() });
+  log.info("server/main", "Running: ", { args: shownArguments(args, memberFlags()), ...versions() });
 }
 
 function versions() {

@@ -413,7 +413,7 @@ describe("the environment", () => {
     expect(JSON.parse(error.split("\n")[0]!)).toMatchObject({
       level: "warn",
       msg: "unrecognized environment variable",
-      "environment-variable": "ETCDCTL_ENDPIONTS=1",
+      "environment-variable": "ETCDCTL_ENDPIONTS",
       "did-you-mean": "ETCDCTL_ENDPOINTS",
     });
   });

@@ -17,6 +17,8 @@ interface FlagBase {
   /** All values that the flag accepts, for the completion of a shell. Default: any. */
   readonly values?: readonly string[];
   readonly isRequired?: boolean;
+  /** True: the value may contain a password or a token, so the process list does not show it. */
+  readonly isSecret?: boolean;
 }
 
 export type FlagSpec = FlagBase &
@@ -33,6 +35,10 @@ export type FlagSpec = FlagBase &
 /** Without `initial`, the default is empty. */
 export function textFlag(name: string, usage: string, initial = ""): FlagSpec {
   return { name, kind: "string", default: initial, usage };
+}
+
+export function secretFlag(name: string, usage: string): FlagSpec {
+  return { ...textFlag(name, usage), isSecret: true };
 }
 
 /** `usage` is the text without "(required)". */

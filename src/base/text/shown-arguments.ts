@@ -1,11 +1,14 @@
-/** Command lines without their passwords: for logs, the title of the process, and /debug/vars, which anybody can read. */
+/** Command lines without their secrets: for logs, the title of the process, and /debug/vars, which anybody can read. */
 import { writeFileSync } from "node:fs";
 
 export const hidden = "(not shown)";
 
-/** True for a flag whose value may contain a password: `--discovery-user` takes "name:password". */
-export function isSecret(flag: string): boolean {
-  return /password|user/i.test(flag);
+/** What the flags of a member and those of a command have in common. */
+export interface DeclaredFlag {
+  readonly name: string;
+  readonly short?: string;
+  readonly kind: string;
+  readonly isSecret?: boolean;
 }
 
 /** Of an age private key. */
@@ -17,27 +20,68 @@ export function withoutCredentials(text: string): string {
   if (keyAt >= 0) return text.slice(0, keyAt) + hidden;
   const at = text.search(/\bs3:\/\//i);
   if (at >= 0 && /[@?]/.test(text.slice(at))) return `${text.slice(0, at)}s3://${hidden}`;
-  const [from, to] = [text.search(/(?<=https?:\/\/)/i), text.lastIndexOf("@")];
-  return from >= 0 && to >= from ? text.slice(0, from) + hidden + text.slice(to) : text;
+  const [from, to] = [text.search(/(?<=\w:\/\/)/), text.lastIndexOf("@")];
+  if (from >= 0 && to >= from) return text.slice(0, from) + hidden + text.slice(to);
+  // An endpoint needs no scheme.
+  return /^[^\s:]+:\S*$/.test(text.slice(0, to + 1)) ? hidden + text.slice(to) : text;
 }
 
-/** Flags as `--name=value` or `--name value`. */
-export function shownArguments(args: readonly string[]): readonly string[] {
-  return args.map((argument, at) => {
-    const before = args[at - 1] ?? "";
-    if (/^--?[\w-]+$/.test(before) && isSecret(before)) return hidden;
-    const [, name = ""] = /^(--?[\w-]+)=/.exec(argument) ?? [];
-    return isSecret(name) ? `${name}=${hidden}` : withoutCredentials(argument);
-  });
+/**
+ * Hides the values of secret flags, and the positional arguments from the index `secretFrom` on. All that follows an unknown flag is hidden
+ * too, because it may be a misspelled secret one.
+ */
+export function shownArguments(
+  args: readonly string[],
+  flags: readonly DeclaredFlag[],
+  secretFrom = Number.POSITIVE_INFINITY,
+): readonly string[] {
+  const shown: string[] = [];
+  const show = (value: string, isSecret: boolean): string => (isSecret ? hidden : withoutCredentials(value));
+  let positionals = 0;
+  let hasFlags = true;
+  for (let at = 0; at < args.length; at++) {
+    const argument = args[at]!;
+    if (hasFlags && argument === "--") {
+      hasFlags = false;
+      shown.push(argument);
+    } else if (hasFlags && /^-./s.test(argument)) {
+      const { head, declared } = findFlag(argument, flags);
+      if (declared.length === 0) return [...shown, head, hidden];
+      // `audit` has a --user of its own, which people mistake for the global one.
+      const isSecret = declared.some((flag) => flag.isSecret === true);
+      const hasValue = head !== argument || head.endsWith("=");
+      shown.push(hasValue ? head + show(argument.slice(head.length), isSecret) : head);
+      const standsAlone = hasValue || ["bool", "ignored"].includes(declared[0]!.kind);
+      if (!standsAlone && ++at < args.length) shown.push(show(args[at]!, isSecret));
+    } else shown.push(show(argument, positionals++ >= secretFrom));
+  }
+  return shown;
+}
+
+/** Reads `--name`, `--name=value`, the same with one dash, and `-nvalue`. `head` is the part before the value. */
+function findFlag(argument: string, flags: readonly DeclaredFlag[]) {
+  const [head, name] = /^--?([^=]*)=?/.exec(argument)!;
+  const named = flags.filter((flag) => flag.name === name);
+  const short = flags.filter((flag) => flag.short === argument[1]);
+  if (named.length > 0 || short.length === 0) return { head, declared: named };
+  return { head: argument.slice(0, 2), declared: short };
+}
+
+let commandLine: readonly string[] | undefined;
+
+/** What `nameProcess` got. A program that embeds a member has no arguments here, because only it knows which of them are secret. */
+export function shownCommandLine(): readonly string[] {
+  return commandLine ?? [process.argv0];
 }
 
 /**
  * Gives the process the name of its program. Without it, it would be one of many called `node`. Scripts then find the process as
- * they find etcd: `pgrep -f '^etcd'`, `pidof etcd`, `ps -C etcd`. Passwords among `args` are hidden. The title replaces
+ * they find etcd: `pgrep -f '^etcd'`, `pidof etcd`, `ps -C etcd`. `shown` is the result of `shownArguments`. The title replaces
  * /proc/self/cmdline, and leaves the environment as it is.
  */
-export function nameProcess(program: string, args: readonly string[]): void {
-  process.title = [program, ...shownArguments(args)].join(" ");
+export function nameProcess(program: string, shown: readonly string[]): void {
+  commandLine = [program, ...shown];
+  process.title = commandLine.join(" ");
   try {
     // Linux has a short name too, which is now the beginning of the title.
     if (process.platform === "linux") writeFileSync("/proc/self/comm", program);

@@ -1,5 +1,5 @@
 /** `--enable-pprof`: profiles of the process at /debug/pprof/, at the client URLs, as in etcd. */
-import { shownArguments } from "../../base/text/shown-arguments.js";
+import { shownCommandLine } from "../../base/text/shown-arguments.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { onlyGet, respond, respondError, respondText } from "../../http2/http/respond.js";
 import { ungated } from "../../net/api/http/gated.js";
@@ -47,8 +47,7 @@ function pages(profiler: ProcessProfiler, clock: Clock): ReadonlyMap<string, End
     heap: profile(() => profiler.heap()),
     allocs: profile(() => profiler.heap()),
     goroutine: profile(async () => waitingThings()),
-    cmdline: async (_request, response) =>
-      respondText(response, 200, shownArguments(process.argv).join("\0")),
+    cmdline: async (_request, response) => respondText(response, 200, shownCommandLine().join("\0")),
   };
   const index: Endpoint = async (request, response) => {
     if (!onlyGet(request, response)) return;

@@ -145,7 +145,7 @@ export function parseStart(start: StartCommand, args: readonly string[]): StartF
   );
   if (missing !== undefined)
     throw new ConfigError(`--${missing.name} is not supported: this proxy does not have the feature`);
-  return { flags, ignored, changed: shownArguments(args).filter(isNotUtf8) };
+  return { flags, ignored, changed: shownArguments(args, specs).filter(isNotUtf8) };
 }
 
 function startUsage({ program, flags }: StartCommand): string {

@@ -4,7 +4,7 @@ import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
-import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
+import { type FlagGroup, flag, secretFlag } from "../../server/flags/flag-spec.js";
 import type { FlagValues } from "../../server/flags/flag-values.js";
 import {
   type CertificateSource,
@@ -43,12 +43,7 @@ export const standbyFlags: FlagGroup = {
       "",
       "Client URLs of the primary that this cluster replicates, or the directory or s3:// URL with its backups.",
     ),
-    flag(
-      "standby-user",
-      "string",
-      "",
-      "Login (name:password) at the other site, of a user with the role root.",
-    ),
+    secretFlag("standby-user", "Login (name:password) at the other site, of a user with the role root."),
     flag("standby-trusted-ca-file", "string", "", "CA bundle that verifies the other site's certificates."),
     flag("standby-cert-file", "string", "", "Client certificate for the other site."),
     flag("standby-key-file", "string", "", "Private key of --standby-cert-file."),

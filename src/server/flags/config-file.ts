@@ -5,7 +5,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { toUtf8 } from "../../base/text/given-text.js";
-import { hidden, isSecret } from "../../base/text/shown-arguments.js";
+import { hidden, withoutCredentials } from "../../base/text/shown-arguments.js";
 import { similarName } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
 import type { FlagSpec } from "./flag-spec.js";
@@ -108,14 +108,14 @@ function applyKey(shownKey: string, setting: string, value: unknown, values: Fla
   if (value === null) return;
   if (Array.isArray(value)) {
     if (!value.every((item) => item instanceof ConfigScalar)) throw invalidValue(shownKey);
-    const items = value.map((item) => withSetting(shownKey, item, () => textOf(item)));
+    const items = value.map((item) => withSetting(shownKey, spec, item, () => textOf(item)));
     // An item of a list may contain a comma, for example the common name "Example, Inc.".
     if (spec.kind === "strings") values.setList(setting, items);
     else values.set(setting, items.join(","));
     return;
   }
   if (!(value instanceof ConfigScalar)) throw invalidValue(shownKey);
-  withSetting(shownKey, value, () => {
+  withSetting(shownKey, spec, value, () => {
     const text = commandLineText(spec, value);
     // etcd's sample files have empty choices, which mean the default.
     if (spec.kind !== "choice" || text !== "") values.set(setting, text);
@@ -123,12 +123,17 @@ function applyKey(shownKey: string, setting: string, value: unknown, values: Fla
 }
 
 /** Adds the setting to the message of an error. */
-function withSetting<Result>(shownKey: string, { text }: ConfigScalar, run: () => Result): Result {
+function withSetting<Result>(
+  shownKey: string,
+  spec: FlagSpec,
+  { text }: ConfigScalar,
+  run: () => Result,
+): Result {
   try {
     return run();
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const shown = isSecret(shownKey) ? hidden : JSON.stringify(text);
+    const shown = spec.isSecret === true ? hidden : JSON.stringify(withoutCredentials(text));
     throw new ConfigError(`invalid value ${shown} for ${shownKey}: ${error.message}`);
   }
 }

@@ -3,7 +3,7 @@
  * the flag too, even to the same value.
  */
 import { carriageReturnText } from "../../base/text/given-text.js";
-import { hidden, isSecret, withoutCredentials } from "../../base/text/shown-arguments.js";
+import { hidden, withoutCredentials } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { environmentName, type FlagTable } from "./flag-table.js";
 import type { FlagValues, Notice } from "./flag-values.js";
@@ -51,7 +51,7 @@ export function applyEnvironment(
     const error = setFromVariable(values, name, variable, text);
     if (error !== undefined) refuse(error);
     if (text.endsWith("\r")) values.advise(carriageReturnText, { "environment-variable": variable });
-    const shown = isSecret(name) ? hidden : withoutCredentials(text);
+    const shown = values.table.flags.get(name)!.isSecret === true ? hidden : withoutCredentials(text);
     notices.push({
       level: "info",
       message: "recognized and used environment variable",
@@ -73,6 +73,8 @@ function setFromVariable(
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const hint = text.endsWith("\r") ? ` (${carriageReturnText})` : "";
-    return new ConfigError(`invalid value ${JSON.stringify(text)} for ${variable}: ${error.message}${hint}`);
+    return new ConfigError(
+      `invalid value ${JSON.stringify(withoutCredentials(text))} for ${variable}: ${error.message}${hint}`,
+    );
   }
 }

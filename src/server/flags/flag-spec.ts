@@ -34,6 +34,8 @@ export interface FlagSpec {
   /** etcd's own text for that warning, if there is one. */
   readonly notice?: string;
   readonly choices?: readonly string[];
+  /** True: the value may contain a password or a token, so neither the log nor the process list shows it. */
+  readonly isSecret?: boolean;
 }
 
 export interface FlagGroup {
@@ -44,6 +46,11 @@ export interface FlagGroup {
 /** Describes a flag that has an effect. */
 export function flag(name: string, kind: FlagKind, defaultText: string, help: string): FlagSpec {
   return { name, kind, defaultText, help };
+}
+
+/** Describes a flag whose value is a login. */
+export function secretFlag(name: string, help: string): FlagSpec {
+  return { ...flag(name, "string", "", help), isSecret: true };
 }
 
 /** Describes a flag with a fixed set of values. */

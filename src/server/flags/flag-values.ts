@@ -8,7 +8,6 @@ import { assert } from "../../base/assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../../base/go/values.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
 import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/text/argument-bytes.js";
-import { isSecret } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { type FeatureGates, inertGatesIn, parseFeatureGates } from "./feature-gates.js";
 import type { FlagSpec } from "./flag-spec.js";
@@ -39,9 +38,9 @@ export class FlagValues {
 
   /** Sets a flag from text. Errors: ConfigError with only the reason; the caller adds the source. */
   set(name: string, given: string): void {
-    const text = isNotUtf8(given) ? this.usable(name, given) : given;
     const spec = this.table.settings.get(name);
     assert(spec !== undefined, `flag ${name} is in the table`);
+    const text = isNotUtf8(given) ? this.usable(spec, given) : given;
     this.given.add(name);
     // An empty list of URLs means "not set", as in etcd, so that scripts can pass an empty variable.
     if (spec.kind === "urls" && text === "") return;
@@ -50,10 +49,10 @@ export class FlagValues {
   }
 
   /** With U+FFFD, a password would be another one. It keeps its bytes, so that the login is refused before it is sent. */
-  private usable(name: string, text: string): string {
-    const message = isSecret(name) ? "value is not UTF-8; no login with it is possible" : notUtf8Text;
+  private usable({ name, isSecret = false }: FlagSpec, text: string): string {
+    const message = isSecret ? "value is not UTF-8; no login with it is possible" : notUtf8Text;
     this.advise(message, { flag: `--${name}` });
-    return isSecret(name) ? text : withReplacements(text);
+    return isSecret ? text : withReplacements(text);
   }
 
   private addGates(spec: FlagSpec, text: string): void {

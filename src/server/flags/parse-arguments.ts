@@ -5,6 +5,7 @@
  */
 
 import { splitOnce } from "../../base/go/values.js";
+import { withoutCredentials } from "../../base/text/shown-arguments.js";
 import { flagSuggestion } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
 import type { FlagSpec } from "./flag-spec.js";
@@ -62,6 +63,7 @@ function setFlag(values: FlagValues, spec: FlagSpec, text: string): void {
     if (!(error instanceof ConfigError)) throw error;
     const place = spec.kind === "bool" ? "boolean value" : "value";
     const target = spec.kind === "bool" ? `-${spec.name}` : `flag -${spec.name}`;
-    throw new UsageError(`invalid ${place} ${JSON.stringify(text)} for ${target}: ${error.message}`);
+    const shown = JSON.stringify(withoutCredentials(text));
+    throw new UsageError(`invalid ${place} ${shown} for ${target}: ${error.message}`);
   }
 }

@@ -3,6 +3,7 @@ import { SocketAddress as IpAddress, isIP, isIPv4, isIPv6 } from "node:net";
 import { basename } from "node:path";
 import { type AddressUrl, parseAddressUrl } from "../../base/go/url.js";
 import { GoValueError } from "../../base/go/values.js";
+import { withoutCredentials } from "../../base/text/shown-arguments.js";
 import type { SocketAddress } from "../../http2/server/server-contract.js";
 import { ConfigError } from "./config-error.js";
 
@@ -20,8 +21,11 @@ export function parseServerUrl(text: string): ServerUrl {
     const url = parseAddressUrl(text);
     return isUnix(url) ? url : { ...url, host: normalHost(url.host) };
   } catch (error) {
-    if (error instanceof GoValueError) throw new ConfigError(error.message);
-    throw error;
+    if (!(error instanceof GoValueError)) throw error;
+    // Go's message repeats the URL.
+    throw new ConfigError(
+      withoutCredentials(text) === text ? error.message : "remove the credentials from the URL",
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 /** `user`: manages users, their passwords and their roles. */
 
-import { type FlagSpec, type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, type FlagValues, secretFlag, switchFlag } from "../../../base/go/flags.js";
 import type { NewUserOptions } from "../../../client/index.js";
 import { newPassword, splitUser } from "../../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
@@ -16,10 +16,11 @@ const interactiveFlag: FlagSpec = switchFlag(
 
 const addCommand: Subcommand = {
   use: "add <user name or user:password> [options]",
+  secretArgumentsFrom: 0,
   summary: "Adds a user",
   flags: [
     interactiveFlag,
-    textFlag("new-user-password", "password of the new user"),
+    secretFlag("new-user-password", "password of the new user"),
     switchFlag("no-password", "create a user who has only a client certificate with this name (CN)"),
   ],
   async run(context) {
@@ -85,6 +86,7 @@ const listCommand: Subcommand = {
 
 const passwdCommand: Subcommand = {
   use: "passwd <user name> [options]",
+  secretArgumentsFrom: 0,
   summary: "Changes the password of a user",
   flags: [interactiveFlag],
   async run(context) {

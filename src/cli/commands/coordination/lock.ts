@@ -16,6 +16,7 @@ const failed = (text: string): CliFailure => new CliFailure(ExitCode.Error, text
 
 export const lockCommand: CommandSpec = {
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
+  secretArgumentsFrom: 1,
   description: `Waits for the lock and holds it while the program runs. Without a program, prints the key of the lock and
 holds it until interrupted. The key exists while the lock is held.
 

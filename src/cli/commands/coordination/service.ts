@@ -2,7 +2,14 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { durationFlag, type FlagValues, intFlag, listFlag, textFlag } from "../../../base/go/flags.js";
+import {
+  durationFlag,
+  type FlagValues,
+  intFlag,
+  listFlag,
+  secretFlag,
+  textFlag,
+} from "../../../base/go/flags.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import { GrpcCode, isClientError, TlsError } from "../../../client/errors.js";
@@ -51,8 +58,8 @@ returns with the connection. The store may start later than this command.`,
   examples: `  quorate service register shop 10.0.0.7:8080 --check-http http://10.0.0.7:8080/health
   quorate service register db 10.0.0.7:5432 --check "pg_isready -h 10.0.0.7"`,
   flags: [
-    textFlag("check", "shell command; the service is healthy if it exits with status 0"),
-    textFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
+    secretFlag("check", "shell command; the service is healthy if it exits with status 0"),
+    secretFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
     durationFlag("check-interval", 5, "time between two checks"),
     durationFlag("check-timeout", 3, "a check that takes longer has failed"),
     intFlag("ttl", "seconds after which the address disappears if this process dies", 10n),

@@ -1,7 +1,14 @@
 /** `make-mirror`: copies keys to another cluster, and then each change, until it is stopped. */
 
 import { concatBytes } from "../../../base/bytes.js";
-import { type FlagValues, intFlag, parseArguments, switchFlag, textFlag } from "../../../base/go/flags.js";
+import {
+  type FlagValues,
+  intFlag,
+  parseArguments,
+  secretFlag,
+  switchFlag,
+  textFlag,
+} from "../../../base/go/flags.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { setInterval } from "../../../base/timers.js";
 import { del, put, type QuorateClient, type WatchEvent, type Watcher } from "../../../client/index.js";
@@ -30,8 +37,8 @@ changes every 30 seconds. Leases are not copied.`,
     textFlag("dest-cert", "file with the client certificate (PEM) for the destination"),
     textFlag("dest-key", "file with the private key (PEM) for --dest-cert"),
     switchFlag("dest-insecure-transport", "use plain TCP for a destination without http or https", true),
-    textFlag("dest-user", "name[:password] for the destination (prompts for a missing password)"),
-    textFlag("dest-password", "password of --dest-user"),
+    secretFlag("dest-user", "name[:password] for the destination (prompts for a missing password)"),
+    secretFlag("dest-password", "password of --dest-user"),
   ],
   hasNoDeadline: true,
   async run({ flags, host, positional, session }) {

@@ -74,6 +74,7 @@ function readLease(text: string): bigint {
 
 export const putCommand: CommandSpec = {
   use: "put [options] <key> <value> (<value> can also be given from stdin)",
+  secretArgumentsFrom: 1,
   description: `Writes a key. Without <value>, the value is read from standard input.
 
 A <value> that starts with '-' is read as a flag. Write '--' before it:

@@ -94,6 +94,7 @@ export function watchOptions(
 
 export const watchCommand: CommandSpec = {
   use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
+  secretArgumentsFrom: 1,
   description: `Prints changes of a key or of the keys in [key, range_end). With --prefix, prints changes of all keys that
 start with the key.
 

@@ -1,7 +1,7 @@
 /** `/debug/vars` in the format of Go's expvar: the variables that apply here, under the names that scripts read. */
 import { getHeapStatistics } from "node:v8";
 import { residentBytes } from "../../../base/resident-bytes.js";
-import { shownArguments } from "../../../base/text/shown-arguments.js";
+import { shownCommandLine } from "../../../base/text/shown-arguments.js";
 import { onlyGet, respond } from "../../../http2/http/respond.js";
 import { openFileLimit } from "../../../http2/server/open-connections.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
@@ -12,7 +12,7 @@ export function debugVarsEndpoint(member: Member, request: HttpRequest, response
   const { memberId, leader, term, committedIndex, appliedIndex } = member.upkeep.status();
   const { used_heap_size: heapUsed, total_heap_size: heapTotal } = getHeapStatistics();
   const body = {
-    cmdline: shownArguments(process.argv),
+    cmdline: shownCommandLine(),
     file_descriptor_limit: openFileLimit() ?? 0,
     memstats: { Alloc: heapUsed, HeapAlloc: heapUsed, HeapSys: heapTotal, Sys: residentBytes() },
     "raft.status": {

@@ -1,4 +1,4 @@
-import { choiceFlag, type FlagGroup, flag, inertFlag } from "../flag-spec.js";
+import { choiceFlag, type FlagGroup, flag, inertFlag, secretFlag } from "../flag-spec.js";
 
 export const clusteringFlags: FlagGroup = {
   title: "Clustering",
@@ -106,8 +106,8 @@ export const clusteringFlags: FlagGroup = {
     flag("discovery-cert", "string", "", "Client certificate for the discovery service."),
     flag("discovery-key", "string", "", "Private key of --discovery-cert."),
     flag("discovery-cacert", "string", "", "CA bundle that verifies the discovery service."),
-    flag("discovery-user", "string", "", "User at the discovery service: name or name:password."),
-    flag("discovery-password", "string", "", "Password of --discovery-user."),
+    secretFlag("discovery-user", "User at the discovery service: name or name:password."),
+    secretFlag("discovery-password", "Password of --discovery-user."),
     choiceFlag(
       "discovery-fallback",
       ["exit", "proxy"],

@@ -95,14 +95,14 @@ describe("/version", () => {
   });
 });
 
-test("/debug/vars shows the process and its place in raft, but no password", async () => {
+test("/debug/vars shows the process and its place in raft, but no argument of a program that embeds the member", async () => {
   await start();
-  process.argv.push("--discovery-password=secret");
+  process.argv.push("--api-key=secret");
   const { status, body } = await call("/debug/vars");
   process.argv.pop();
   expect(status).toBe(200);
   expect(JSON.parse(body)).toEqual({
-    cmdline: [...process.argv, "--discovery-password=(not shown)"],
+    cmdline: [process.argv0],
     file_descriptor_limit: expect.any(Number),
     memstats: expect.objectContaining({ Sys: expect.any(Number) }),
     "raft.status": {
