@@ -8,6 +8,7 @@ import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { unknownMemberText } from "./history.js";
 import { addFolders, memberPrefix } from "./layout.js";
+import { hasOwnUsers } from "./own-users.js";
 import { folderOf, type Host, type Plan, rotationPhases, urlOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
 import { rootPasswordOf } from "./secrets.js";
@@ -50,8 +51,9 @@ export async function continueRotation(
   return next;
 }
 
-export async function setRootPassword({ auth }: QuorateClient, draft: Draft): Promise<void> {
-  await auth.userChangePassword("root", rootPasswordOf(draft));
+/** A standby keeps the password of its primary. */
+export async function setRootPassword(client: QuorateClient, draft: Draft): Promise<void> {
+  if (await hasOwnUsers(client)) await client.auth.userChangePassword("root", rootPasswordOf(draft));
 }
 
 /** A line for each client that is connected with a certificate of another CA than the new one. */

@@ -75,7 +75,7 @@ export function rotationSteps(draft: Draft, plan: Plan): string {
 
 function rotatedSteps(draft: Draft): string {
   return (
-    "The rotation is complete: the old CAs and the old root password no longer work.\n" +
+    "The rotation is complete: the old CAs and the old root password no longer work. At a standby, the password stays its primary's.\n" +
     section(
       "Give each application its folder again, so that it stops trusting the old CA:",
       appFolders(draft),

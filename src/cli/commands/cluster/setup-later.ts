@@ -18,6 +18,7 @@ import { continueRotation } from "../../setup/continue-rotation.js";
 import { inDirectory, readPlan, save, saveHosts } from "../../setup/directory.js";
 import { applySteps, revocationSteps, rotationSteps } from "../../setup/later-steps.js";
 import { addFolders } from "../../setup/layout.js";
+import { requireOwnUsers } from "../../setup/own-users.js";
 import { hostText } from "../../setup/plan.js";
 import { recover } from "../../setup/recover.js";
 import { cancelRestore, planRestore } from "../../setup/restore.js";
@@ -105,7 +106,10 @@ The new key is in apps/<name>. To withdraw the application, give it to nobody.`,
       if (!draft.has(`apps/${name}`) && !draft.has(`serials/${name}`))
         throw badArguments(`${draft.pathOf("apps")} has no application ${name}`);
       checkRevocable(draft, before, name);
-      await asRoot(context, { draft, plan: before }, ({ auth }) => usersOf(auth, before, name));
+      await asRoot(context, { draft, plan: before }, async (client) => {
+        await requireOwnUsers(client, "revoke the application there, which ends its rights at both sites");
+        await usersOf(client.auth, before, name);
+      });
       await setAppAside(context, draft, before, name);
       const plan = revoke(draft, before, name);
       await save(draft, context);

@@ -12,6 +12,7 @@ import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
 import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
 import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
+import { requireOwnUsers } from "../../setup/own-users.js";
 import {
   bucketOf,
   checkBucket,
@@ -163,6 +164,7 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       addApp(draft, plan, name);
       const isGranted = await asRoot(context, { draft, plan }, async (client) => {
         const users = await usersOf(client.auth, plan, name);
+        if (users.length === 0) await requireOwnUsers(client, "set the application up there first");
         // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
         if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
         await replaceUsers(client, plan);
