@@ -2,7 +2,7 @@
 import { createSocket, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv6, type Socket } from "node:net";
-import { hostAddresses } from "../../base/runtime/host-addresses.js";
+import { hostAddresses } from "../../base/host-addresses.js";
 import { setInterval } from "../../base/timers.js";
 import { dnsLimits } from "./limits.js";
 

@@ -6,7 +6,7 @@ import type { FlagValues } from "../flags/flag-values.js";
 /** Each matches "NAME=value". */
 const harmless = [
   // Kubernetes sets these for each service, such as `etcd` or `etcd-client`.
-  /^\w+_SERVICE_(?:HOST|PORT\w*)=/,
+  /^\w+_SERVICE_(?:HOST=|PORT[=_])/,
   /^\w+_PORT(?:=(?:tcp|udp|sctp):|_\d+_(?:TCP|UDP|SCTP))/,
   // Debian's etcd-server documents these. They concern etcd's builds, its old logger and the v2 API.
   /^ETCD_(?:UNSUPPORTED_ARCH|VERSION|DEBUG|LOG_PACKAGE_LEVELS|ENABLE_V2)=/,

@@ -3,7 +3,7 @@
  * and no flag gives its address. Works only on Linux; returns undefined on other systems.
  */
 import { readFileSync } from "node:fs";
-import { hostAddresses } from "../../base/runtime/host-addresses.js";
+import { hostAddresses } from "../../base/host-addresses.js";
 
 export function findDefaultHost(): string | undefined {
   let routes: string;
