@@ -99,6 +99,8 @@ test("certificates in the flags take precedence, with a warning", async () => {
   expect(notices.map(({ message }) => message)).toEqual([
     "ignoring peer auto TLS since certs given",
     "ignoring client auto TLS since certs given",
+    "scheme is HTTP while key and cert files are present; ignoring key and cert files",
+    "scheme is http or unix while key and cert files are present; ignoring key and cert files",
   ]);
   expect(withAutoTls(config, log)).toEqual(config);
   expect(
