@@ -113,7 +113,7 @@ function append(draft: Draft, list: string): void {
 function revokedIn(draft: Draft): ReadonlyMap<bigint, unknown> {
   const { name, bytes } = draft.read(revocationFile);
   try {
-    return parseRevocationLists(bytes);
+    return parseRevocationLists(bytes).revokers;
   } catch (error) {
     throw new CliFailure(
       ExitCode.Error,

@@ -1,14 +1,19 @@
 /**
  * Reads certificate revocation lists (RFC 5280, section 5.1), in DER or PEM. Like in etcd, the signature and dates of a list are
- * not checked, because the operator provides the file. Unlike in etcd, an entry names a certificate by its issuer and serial number:
- * two CAs may use the same numbers.
+ * not checked, because the operator provides the file. Like there, a serial number revokes the certificates of every CA. But two CAs may
+ * use the same numbers, so a CA that has a list in the file is judged by that list alone.
  */
 import type { X509Certificate } from "node:crypto";
 import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../base/certificates/der.js";
 import { pemBlocks } from "../../base/certificates/pem.js";
 
-/** For each serial number, the issuers that have revoked it, as `nameKey` gives them. */
-export type RevokedSerials = ReadonlyMap<bigint, readonly string[]>;
+/** CAs are named as `nameKey` gives them. */
+export interface RevokedSerials {
+  /** For each serial number, the CAs that have revoked it. */
+  readonly revokers: ReadonlyMap<bigint, readonly string[]>;
+  /** The CAs that have a list, also an empty one, or entries in an indirect list. */
+  readonly issuers: ReadonlySet<string>;
+}
 
 /**
  * In PEM there may be several lists, for example of a CA and of those below it. Throws DerError if `bytes` is not a
@@ -17,29 +22,52 @@ export type RevokedSerials = ReadonlyMap<bigint, readonly string[]>;
 export function parseRevocationLists(bytes: Buffer): RevokedSerials {
   const inPem = pemBlocks(bytes).filter(({ label }) => label === "X509 CRL");
   const lists = inPem.length === 0 ? [bytes] : inPem.map(({ der }) => der);
-  const revoked = new Map<bigint, readonly string[]>();
+  const revokers = new Map<bigint, readonly string[]>();
+  const issuers = new Set<string>();
   try {
-    for (const { serial, issuer } of lists.flatMap(entriesIn))
-      revoked.set(serial, [...(revoked.get(serial) ?? []), issuer]);
+    for (const { signer, entries } of lists.map(readList)) {
+      issuers.add(signer);
+      for (const { serial, issuer } of entries) {
+        issuers.add(issuer);
+        revokers.set(serial, [...(revokers.get(serial) ?? []), issuer]);
+      }
+    }
   } catch {
     throw new DerError("x509: malformed crl");
   }
-  return revoked;
+  return { revokers, issuers };
 }
 
-/** Who has revoked the serial number of `certificate`. */
-export function revokedBy(
-  revoked: RevokedSerials,
+/**
+ * "presumed revoked": another CA lists its number, and its own CA has no list. "spared": another CA lists its number, but that entry
+ * cannot mean this certificate.
+ */
+export type Verdict = "not listed" | "revoked" | "presumed revoked" | "spared";
+
+/** `isIssuer`: the certificate is that of a CA above the one that the other side uses. */
+export function verdictOn(
+  { revokers, issuers }: RevokedSerials,
   { raw }: X509Certificate,
-): "its issuer" | "another issuer" | undefined {
+  { isIssuer }: { readonly isIssuer: boolean },
+): Verdict {
   const fields = signedFields(raw);
   // Certificates of version 1 have no version field.
-  const [serial, , issuer] = fields[0]?.tag === DerTag.Integer ? fields : fields.slice(1);
-  const issuers = revoked.get(serialOf(raw, serial!));
-  if (issuers === undefined) return undefined;
-  const attributes = attributesOf(raw, issuer!);
-  const spellings = [attributes, attributes.filter(({ id }) => keptByGo.test(id))].map(nameKey);
-  return spellings.some((name) => issuers.includes(name)) ? "its issuer" : "another issuer";
+  const [serial, , issuerName, , subjectName] = fields[0]?.tag === DerTag.Integer ? fields : fields.slice(1);
+  const listing = revokers.get(serialOf(raw, serial!));
+  if (listing === undefined) return "not listed";
+  const [issuer, subject] = [spellingsOf(raw, issuerName!), spellingsOf(raw, subjectName!)];
+  if (listing.some((name) => issuer.includes(name))) return "revoked";
+  if (issuer.some((name) => issuers.has(name))) return "spared";
+  // CAs that count from the same number give a CA and its first certificate the same one. Revoking that one must not lock everybody out.
+  const isRoot = issuer[0] === subject[0];
+  return isIssuer && (isRoot || listing.every((name) => subject.includes(name)))
+    ? "spared"
+    : "presumed revoked";
+}
+
+function spellingsOf(der: Buffer, name: DerElement): readonly string[] {
+  const attributes = attributesOf(der, name);
+  return [attributes, attributes.filter(({ id }) => keptByGo.test(id))].map(nameKey);
 }
 
 /**
@@ -53,7 +81,7 @@ interface Entry {
   readonly issuer: string;
 }
 
-function entriesIn(der: Buffer): readonly Entry[] {
+function readList(der: Buffer): { readonly signer: string; readonly entries: readonly Entry[] } {
   let parts = signedFields(der);
   // Lists of version 1 have no version field.
   if (parts[0]?.tag === DerTag.Integer) parts = parts.slice(1);
@@ -61,14 +89,16 @@ function entriesIn(der: Buffer): readonly Entry[] {
   if (parts[0]?.tag !== DerTag.Sequence || parts[1]?.tag !== DerTag.Sequence || !isTime(parts[2]))
     throw new DerError("no list");
   const revoked = parts[isTime(parts[3]) ? 4 : 3];
-  if (revoked?.tag !== DerTag.Sequence) return [];
-  let issuer = nameKey(attributesOf(der, parts[1]));
-  return derChildren(der, revoked).map((entry) => {
+  const signer = nameKey(attributesOf(der, parts[1]));
+  if (revoked?.tag !== DerTag.Sequence) return { signer, entries: [] };
+  let issuer = signer;
+  const entries = derChildren(der, revoked).map((entry) => {
     const [serial, , extensions] = derChildren(der, entry);
     if (serial?.tag !== DerTag.Integer) throw new DerError("no serial number");
     issuer = (extensions && certificateIssuer(der, extensions)) ?? issuer;
     return { serial: serialOf(der, serial), issuer };
   });
+  return { signer, entries };
 }
 
 /** In an indirect list, this extension names the issuer of its entry and of those that follow (section 5.3.3). */

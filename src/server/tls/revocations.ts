@@ -18,7 +18,7 @@ import { processLoop } from "../../loop/process-loop.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { type LoadedFile, watchBundle } from "./certificate-files.js";
 import { WatchedFiles, watchTogether } from "./file-watch.js";
-import { parseRevocationLists, type RevokedSerials, revokedBy } from "./revocation-list.js";
+import { parseRevocationLists, type RevokedSerials, verdictOn } from "./revocation-list.js";
 
 /** While connections are open, the file is looked at this often. An idle connection causes no other look. */
 const lookMs = 1_000;
@@ -29,7 +29,7 @@ export class Revocations {
   readonly list: WatchedFiles<RevokedSerials>;
   /** For the trusted CAs that another CA has certified. The other side need not send their certificates. */
   private readonly bundle: WatchedFiles<LoadedFile> | undefined;
-  /** Gets a sentence about a certificate that is accepted here, but that etcd would refuse. */
+  /** Gets a sentence about a certificate whose number is in the list of another CA. */
   private readonly warn: (text: string) => void;
   /** The open connections, each with its chain at the handshake. So a later bundle changes nothing for them. */
   private readonly chains = new Map<Socket, readonly X509Certificate[]>();
@@ -64,17 +64,22 @@ export class Revocations {
     const all = new Set(chain);
     // The loop also visits the issuers that it adds.
     for (const certificate of all) {
-      if (this.isRevoked(certificate, serials)) throw new Error(revokedText(certificate));
+      if (this.isRevoked(certificate, chain, serials)) throw new Error(revokedText(certificate));
       for (const authority of this.bundle?.inUse?.certificates ?? [])
         if (!authority.checkIssued(authority) && hasIssued(authority, certificate)) all.add(authority);
     }
     if (!socket.destroyed) this.keep(socket, [...all]);
   }
 
-  private isRevoked(certificate: X509Certificate, serials: RevokedSerials): boolean {
-    const by = revokedBy(serials, certificate);
-    if (by === "another issuer") this.warn(otherIssuerText(certificate));
-    return by === "its issuer";
+  private isRevoked(
+    certificate: X509Certificate,
+    chain: readonly X509Certificate[],
+    serials: RevokedSerials,
+  ): boolean {
+    const verdict = verdictOn(serials, certificate, { isIssuer: certificate !== chain[0] });
+    if (verdict === "spared") this.warn(sparedText(certificate));
+    if (verdict === "presumed revoked") this.warn(presumedText(certificate));
+    return verdict === "revoked" || verdict === "presumed revoked";
   }
 
   private keep(socket: Socket, chain: readonly X509Certificate[]): void {
@@ -96,7 +101,7 @@ export class Revocations {
     if (this.list.inUse === this.compared) return;
     this.compared = this.list.inUse;
     for (const [socket, chain] of this.chains) {
-      const revoked = chain.find((certificate) => this.isRevoked(certificate, this.list.inUse!));
+      const revoked = chain.find((certificate) => this.isRevoked(certificate, chain, this.list.inUse!));
       if (revoked !== undefined) {
         const fields = { "remote-addr": formatRemoteAddress(socket), error: revokedText(revoked) };
         this.log.warn("server/tls", "closed a connection because its certificate is revoked", fields);
@@ -119,8 +124,12 @@ function serialsIn({ name, bytes }: PemFile): RevokedSerials {
   }
 }
 
-function otherIssuerText({ serialNumber }: X509Certificate): string {
-  return `certificate serial ${serialNumber.toLowerCase()} is not revoked: only the list of another CA has that number. To revoke it, add a list of its own CA to the file, in PEM`;
+function sparedText({ serialNumber }: X509Certificate): string {
+  return `certificate serial ${serialNumber.toLowerCase()} is not revoked: only the list of another CA has that number. To revoke it, name it in a list of its own CA`;
+}
+
+function presumedText({ serialNumber }: X509Certificate): string {
+  return `certificate serial ${serialNumber.toLowerCase()} counts as revoked: the list of another CA has that number. If that is a coincidence, add a list of its own CA to the file, in PEM. It may be empty`;
 }
 
 /**

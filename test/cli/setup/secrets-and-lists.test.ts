@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { readPlan } from "../../../src/cli/setup/directory.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { addFolders } from "../../../src/cli/setup/layout.js";
-import { parseRevocationLists, revokedBy } from "../../../src/server/tls/revocation-list.js";
+import { parseRevocationLists, verdictOn } from "../../../src/server/tls/revocation-list.js";
 import { at, certificate, directory, hosts, read, refuses, succeeds, useNewDirectory } from "./offline.js";
 
 beforeEach(useNewDirectory);
@@ -16,7 +16,7 @@ const pairsIn = (folder: string) => ["server", "peer"].map((pair) => certificate
 /** As the member in that folder decides it. */
 function areRevoked(certificates: readonly X509Certificate[]): readonly boolean[] {
   const revoked = parseRevocationLists(Buffer.from(read("hosts/fd00::2/revoked.crl")));
-  return certificates.map((one) => revokedBy(revoked, one) === "its issuer");
+  return certificates.map((one) => verdictOn(revoked, one, { isIssuer: false }) === "revoked");
 }
 
 /** What `apply` does when the members of all leaving hosts are removed, if it is interrupted before it moves their folders. */

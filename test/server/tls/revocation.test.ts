@@ -37,7 +37,7 @@ const member = (issuer: Built, serial: string, ...extensions: readonly Buffer[])
   build({ name: "member", issuer, serial, extensions: [ext.names(loopback), ...extensions] });
 
 describe("an entry of a list", () => {
-  function verdict(lists: string, certificate: Built) {
+  function verdict(lists: string, ...chain: readonly Built[]) {
     const warnings: string[] = [];
     const crlFile = join(folder, "entries.crl");
     writeFileSync(crlFile, lists);
@@ -45,7 +45,7 @@ describe("an entry of a list", () => {
     const revocations = new Revocations({ crlFile, trustedCaFile: "" }, log);
     revocations.load();
     try {
-      revocations.admit([x509(certificate)], new Socket().destroy());
+      revocations.admit(chain.map(x509), new Socket().destroy());
       return { isRevoked: false, warnings };
     } catch (error) {
       return { isRevoked: (error as Error).message.endsWith(" revoked"), warnings };
@@ -60,6 +60,20 @@ describe("an entry of a list", () => {
     expect(verdict(lists, member(root, "04"))).toEqual({ isRevoked: false, warnings: [] });
     const warnings = [expect.stringContaining("serial 02 is not revoked: only the list of another CA")];
     expect(verdict(lists, member(middle, "02"))).toEqual({ isRevoked: false, warnings });
+  });
+
+  test("hits the number of a CA that has no list, until an empty one is added", () => {
+    const lists = list(ofRoot, entry("02"));
+    const warnings = [expect.stringMatching(/serial 02 counts as revoked.*add a list of its own CA/)];
+    expect(verdict(lists, member(middle, "02"))).toEqual({ isRevoked: true, warnings });
+    expect(verdict(lists + list(named("middle")), member(middle, "02")).isRevoked).toBe(false);
+  });
+
+  test("hits an issuer in the same way, but neither the list's own CA nor a root", () => {
+    const chain = [member(middle, "02"), middle, root];
+    expect(verdict(list(named("other"), entry("07")), ...chain).isRevoked).toBe(true);
+    expect(verdict(list(named("middle"), entry("07"), entry("01")), ...chain).isRevoked).toBe(false);
+    expect(verdict(list(named("middle"), entry("01")), root).isRevoked).toBe(true);
   });
 
   test("holds for both CAs if two lists have the same number", () => {
@@ -87,7 +101,7 @@ describe("an entry of a list", () => {
     });
     expect(verdict(list(sequence(organization, name), entry("01")), certificate)).toEqual(revoked);
     expect(verdict(list(inDomain("a"), entry("01")), certificate)).toEqual(revoked);
-    expect(verdict(list(inDomain("b"), entry("01")), certificate).isRevoked).toBe(false);
+    expect(verdict(list(inDomain("b"), entry("01")), certificate)).not.toEqual(revoked);
   });
 
   test("belongs to the issuer that an indirect list names for it, or for an earlier entry", () => {
@@ -134,7 +148,7 @@ describe("an outgoing connection", () => {
     writeFileSync(crlFile, list(ofRoot));
     const dial = dialer([root]);
     expect(await send(dial, member(root, "02"))).toBe("sent");
-    writeFileSync(crlFile, list(ofRoot, entry("02")));
+    writeFileSync(crlFile, list(ofRoot, entry("02")) + list(named("middle")));
     expect(await send(dial, member(root, "02"))).toBe(refused("02"));
     expect(await send(dial, member(middle, "02"), middle)).toBe("sent");
   });

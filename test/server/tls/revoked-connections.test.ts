@@ -204,7 +204,7 @@ test.each([
 test("the list of one CA closes no connection of another CA with the same serial number", async () => {
   const { grpc, write } = await listen("client", [oldCa, nextCa], listOf(oldCa));
   const [ofNext, ofOld] = [await grpc(issue(nextCa, "02")), await grpc(issue(oldCa, "02"))];
-  write("crl", listOf(oldCa, "02"));
+  write("crl", listOf(oldCa, "02") + listOf(nextCa));
   await ofOld.closed();
   await ofNext.call();
 });

@@ -165,14 +165,14 @@ describe("revocation lists", () => {
   test("contain serial numbers, in PEM and DER", () => {
     const pem = authority.revoke([authority.issue("x", localhost)]);
     const der = Buffer.from(pem.toString().replace(/-----[^-]*-----/g, ""), "base64");
-    for (const bytes of [pem, der]) expect(parseRevocationLists(bytes).size).toBeGreaterThan(0);
+    for (const bytes of [pem, der]) expect(parseRevocationLists(bytes).revokers.size).toBeGreaterThan(0);
     expect(parseRevocationLists(pem)).toEqual(parseRevocationLists(der));
   });
 
   test("cause exactly one kind of error if they are damaged", () => {
     const pem = authority.revoke([alice]);
     const der = Buffer.from(pem.toString().replace(/-----[^-]*-----/g, ""), "base64");
-    expect(parseRevocationLists(der).has(BigInt(`0x${x509(alice).serialNumber}`))).toBe(true);
+    expect(parseRevocationLists(der).revokers.has(BigInt(`0x${x509(alice).serialNumber}`))).toBe(true);
     for (let length = 0; length < der.length; length++) {
       expect(() => parseRevocationLists(der.subarray(0, length))).toThrow("x509: malformed crl");
     }
