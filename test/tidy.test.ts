@@ -87,8 +87,6 @@ const steadyFolders = [
   "src/net/",
   "src/client/",
 ];
-/** The end of a certificate is a date. */
-const needDate = ["src/client/connection/tls-settings.ts"];
 
 /** Only these rename files or directories, each for its reason. All others write with `storage/replace-file.ts`. */
 const renamers: Readonly<Record<string, string>> = {
@@ -405,7 +403,7 @@ describe("time", () => {
         steadyFolders.some((folder) => file.startsWith(folder)) &&
         /\bDate\.now\b|\bnew Date\(\)/.test(code(file)),
     );
-    expect(dated).toEqual(needDate);
+    expect(dated).toEqual([]);
   });
 
   test("timers come from base/timers.ts: above 24 days, one of Node.js fires at once, and again and again", () => {

@@ -99,8 +99,8 @@ function casOfNode(): readonly string[] {
 /** The CAs that TLS trusts if the user names a file with them. */
 export interface Trust {
   readonly authorities: readonly X509Certificate[];
-  /** When the next of them expires. The list must then be made again. */
-  readonly endMs: number;
+  /** False once the clock has passed the expiry of a CA in the file, forwards or backwards. The list must then be made again. */
+  readonly isCurrent: () => boolean;
 }
 
 /**
@@ -117,10 +117,10 @@ export function trustIn(file: PemFile): Trust {
   const all = readCertificates(file);
   const isCertified = (one: X509Certificate): boolean =>
     all.some((other) => other !== one && one.checkIssued(other));
-  const later = all.map(expiryMs).filter((atMs) => atMs > nowMs);
+  const expiries = all.map(expiryMs);
   return {
     authorities: all.filter((one) => expiryMs(one) > nowMs || !isCertified(one)),
-    endMs: Math.min(...later),
+    isCurrent: () => expiries.every((atMs) => atMs > nowMs === atMs > Date.now()),
   };
 }
 

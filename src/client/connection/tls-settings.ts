@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type PemFile, readKeyPair } from "../../base/certificates/pem.js";
 import { certificateWarningCode } from "../../base/certificates/tls-error.js";
-import { trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
+import { type Trust, trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
 import { clientContext } from "../../http2/tls/tls-context.js";
 import { GrpcCode, TlsError } from "../errors.js";
@@ -13,8 +13,8 @@ interface PreparedTls extends ServerTrust {
   readonly options: TlsOptions;
   /** The one that the client shows. */
   readonly certificate: X509Certificate | undefined;
-  /** When a CA expires. The context must then be made again. */
-  readonly endMs: number;
+  /** Of `caPem`. */
+  readonly trust: Trust | undefined;
 }
 
 const warn = oncePerText((text) => process.emitWarning(text, { code: certificateWarningCode }));
@@ -35,8 +35,7 @@ export function prepareTls(options: TlsOptions): PreparedTls {
     const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
     // gRPC's libraries document this variable.
     const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, trusted);
-    const endMs = trust?.endMs ?? Number.POSITIVE_INFINITY;
-    return { context, trusted, warn, options, certificate: pair?.chain[0], endMs };
+    return { context, trusted, warn, options, certificate: pair?.chain[0], trust };
   } catch (error) {
     const text = `cannot use the TLS settings: ${(error as Error).message}`;
     throw new TlsError(GrpcCode.InvalidArgument, text, "settings", true);
@@ -57,7 +56,7 @@ export class TlsSettings {
     try {
       const options = typeof source === "function" ? source() : source;
       // With the CAs of the system, a context takes 30 ms to create.
-      const isCurrent = isDeepStrictEqual(options, latest.options) && Date.now() < latest.endMs;
+      const isCurrent = isDeepStrictEqual(options, latest.options) && (latest.trust?.isCurrent() ?? true);
       if (!isCurrent) this.latest = prepareTls(options);
     } catch {
       // The files are being replaced. The next connection asks again.

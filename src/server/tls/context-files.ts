@@ -35,8 +35,8 @@ export interface TlsContext {
   readonly trusted: readonly X509Certificate[] | undefined;
   readonly pair: LoadedPair | undefined;
   readonly bundle: LoadedFile | undefined;
-  /** When the next trusted CA expires. From then on, the same files give another context. */
-  readonly endMs: Trust["endMs"];
+  /** Of `bundle`. At another time, the same files may give another context. */
+  readonly trust: Trust | undefined;
 }
 
 export class ContextFiles {
@@ -80,12 +80,12 @@ export class ContextFiles {
   /** For the files in use, and the time of the call. It is the same object until one of them makes a difference. */
   current(): TlsContext {
     const [pair, bundle, { made }] = [this.pair?.inUse, this.bundle?.inUse, this];
-    if (made && made.pair === pair && made.bundle === bundle && Date.now() < made.endMs) return made;
+    if (made && made.pair === pair && made.bundle === bundle && (made.trust?.isCurrent() ?? true))
+      return made;
     const trust = bundle && trustIn(bundle.contents[0]!);
     const trusted = this.options.verifies ? (trust?.authorities ?? trustedCas()) : undefined;
     const options = { ...this.optionsOf(pair), ...(trusted && { ca: trusted.map(String) }) };
-    const endMs = trust?.endMs ?? Number.POSITIVE_INFINITY;
-    this.made = { options, context: clientContext(options, trusted), trusted, pair, bundle, endMs };
+    this.made = { options, context: clientContext(options, trusted), trusted, pair, bundle, trust };
     return this.made;
   }
 

@@ -88,7 +88,7 @@ function pathFor(reason: string, { certFile, clientCertFile, trustedCaFile }: Tr
 /** The last handshake with one member. */
 class Trial {
   private failed: Omit<FailedTrial, "path"> | undefined;
-  private untilMs = 0;
+  private triedMs = Number.NEGATIVE_INFINITY;
   /** Of the own files: as last heard, and as tried. */
   private changedMs = 0;
   private triedChangeMs = 0;
@@ -111,12 +111,14 @@ class Trial {
 
   private async tryIfDue(): Promise<void> {
     const { changedMs, deps } = this;
-    if (deps.nowMs() < this.untilMs && changedMs === this.triedChangeMs) return;
+    // The clock may have been set back.
+    const ageMs = Math.abs(deps.nowMs() - this.triedMs);
+    if (ageMs < (this.failed ? failedTrialHoldsMs : trialHoldsMs) && changedMs === this.triedChangeMs) return;
     // A member that exits can close a connection just as one that refuses it does, but not twice.
     const reason = (await this.refusal()) && (await this.refusal());
     const sinceMs = this.failed?.sinceMs ?? changedMs;
     this.failed = reason === undefined ? undefined : { peer: this.peer.name, reason, sinceMs };
-    this.untilMs = deps.nowMs() + (this.failed ? failedTrialHoldsMs : trialHoldsMs);
+    this.triedMs = deps.nowMs();
     this.triedChangeMs = changedMs;
   }
 

@@ -3,14 +3,16 @@
  * that has only the certificate of an intermediate CA cannot use TLS, or an expired one locks everybody out.
  */
 import "../../support/vitest/own-modules.js";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
+import { TlsSettings } from "../../../src/client/connection/tls-settings.js";
 import type { TlsConfig } from "../../../src/server/flags/server-config.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
+import { sharedClient } from "../../../src/storage/backups/s3/s3-request.js";
 import { type KeyPair, makeAuthority } from "../../support/certificates/certificates.js";
 import { noDeadline, openChannel } from "../../support/clients/open-channel.js";
 import { startServer, type TestServer } from "../../support/network/grpc-server.js";
@@ -163,6 +165,23 @@ test("when a CA in the file expires, the list is made again without it", async (
   } finally {
     vi.useRealTimers();
   }
+});
+
+test("what was loaded while the clock was ahead trusts its CAs again once the clock is right", async () => {
+  const tls = tlsConfig("root and intermediate");
+  vi.stubEnv("AWS_CA_BUNDLE", tls.trustedCaFile);
+  vi.useFakeTimers({ now: Date.now() + 3_650 * dayMs, toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers().unstubAllEnvs());
+  await listen(tls, "peer");
+  const dial = dialTls(tls, policy, silentLogger);
+  const client = new TlsSettings({ caPem: readFileSync(tls.trustedCaFile) });
+  const bucketClient = await sharedClient();
+  expect(await sharedClient()).toBe(bucketClient);
+  vi.useRealTimers();
+
+  (await openChannel(`127.0.0.1:${running!.port}`, { tls: await dial("127.0.0.1") })).close();
+  expect(client.get().trusted).toHaveLength(2);
+  expect(await sharedClient()).not.toBe(bucketClient);
 });
 
 test("members that know only the intermediate CA accept each other", async () => {

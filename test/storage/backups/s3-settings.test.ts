@@ -209,7 +209,7 @@ function testSettings(): void {
     for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
     onTestFinished(() => void vi.unstubAllEnvs());
     const { makeClient } = await import("../../../src/storage/backups/s3/s3-client.js");
-    expect((await makeClient()).config.forcePathStyle).toBe(false);
+    expect((await makeClient()).client.config.forcePathStyle).toBe(false);
   });
 
   test.each([

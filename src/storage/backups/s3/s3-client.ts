@@ -3,7 +3,7 @@ import { S3Client } from "@aws-sdk/client-s3";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
 import { getProfileName, parseKnownFiles } from "@smithy/core/config";
 import { loadPem } from "../../../base/certificates/pem.js";
-import { trustedCas, trustIn } from "../../../base/certificates/trusted-cas.js";
+import { type Trust, trustedCas, trustIn } from "../../../base/certificates/trusted-cas.js";
 import { proxyAgent } from "./https-proxy.js";
 
 /** A connection is closed after this time without a byte. A transfer that progresses may take any time. */
@@ -15,7 +15,10 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const { env } = process;
 
 /** Reads all files again. Makes no request. */
-export async function makeClient(): Promise<S3Client> {
+export async function makeClient(): Promise<{
+  readonly client: S3Client;
+  readonly trust: Trust | undefined;
+}> {
   // The SDK asks the instance metadata service in several places, and only this variable stops them all.
   env.AWS_EC2_METADATA_DISABLED = String(booleanIn("AWS_EC2_METADATA_DISABLED") ?? true);
   // With the SDK's three attempts, a short burst of errors would cost the upload of a whole snapshot.
@@ -27,7 +30,8 @@ export async function makeClient(): Promise<S3Client> {
     if (/[\r\n]/.test(env[name] ?? "")) throw new Error(`${name} contains a line break`);
   const profile = (await parseKnownFiles({ ignoreCache: true }))[getProfileName({})] ?? {};
   const caFile = env.AWS_CA_BUNDLE || profile.ca_bundle;
-  const ca = (caFile ? trustIn(loadPem(caFile)).authorities : trustedCas()).map(String);
+  const trust = caFile ? trustIn(loadPem(caFile)) : undefined;
+  const ca = (trust?.authorities ?? trustedCas()).map(String);
   const tls = { timeout: silentMsMax, ca, allowPartialTrustChain: true };
   const requestHandler = {
     connectionTimeout: silentMsMax,
@@ -54,7 +58,7 @@ export async function makeClient(): Promise<S3Client> {
       "the endpoint (AWS_ENDPOINT_URL) must be a URL such as https://host:port, without credentials or quotes",
     );
   client.config.forcePathStyle = booleanIn("AWS_S3_FORCE_PATH_STYLE") ?? Boolean(endpoint);
-  return client;
+  return { client, trust };
 }
 
 function booleanIn(variable: string): boolean | undefined {

@@ -8,11 +8,11 @@ import { settingMistakes } from "./setting-mistakes.js";
 type Credentials = Awaited<ReturnType<S3Client["config"]["credentials"]>>;
 type SdkError = NodeJS.ErrnoException & { readonly $metadata?: { readonly httpStatusCode?: number } };
 
-let shared: S3Client | undefined;
+let shared: Awaited<ReturnType<typeof makeClient>> | undefined;
 
 export async function sharedClient(): Promise<S3Client> {
-  shared ??= await makeClient();
-  return shared;
+  if (shared === undefined || shared.trust?.isCurrent() === false) shared = await makeClient();
+  return shared.client;
 }
 
 /** Throws an Error whose name is S3's code. */
