@@ -159,7 +159,7 @@ export interface ServerFlags {
   readonly peerCrlFile?: string | undefined;
   /** TLS 1.2 cipher suites by IANA name. Default: those of Node.js. */
   readonly cipherSuites?: string | readonly string[] | undefined;
-  /** Origins that browsers may send requests from (CORS). Default: * */
+  /** Origins of other websites whose pages may send requests (CORS), or * for all. */
   readonly cors?: string | readonly string[] | undefined;
   /** Allowed host names in requests without TLS. Default: * */
   readonly hostWhitelist?: string | readonly string[] | undefined;

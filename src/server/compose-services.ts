@@ -77,6 +77,13 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
   const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
+  const sites = {
+    corsOrigins,
+    hostWhitelist,
+    hasPages: allHooks.some(({ hasPages }) => hasPages),
+    memberOrigins: () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls),
+    isValidToken: (token: string) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
+  };
   const handler = createHttpHandler(member, registry, {
     log: logger,
     gateway: config.http.gateway
@@ -86,11 +93,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
           refusedName: refusalLog(logger),
         })
       : undefined,
-    corsOrigins,
-    hasPages: allHooks.some(({ hasPages }) => hasPages),
-    memberOrigins: () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls),
-    isValidToken: (token) => member.access.auth.enabled && isKnownToken(token, deps.tokens),
-    hostWhitelist,
+    sites,
     certificateLogin,
     endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
     prepareMetrics,
@@ -105,7 +108,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
       refreshMetrics,
       refusal,
     });
-  const common = { ...connectionOptions(config), endpoint: "client" as const, certificates };
+  const common = { ...connectionOptions(config), endpoint: "client" as const, certificates, sites };
   const port = (urls: Port["urls"], http: ListenOptions["http"]): Port => {
     return { urls, options: { ...common, service: noCalls, http } };
   };

@@ -146,7 +146,7 @@ export interface ExtensionHooks {
   readonly endpoints?: Endpoints;
   /** URLs that have only these endpoints, beside /metrics and the health endpoints. */
   readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };
-  /** True: browsers show pages of this member, so no other website may call it. */
+  /** True: browsers show pages of this member, so `--cors=*` allows no other website. */
   readonly hasPages?: boolean;
   /** Called when the member has a leader. It is ready once this resolves. */
   ready?(): Promise<void>;

@@ -19,10 +19,13 @@ const quorate = (call: ClientCall) => call.way === "grpc" && call.metadata("user
 const quorateStream = (call: ClientCall) => quorate(call) && call.metadata("hasleader") === "true";
 const grpcLibrary = (call: ClientCall) => call.metadata("user-agent")?.includes("grpc-") === true;
 const grpcWebProxy = (call: ClientCall) => call.metadata("x-grpc-web") !== undefined;
-/** In its WebSocket, a page has no say in the headers. One of these is left even if the user has changed the browser's name. */
+/**
+ * One of these is left even if the user or a page has changed the browser's name. Node's fetch names a language too, but also a mode,
+ * which a browser sends only together with the site.
+ */
 const browser = (call: ClientCall) =>
   call.metadata("user-agent")?.includes("Mozilla/") === true ||
-  call.metadata("accept-language") !== undefined ||
+  (call.metadata("accept-language") !== undefined && call.metadata("sec-fetch-mode") === undefined) ||
   call.metadata("sec-fetch-site") !== undefined;
 
 const traits = {
@@ -52,7 +55,7 @@ const traits = {
   readsHealthKey: [go],
   /** Its gRPC calls pass on any `origin`. A page cannot send these signs to another origin, because no preflight allows them. */
   passesOriginOn: [grpcLibrary, grpcWebProxy],
-  /** It shows its certificate for the WebSocket of any page. */
+  /** It sends the requests of any website, and shows its certificate for them. */
   runsPages: [browser],
 } as const;
 

@@ -163,7 +163,8 @@ function parseKind(spec: FlagSpec, text: string): FlagValue {
     case "urls":
       return text === "" ? [] : uniqueUrls(text);
     case "origins":
-      return text === "" || text === "*" ? ["*"] : uniqueUrls(withDefaultPorts(text)).map((url) => url.text);
+      if (text === "" || text === "*") return splitList(text);
+      return uniqueUrls(withDefaultPorts(text)).map((url) => url.text);
     case "featureGates":
       return parseFeatureGates(text);
   }

@@ -6,6 +6,7 @@ import type { Logger } from "../../base/logger.js";
 import { GrpcServer } from "../../http2/server/server.js";
 import type { GrpcServerOptions, TlsListenOptions } from "../../http2/server/server-contract.js";
 import type { Memory } from "../../memory/memory.js";
+import { noSites, type Sites, withSiteGuard } from "../../net/api/http/site-guard.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { isUnix, type ServerUrl, socketAddress, usesTls, withPort } from "../flags/urls.js";
@@ -18,6 +19,8 @@ import { hasAddress } from "./has-address.js";
 export interface ListenOptions extends Omit<GrpcServerOptions, "tls" | "holdsProcess"> {
   /** Learns of the port's certificates, and of those of its clients. Only the ports of a running member have it. */
   readonly certificates?: CertificateInventory;
+  /** The other websites whose pages may call `http`. Default: none. */
+  readonly sites?: Sites;
 }
 
 interface ListenersDeps {
@@ -103,6 +106,7 @@ export class Listeners {
     const server = new GrpcServer(
       {
         ...options,
+        http: withSiteGuard(options.http, options.sites ?? noSites, log),
         holdsProcess,
         tls: tls && this.tlsOf(address, tls, options),
       },

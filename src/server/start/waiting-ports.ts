@@ -17,6 +17,7 @@ import type { HttpHandler } from "../../http2/server/server-contract.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
 import { withAccessControl } from "../../net/api/http/access-control.js";
 import { waitingMetrics } from "../../net/api/http/metrics.js";
+import { noSites } from "../../net/api/http/site-guard.js";
 import { refuse } from "../../net/api/json/json-call.js";
 import { waitingMethods } from "../../net/peer/waiting.js";
 import { connectionOptions } from "../compose-services.js";
@@ -59,10 +60,11 @@ export async function openWaitingPorts(
     endpoint: "client",
     service: new RefusingService([], refusal, logger),
   } as const;
-  const withoutCluster = { hasPages: false, memberOrigins: () => [], isValidToken: () => false };
-  const http = withAccessControl(common.http, { ...config.http, ...withoutCluster }, logger);
+  // The dashboards of the members show why this process waits, and it does not know their origins. It serves nothing else.
+  const sites = { ...noSites, corsOrigins: ["*"], hostWhitelist: config.http.hostWhitelist };
+  const http = withAccessControl(common.http, { ...config.http, sites }, logger);
   for (const urls of [config.listenClientUrls, config.listenClientHttpUrls])
-    await listeners.open(urls, config.clientTls, { ...client, http });
+    await listeners.open(urls, config.clientTls, { ...client, http, sites });
   await listeners.open(config.listenMetricsUrls, config.clientTls, client);
 }
 

@@ -27,7 +27,7 @@ describe("defaults are etcd's", () => {
       grpc: { keepaliveIntervalMs: 7_200_000 },
       bootstrap: { initialCluster: "default=http://localhost:2380", state: "new", token: "etcd-cluster" },
       log: { level: "info", format: "json", outputs: ["stderr"] },
-      http: { gateway: true, corsOrigins: ["*"], hostWhitelist: ["*"] },
+      http: { gateway: true, corsOrigins: [], hostWhitelist: ["*"] },
     });
     expect(urlTexts(config.advertiseClientUrls)).toEqual(["http://localhost:2379"]);
   });

@@ -18,6 +18,7 @@ import {
   type HttpOptions,
 } from "../../../../src/net/api/http/handler.js";
 import type { Endpoint } from "../../../../src/net/api/http/health.js";
+import { noSites } from "../../../../src/net/api/http/site-guard.js";
 import { startServer } from "../../../support/network/grpc-server.js";
 import { fakeMember, healthyState, type MemberState, timeout } from "./fake-member.js";
 
@@ -33,12 +34,8 @@ let server: Server;
 
 const options: HttpOptions = {
   log: silentLogger,
-  corsOrigins: ["*"],
-  hasPages: false,
+  sites: noSites,
   certificateLogin: "marked",
-  memberOrigins: () => [],
-  isValidToken: () => false,
-  hostWhitelist: ["*"],
   endpoints: new Map(),
   prepareMetrics: async () => {},
   refreshMetrics: () => {},
@@ -343,7 +340,7 @@ describe("methods and paths", () => {
   });
 
   test("a path that is not plain is redirected, and one that is malformed is refused", async () => {
-    await start();
+    await start({ sites: { ...noSites, corsOrigins: ["*"] } });
     for (const path of ["//version?x=%2F", "/./version?x=%2F", "/a/../version?x=%2F"]) {
       const { status, headers } = await call(path);
       expect([status, headers.location, headers["access-control-allow-origin"]]).toEqual([
@@ -370,8 +367,8 @@ describe("methods and paths", () => {
 });
 
 describe("requests from browsers", () => {
-  test("may have any origin by default, and get an answer to preflight requests", async () => {
-    await start();
+  test("may have any origin with --cors=*, and get an answer to preflight requests", async () => {
+    await start({ sites: { ...noSites, corsOrigins: ["*"] } });
     const { status, headers } = await call("/v3/kv/put", "OPTIONS", { origin: "http://a.example" });
     expect(status).toBe(200);
     expect(headers["access-control-allow-origin"]).toBe("*");
@@ -380,25 +377,16 @@ describe("requests from browsers", () => {
   });
 
   test("are allowed only from the origins in --cors, if it is set", async () => {
-    await start({ corsOrigins: ["http://a.example:80"] });
+    await start({ sites: { ...noSites, corsOrigins: ["http://a.example:80"] } });
     const allowed = await call("/version", "GET", { origin: "http://a.example:80" });
     expect(allowed.headers["access-control-allow-origin"]).toBe("http://a.example:80");
     const other = await call("/version", "GET", { origin: "http://b.example:80" });
     expect(other.headers["access-control-allow-origin"]).toBeUndefined();
   });
 
-  test("of another website open no WebSocket, if --cors is set", async () => {
-    await start({ corsOrigins: ["http://a.example"] });
-    const statusFor = async (origin: string) =>
-      (await call("/version", "GET", { origin, host: "store.example", "sec-websocket-key": "key" })).status;
-    expect(await statusFor("http://b.example")).toBe(403);
-    expect(await statusFor("http://a.example")).toBe(200);
-    expect(await statusFor("http://store.example")).toBe(200);
-  });
-
   // Known bug (network): DNS rebinding against the JSON port (CVE-2018-5702).
   test("an unknown host name is refused, against DNS rebinding (CVE-2018-5702)", async () => {
-    await start({ hostWhitelist: ["store.example", "::1"] });
+    await start({ sites: { ...noSites, hostWhitelist: ["store.example", "::1"] } });
     expect((await call("/v3/kv/put", "POST", { host: "evil.example" })).status).toBe(421);
     expect((await call("/version", "GET", { host: "evil.example:2379" })).status).toBe(421);
     expect((await call("/version", "GET", { host: "store.example:2379" })).status).toBe(200);
