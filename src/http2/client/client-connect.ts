@@ -29,7 +29,7 @@ export class HandshakeError extends RpcStatus {
 
 export interface SocketOptions {
   readonly tls: ClientTls | undefined;
-  readonly localAddress?: string | undefined;
+  readonly sourceFor?: (address: string) => Promise<string | undefined>;
   readonly holdsProcess?: boolean;
   readonly redialMs?: number;
   readonly onReached?: () => void;
@@ -38,9 +38,10 @@ export interface SocketOptions {
 /** Opens TCP, or the unix socket, and TLS. Errors: those of the socket, HandshakeError. */
 export async function openSocket(
   to: SocketAddress,
-  { tls, localAddress, holdsProcess, redialMs, onReached }: SocketOptions,
+  { tls, sourceFor, holdsProcess, redialMs, onReached }: SocketOptions,
   { address, signal }: { readonly address: string; readonly signal: AbortSignal },
 ): Promise<Socket> {
+  const localAddress = sourceFor && (await sourceFor(address));
   const target = "path" in to ? to : { host: address, port: to.port, localAddress };
   const open = (until: AbortSignal): Promise<Socket> => {
     // TLS reads by itself.

@@ -35,8 +35,8 @@ export interface GrpcChannelSettings {
   readonly pool?: BufferPool;
   /** The addresses of a host name. Default: the system's answer. */
   readonly lookup?: LookUp;
-  /** The source address of the connection. Default: the system chooses it. */
-  readonly localAddress?: string | undefined;
+  /** Gives the source address of a connection to `address`. Default, and for undefined: the system chooses it. */
+  readonly sourceFor?: (address: string) => Promise<string | undefined>;
   /** Time limit for connecting, until the server's SETTINGS have arrived, ms. */
   readonly connectTimeoutMs: number;
   /**

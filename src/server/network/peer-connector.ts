@@ -22,8 +22,8 @@ import { certifiedName, parseServerUrl, type ServerUrl, socketAddress, usesTls }
 import type { Host } from "../host.js";
 import { type DialTls, dialTls } from "../tls/tls.js";
 import type { KnownAddresses } from "./known-addresses.js";
-import { memberLocalAddress } from "./local-address.js";
 import { PeerHandshakes } from "./peer-handshakes.js";
+import { PeerSources } from "./peer-sources.js";
 
 /** How this member reaches the others: with gRPC, and those that do not speak it with requests of HTTP/1.1. */
 export interface PeerDialers {
@@ -47,9 +47,11 @@ export function peerDialers(
   host: Pick<Host, "holdsProcess" | "reach" | "memory">,
   deps: DialerDeps,
 ): PeerDialers {
+  const tlsTo = dialTls(config.peerTls, config.tlsPolicy, deps.logger);
+  const lookup = (name: string) => deps.addresses.lookup(name);
   const route = {
-    tlsTo: dialTls(config.peerTls, config.tlsPolicy, deps.logger),
-    localAddress: memberLocalAddress(config, deps.logger),
+    tlsTo,
+    sources: new PeerSources(config, { certificate: tlsTo.certificate, lookup, logger: deps.logger }),
     addresses: deps.addresses,
     connectMsMax: connectMs + config.electionMs,
     handshakeMsMax,
@@ -78,7 +80,7 @@ export function peerDialers(
 /** What connections of both protocols share. */
 interface Route {
   readonly tlsTo: DialTls;
-  readonly localAddress: string | undefined;
+  readonly sources: PeerSources;
   readonly addresses: Pick<KnownAddresses, "lookup" | "reached">;
   readonly connectMsMax: number;
   readonly handshakeMsMax: number;
@@ -91,7 +93,7 @@ const handshakeMsMax = 600_000;
 
 /** Connects to the gRPC service of a member, and keeps its certificate in `certificates`, by URL. */
 function peerConnector(
-  { tlsTo, localAddress, addresses, connectMsMax, handshakeMsMax }: Route,
+  { tlsTo, sources, addresses, connectMsMax, handshakeMsMax }: Route,
   { holdsProcess, reach, memory }: Pick<Host, "holdsProcess" | "reach" | "memory">,
   certificates: Map<string, X509Certificate>,
 ): ConnectPeer {
@@ -110,10 +112,14 @@ function peerConnector(
       keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerPingMs,
       acrossCuts: { lingerMs: limits.peerSilentMsMax },
       lookup: (host) => addresses.lookup(host),
-      localAddress,
+      sourceFor: (address) => sources.choose(url, address),
       holdsProcess,
       pool: memory.pool,
       signal,
+    }).catch((error: Error) => {
+      const message = sources.explain(url, error.message);
+      // The message of an aborted signal's reason cannot be set.
+      throw message === error.message ? error : Object.assign(error, { message });
     });
     addresses.reached(url.host, channel.remoteAddress);
     return channel;
@@ -156,7 +162,7 @@ function peerRequester(route: Route, { holdsProcess }: Pick<Host, "holdsProcess"
     const options: PeerRequestArgs = { ...head, ...address, timeout: silentMsMax, agent, peerUrl: url };
     const request = requestHttp(options);
     // The first listener: those that follow see the text.
-    if (usesTls(url)) request.on("error", (error) => explain(error, request.socket));
+    if (usesTls(url)) request.on("error", (error) => explain(error, request.socket, url, route));
     request.once("response", ({ socket }) => route.addresses.reached(url.host, socket.remoteAddress));
     // An agent makes a reused socket keep the process alive again.
     if (!holdsProcess) request.once("socket", (socket) => socket.unref());
@@ -184,15 +190,15 @@ function peerAgent(options: AgentOptions, open: (url: ServerUrl) => Promise<Sock
 /** Tries all addresses of the host. A TLS connection is verified before a request gets it. */
 async function openConnection(
   url: ServerUrl,
-  { tlsTo, localAddress, addresses, connectMsMax }: Route,
+  { tlsTo, sources, addresses, connectMsMax }: Route,
   holdsProcess: boolean,
 ): Promise<Socket> {
   const to = socketAddress(url);
   const late = new AbortController();
   const limit = (ms: number) =>
     fairTimeout(ms, () => late.abort(new Error("no connection in time")), holdsProcess);
-  const open = (host: string, signal: AbortSignal): Promise<Socket> => {
-    const target = "path" in to ? to : { host, port: to.port, localAddress };
+  const open = async (host: string, signal: AbortSignal): Promise<Socket> => {
+    const target = "path" in to ? to : { host, port: to.port, localAddress: await sources.choose(url, host) };
     const socket = connect({ ...target, noDelay: true });
     return whenConnected(holdsProcess ? socket : socket.unref(), signal);
   };
@@ -209,8 +215,8 @@ async function openConnection(
   }
 }
 
-function explain(error: TlsSocketError, socket: Socket | null): void {
+function explain(error: TlsSocketError, socket: Socket | null, url: ServerUrl, { sources }: Route): void {
   // With TLS 1.3, a server checks the client's certificate after the client has finished the handshake.
   const isRefused = error.code === "ECONNRESET" && socket?.bytesRead === 0;
-  error.message = isRefused ? closedAfterHandshake : tlsErrorText(error);
+  error.message = isRefused ? closedAfterHandshake : sources.explain(url, tlsErrorText(error));
 }

@@ -11,7 +11,16 @@ import { respondError } from "../../../http2/http/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
 import { connectionIdentity, isOwnHost, requesterName } from "../../../http2/tls/connection-identity.js";
 import { type CertificateLogin, nameObjection } from "./certificate-login.js";
-import { allowsAnySite, hasOrigin, hostNameOf, isAllowedOrigin, isEncrypted, isLoadedByOtherSite, isSameOrigin, type Sites } from "./site-guard.js";
+import {
+  allowsAnySite,
+  hasOrigin,
+  hostNameOf,
+  isAllowedOrigin,
+  isEncrypted,
+  isLoadedByOtherSite,
+  isSameOrigin,
+  type Sites,
+} from "./site-guard.js";
 
 export interface AccessOptions {
   readonly sites: Sites;
@@ -56,7 +65,8 @@ function setCorsHeaders(request: HttpRequest, response: HttpResponse, sites: Sit
   response.setHeader("Access-Control-Allow-Origin", shown);
   response.setHeader("Access-Control-Allow-Headers", "accept, content-type, authorization");
   // To a browser, a certificate is a credential like a cookie.
-  if (connectionIdentity(request.socket).certificate !== undefined) response.setHeader("Access-Control-Allow-Credentials", "true");
+  if (connectionIdentity(request.socket).certificate !== undefined)
+    response.setHeader("Access-Control-Allow-Credentials", "true");
 }
 
 /** Anybody on the network can forge a page without TLS. */

@@ -56,7 +56,9 @@ export function withSiteGuard(next: HttpHandler, sites: Sites, log: Logger): Htt
 }
 
 export function allowsAnySite(request: HttpRequest, { corsOrigins, hasPages }: Sites): boolean {
-  return corsOrigins.includes("*") && !hasPages && connectionIdentity(request.socket).certificate === undefined;
+  return (
+    corsOrigins.includes("*") && !hasPages && connectionIdentity(request.socket).certificate === undefined
+  );
 }
 
 /** True for the origin of a member's pages, and for one that --cors names. */
@@ -66,7 +68,9 @@ export function isAllowedOrigin(origin: string, sites: Sites): boolean {
 
 /** A browser leaves the default port out of its origin. */
 export function hasOrigin(urls: readonly string[], origin: string): boolean {
-  return urls.some((url) => url === origin || url.replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2") === origin);
+  return urls.some(
+    (url) => url === origin || url.replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2") === origin,
+  );
 }
 
 function isForeign(request: HttpRequest, sites: Sites): boolean {

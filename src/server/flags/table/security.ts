@@ -40,7 +40,12 @@ export const securityFlags: FlagGroup = {
     flag("self-signed-cert-validity", "uint", "1", "Validity in years of certificates created at start."),
     flag("peer-crl-file", "string", "", "Revocation list (CRL) for peer certificates."),
     flag("cipher-suites", "strings", "", "TLS 1.2 cipher suites by IANA name. Default: those of Node.js."),
-    flag("cors", "origins", "", "Origins of other websites whose pages may send requests (CORS), or * for all."),
+    flag(
+      "cors",
+      "origins",
+      "",
+      "Origins of other websites whose pages may send requests (CORS), or * for all.",
+    ),
     flag("host-whitelist", "strings", "*", "Allowed host names in requests without TLS."),
     flag("tls-min-version", "string", "TLS1.2", "Lowest TLS version: TLS1.2 or TLS1.3."),
     flag("tls-max-version", "string", "", "Highest TLS version: TLS1.2 or TLS1.3."),
