@@ -80,6 +80,13 @@ export interface LifecycleRecord {
   changes: AutomaticChange[];
 }
 
+/** In the record of a removed ID, if an operator has removed or replaced that member (src/core/membership/removed-members.ts). */
+export interface Exclusion {
+  /** The number of removals up to this one. */
+  ordinal: number;
+  peerUrls: string[];
+}
+
 function createBaseLifecycleEntry(): LifecycleEntry {
   return { firstSize: 0, firstFileSize: 0, step: undefined };
 }
@@ -463,6 +470,63 @@ export const LifecycleRecord: MessageFns<LifecycleRecord> = {
             }
 
             message.changes.push(AutomaticChange.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseExclusion(): Exclusion {
+  return { ordinal: 0, peerUrls: [] };
+}
+
+export const Exclusion: MessageFns<Exclusion> = {
+  encode(message: Exclusion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.ordinal !== 0) {
+      writer.uint32(8).uint32(message.ordinal);
+    }
+    for (const v of message.peerUrls) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Exclusion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExclusion();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.ordinal = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.peerUrls.push(reader.string());
             continue;
           }
         }

@@ -27,6 +27,7 @@ export interface JoinRequest {
   peerUrls: string[];
   disk: string;
   nonce: string;
+  formerId: bigint;
 }
 
 export interface JoinResponse {
@@ -376,7 +377,7 @@ export interface BackupReport {
 }
 
 function createBaseJoinRequest(): JoinRequest {
-  return { clusterId: 0n, token: "", name: "", peerUrls: [], disk: "", nonce: "" };
+  return { clusterId: 0n, token: "", name: "", peerUrls: [], disk: "", nonce: "", formerId: 0n };
 }
 
 export const JoinRequest: MessageFns<JoinRequest> = {
@@ -401,6 +402,12 @@ export const JoinRequest: MessageFns<JoinRequest> = {
     }
     if (message.nonce !== "") {
       writer.uint32(50).string(message.nonce);
+    }
+    if (message.formerId !== 0n) {
+      if (BigInt.asUintN(64, message.formerId) !== message.formerId) {
+        throw new globalThis.Error("value provided for field message.formerId of type uint64 too large");
+      }
+      writer.uint32(56).uint64(message.formerId);
     }
     return writer;
   },
@@ -464,6 +471,14 @@ export const JoinRequest: MessageFns<JoinRequest> = {
             }
 
             message.nonce = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.formerId = reader.uint64() as bigint;
             continue;
           }
         }

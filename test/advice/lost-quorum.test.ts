@@ -117,14 +117,14 @@ test("a removed member beside a cluster of its successors joins it once its data
   await m1.start();
   await expect.poll(() => m0.type("member list")).toContain(m1.url);
   await m0.type("member remove m1");
-  const full = await advised(m1.why, 'see "quorate member scale"');
-  expect(await type([...full.command, "--help"], m0.url)).toContain("Sets the number of voters");
+  await expect.poll(m1.why).toContain("it stays out");
   await m0.wipe();
   await m0.start(`--initial-cluster=${listOf(m0)}`);
   await m0.put("new");
   const { text } = await advised(m1.why, "the cluster of … is not shown to be its own");
   await m1.start(...(await advised(text, "--discard-data=…")).flags);
-  await expect.poll(m1.why).toContain("the cluster has its size");
+  const full = await advised(m1.why, 'see "quorate member scale"');
+  expect(await type([...full.command, "--help"], m0.url)).toContain("Sets the number of voters");
 });
 
 longTest(

@@ -103,19 +103,23 @@ longTest(
   },
 );
 
-longTest("a removed member comes back in the same program, and keeps its old data", async () => {
-  const { create, path } = await planEmbedded(3);
-  const servers = await Promise.all(
-    [0, 1, 2].map((at) => create(at, { strictReconfigCheck: false }).start()),
-  );
-  const at = servers.findIndex(({ isLeader }) => !isLeader);
-  const removed = servers[at]!;
-  const oldId = removed.memberId!;
-  await using client = servers[(at + 1) % 3]!.client();
-  await Promise.all([once(removed, "ready"), client.cluster.memberRemove(oldId)]);
-  expect(removed.memberId).not.toBe(oldId);
-  expect(await readdir(path(`m${at}`))).toEqual(["member", expect.stringMatching(/^member\.kept-/)]);
-});
+longTest(
+  "a member that is removed and added again comes back in the same program, and keeps its old data",
+  async () => {
+    const { create, path, urls } = await planEmbedded(3);
+    const servers = await Promise.all(
+      [0, 1, 2].map((at) => create(at, { strictReconfigCheck: false }).start()),
+    );
+    const at = servers.findIndex(({ isLeader }) => !isLeader);
+    const removed = servers[at]!;
+    const oldId = removed.memberId!;
+    await using client = servers[(at + 1) % 3]!.client();
+    await client.cluster.memberRemove(oldId);
+    await Promise.all([once(removed, "ready"), client.cluster.memberAdd([urls[at]!], { autoPromote: true })]);
+    expect(removed.memberId).not.toBe(oldId);
+    expect(await readdir(path(`m${at}`))).toEqual(["member", expect.stringMatching(/^member\.kept-/)]);
+  },
+);
 
 test("after each loss of all volumes, the same flags restore the newest encrypted backup", async () => {
   const cluster = await planned();

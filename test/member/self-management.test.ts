@@ -25,6 +25,7 @@ const m3: JoinRequest = {
   name: "m3",
   peerUrls: ["http://m3:1"],
   disk: "empty",
+  formerId: 0n,
   nonce: "n",
 };
 
@@ -43,7 +44,7 @@ function fakeLog(membership: Membership) {
       checkLearners: () => membership.checkLearners(1),
       checkAutomatic: async () => {},
       decideNext: async ({ change }: ChangeRequest) => {
-        if ("id" in change) membership.remove(change.id);
+        if ("id" in change) membership.remove(change.id, "may return");
         if ("peerUrls" in change)
           membership.add(
             { id: 7n, name: "", peerUrls: change.peerUrls, clientUrls: [], isLearner: true },
@@ -266,6 +267,17 @@ test.each<[string, string, (cluster: ReturnType<typeof setUp>) => unknown]>([
   await pass();
   expect(cluster.problems()).toContain(reason);
   expect(cluster.selfManaged.blockers).toMatchObject([{ cause }]);
+});
+
+test("a missing member that an operator has removed is not said to join by itself", () => {
+  const { membership, selfManaged } = setUp();
+  membership.remove(3n, "excluded");
+  expect(selfManaged.report()!.problems).toMatchObject([
+    {
+      text: expect.stringContaining("without m3 (removed)"),
+      advice: expect.stringMatching(/^Add the removed/),
+    },
+  ]);
 });
 
 test("a rebuild that is under way is no blocker", async () => {

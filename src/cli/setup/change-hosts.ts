@@ -160,7 +160,7 @@ function keepOwnSettings(draft: Draft, oldPath: string, newPath: string): void {
   );
 }
 
-/** It calls no cluster: a member that is removed while it runs would join again. */
+/** It calls no cluster: `apply` stops the members, and then removes them. */
 export async function removeHosts(
   context: CommandContext,
   draft: Draft,

@@ -77,7 +77,7 @@ function changeMembership(change: ConfChange, { membership, flags }: ReplicatedS
       membership.add({ ...described, isLearner: true }, context?.plan);
       return;
     case ConfChangeType.RemoveNode:
-      membership.remove(change.nodeId);
+      membership.remove(change.nodeId, context?.isExcluded ? "excluded" : "may return");
       return;
     case ConfChangeType.UpdateNode:
       membership.updatePeerUrls(change.nodeId, described.peerUrls);

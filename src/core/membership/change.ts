@@ -2,6 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { type AddressUrl, parseAddressUrl } from "../../base/go/url.js";
 import { GoValueError } from "../../base/go/values.js";
+import { shell } from "../../base/text/printed-text.js";
 import type { LearnerPlan, MemberRecord } from "./member-record.js";
 
 export type MemberChange =
@@ -12,7 +13,8 @@ export type MemberChange =
       /** Only for a learner; undefined: it waits for an operator. */
       readonly plan: LearnerPlan | undefined;
     }
-  | { readonly kind: "remove"; readonly id: MemberId }
+  /** `mayReturn`: the leader removes it by itself, or for a repair. Any other member stays out until it is added again. */
+  | { readonly kind: "remove"; readonly id: MemberId; readonly mayReturn?: true }
   | { readonly kind: "update"; readonly id: MemberId; readonly peerUrls: readonly string[] }
   /** Gives a learner a vote. */
   | {
@@ -62,6 +64,11 @@ export function readPeerUrls(texts: readonly string[]): readonly string[] | unde
     if (error instanceof GoValueError) return undefined;
     throw error;
   }
+}
+
+/** For advice: the words that add a process as a learner, which then gets its vote by itself. */
+export function addWords({ name, peerUrls }: Pick<MemberRecord, "name" | "peerUrls">): string {
+  return shell`member add ${name} --learner --auto-promote --peer-urls=${peerUrls.join()}`;
 }
 
 function leadsToMember({ scheme, host, port }: AddressUrl): boolean {

@@ -17,6 +17,9 @@ export interface MemberRecord {
   readonly clientUrls: readonly string[];
 }
 
+/** The key of a state record about this member. */
+export const idKey = (prefix: string, id: MemberId): string => prefix + id.toString(16).padStart(16, "0");
+
 /** `etcdSince`: see `decodeEtcdSince`. */
 export function encodeMember(member: MemberRecord, etcdSince: Index = 0): Uint8Array {
   const stored = StoredMember.encode(toStoredMember(member)).finish();
@@ -71,6 +74,8 @@ export interface ChangeContext {
   readonly name: string;
   readonly isPromote: boolean;
   readonly plan: LearnerPlan | undefined;
+  /** Only in an operator's removal (removed-members.ts). */
+  readonly isExcluded?: boolean;
 }
 
 /** Encodes the context as JSON. The id is written as digits here, because a JavaScript number cannot hold 64 bits. */
@@ -78,10 +83,11 @@ export function encodeChangeContext(id: MemberId, context: ChangeContext): Uint8
   const name = context.name === "" ? "" : `,"name":${JSON.stringify(context.name)}`;
   const learner = context.isLearner ? ',"isLearner":true' : "";
   const urls = JSON.stringify(context.peerUrls);
-  // etcd does not know this field, and earlier versions ignore it.
+  // etcd does not know these fields, and earlier versions ignore them.
   const plan = context.plan === undefined ? "" : `,"replaces":"${context.plan.replaces.toString(16)}"`;
+  const excluded = context.isExcluded ? ',"isExcluded":true' : "";
   return utf8Bytes(
-    `{"id":${id},"peerURLs":${urls}${learner}${name},"isPromote":${context.isPromote}${plan}}`,
+    `{"id":${id},"peerURLs":${urls}${learner}${name},"isPromote":${context.isPromote}${plan}${excluded}}`,
   );
 }
 
@@ -97,6 +103,7 @@ export function decodeChangeContext(bytes: Uint8Array): ChangeContext | undefine
       name: typeof fields.name === "string" ? fields.name : "",
       isPromote: fields.isPromote === true,
       plan: typeof fields.replaces === "string" ? readPlan(fields.replaces) : undefined,
+      ...(fields.isExcluded === true && { isExcluded: true }),
     };
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof URIError) return undefined;

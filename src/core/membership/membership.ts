@@ -1,13 +1,10 @@
 /**
  * The members of the cluster with their names and URLs. (The raft module knows only ids and votes.) It refuses invalid
  * changes. Only applied log entries change it, so all members have the same list at the same index.
- *
- * Removed ids are stored forever: a removed member that returned with its old id could vote twice in one term
- * (etcd-io/etcd #12227).
  */
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
-import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
+import { bytesToLatin1, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type AutomaticChange, LifecycleEntry, LifecycleRecord } from "../../gen/lifecycle.js";
@@ -15,14 +12,15 @@ import {
   decodeEtcdSince,
   decodeMember,
   encodeMember,
+  idKey,
   type LearnerPlan,
   type MemberRecord,
   readPlan,
 } from "./member-record.js";
+import { type ExcludedMember, type Removal, RemovedMembers } from "./removed-members.js";
 import { recordAfter } from "./self-managed-record.js";
 
 export const memberPrefix = "member/";
-export const removedPrefix = "removed/";
 /** What the leader shall do with a learner (change.ts). */
 export const planPrefix = "plan/";
 export const clusterVersionKey = "cluster/version";
@@ -33,8 +31,6 @@ export const selfManagedKey = "cluster/lifecycle";
 
 /** Of the first release that says it. A log without a record has this one. */
 export const firstFeatureVersion = 1;
-
-export const idKey = (prefix: string, id: MemberId): string => prefix + id.toString(16).padStart(16, "0");
 
 /** The members of raft's configuration, by their roles there. */
 export interface Roles {
@@ -56,7 +52,7 @@ export class Membership {
   /** Only for reports: it is not stored, so a restart or a snapshot forgets it. */
   lastRemovedVoter: MemberRecord | undefined;
   private readonly byId = new Map<MemberId, MemberRecord>();
-  private readonly removed = new Set<MemberId>();
+  private readonly removed: RemovedMembers;
   private readonly planned = new Map<MemberId, LearnerPlan>();
   /** The members that run etcd, with the index of the log from which on that is known. */
   private readonly etcds = new Map<MemberId, Index>();
@@ -72,9 +68,7 @@ export class Membership {
       const etcdSince = decodeEtcdSince(bytes);
       if (etcdSince > 0) this.etcds.set(member.id, etcdSince);
     }
-    for (const [key] of deps.records.listState(removedPrefix)) {
-      this.removed.add(BigInt(`0x${key.slice(removedPrefix.length)}`));
-    }
+    this.removed = new RemovedMembers(deps);
     for (const [key, bytes] of deps.records.listState(planPrefix)) {
       this.planned.set(BigInt(`0x${key.slice(planPrefix.length)}`), readPlan(bytesToLatin1(bytes)));
     }
@@ -99,11 +93,16 @@ export class Membership {
   }
 
   removedIds(): readonly MemberId[] {
-    return [...this.removed];
+    return this.removed.ids();
   }
 
   isRemoved(id: MemberId): boolean {
     return this.removed.has(id);
+  }
+
+  /** Those that an operator has removed or replaced, and has not added again. */
+  get excluded(): readonly ExcludedMember[] {
+    return this.removed.excluded;
   }
 
   /** True if a member runs etcd, as far as the log tells: each member writes its name there when it starts. */
@@ -180,6 +179,7 @@ export class Membership {
   add(member: MemberRecord, plan?: LearnerPlan): void {
     this.checkAdd(member);
     this.put(member);
+    this.removed.readmit(member.peerUrls);
     if (plan !== undefined) this.setPlan(member.id, plan);
   }
 
@@ -189,20 +189,19 @@ export class Membership {
     this.setPlan(id, undefined);
   }
 
-  remove(id: MemberId): void {
+  remove(id: MemberId, removal: Removal): void {
     const member = this.require(id);
     if (!member.isLearner) this.lastRemovedVoter = member;
     this.byId.delete(id);
     this.etcds.delete(id);
-    this.removed.add(id);
+    this.removed.add(member, removal);
     this.deps.records.setState(idKey(memberPrefix, id), undefined);
-    this.deps.records.setState(idKey(removedPrefix, id), emptyBytes);
     this.setPlan(id, undefined);
   }
 
   /**
    * Takes over the roles of raft's configuration, after a change of several members at once. A member that has no role any more
-   * is removed.
+   * is removed and excluded, because only `member replace` makes such a change.
    */
   follow({ voters, learners, votersOutgoing, learnersNext }: Roles): void {
     for (const { id, isLearner } of this.members()) {
@@ -210,7 +209,7 @@ export class Membership {
         if (isLearner) this.promote(id);
       } else if (learners.includes(id)) {
         if (!isLearner) this.put({ ...this.require(id), isLearner: true });
-      } else if (!votersOutgoing.includes(id) && !learnersNext.includes(id)) this.remove(id);
+      } else if (!votersOutgoing.includes(id) && !learnersNext.includes(id)) this.remove(id, "excluded");
     }
   }
 

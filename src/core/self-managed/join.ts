@@ -12,6 +12,8 @@ export interface JoinRequest {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly disk: (typeof joinerDisks)[number];
+  /** The member that its data belong to; 0 if it has none, or cannot read that. */
+  readonly formerId: MemberId;
   /** Random for each process. The leader calls back with it, to see that the peer URLs lead to this process. */
   readonly nonce: string;
 }

@@ -5,10 +5,11 @@
  * process, and the third admits it. A new leader continues after any of them.
  */
 import type { MemberId } from "../../base/brand.js";
+import { shell } from "../../base/text/printed-text.js";
 import { type AutomaticChange, AutomaticChange_Kind as Kind } from "../../gen/lifecycle.js";
 import { sharesUrl } from "../identity/origin.js";
-import type { MemberChange } from "../membership/change.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import { addWords, type MemberChange } from "../membership/change.js";
+import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { JoinAnswer, JoinRequest } from "./join.js";
 import {
   countedMembers,
@@ -46,13 +47,26 @@ export function joinStep(
   if (other !== undefined)
     return wait(`its name or peer URL belongs to ${nameOf(other, cluster)} (${other.peerUrls.join()})`);
   const [member] = listed;
-  if (member === undefined) return addition(request, cluster);
+  if (member === undefined) return exclusion(request, cluster) ?? addition(request, cluster);
   if (cluster.isReachable(member.id)) return wait(`another process is still connected as ${name}`);
   const isUnused = member.name === "" && !hasEntries(member.id);
   const grant = cluster.record.grants.find((one) => one.member === member.id);
   if (isUnused && grant === undefined) return { kind: "grant", memberId: member.id };
   if (isUnused && grant?.nonce === nonce) return { kind: "admitted", memberId: member.id };
   return renewal(disk === "damaged" && !isUnused ? Kind.REBUILD : Kind.REPLACE, member, cluster);
+}
+
+/** The id also identifies a member that comes back with its data at another URL. */
+function exclusion(
+  request: Pick<JoinRequest, "name" | "peerUrls" | "formerId">,
+  { excluded, members }: ManagedCluster,
+): Wait | undefined {
+  if (!excluded.some((one) => one.id === request.formerId || sharesUrl(one, request))) return undefined;
+  const endpoints = votersOf(members).flatMap(({ clientUrls }) => clientUrls);
+  const target = shell`${endpoints.join()}`;
+  return wait(
+    `it stays out, because an operator has removed or replaced it; stop it, or admit it again: quorate ${addWords(request)} --endpoints=${target}`,
+  );
 }
 
 function addition(
@@ -143,7 +157,7 @@ export function surplusOf(cluster: ManagedCluster): readonly MemberRecord[] {
 export function memberChangeOf({ kind, member: id, peerUrls }: AutomaticChange): MemberChange | undefined {
   if (kind === Kind.JOIN) return { kind: "add", peerUrls, isLearner: true, plan: { replaces: 0n } };
   if (kind === Kind.REPLACE || kind === Kind.REBUILD) return { kind: "repair", id, peerUrls };
-  return kind === Kind.RESIZE ? undefined : { kind: "remove", id };
+  return kind === Kind.RESIZE ? undefined : { kind: "remove", id, mayReturn: true };
 }
 
 function waitForLearner(cluster: ManagedCluster, except?: MemberRecord): Wait | undefined {

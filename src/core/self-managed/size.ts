@@ -5,11 +5,13 @@ import type { LifecycleRecord } from "../../gen/lifecycle.js";
 import { sharesUrl } from "../identity/origin.js";
 import type { MemberChange } from "../membership/change.js";
 import type { LearnerPlan, MemberRecord } from "../membership/member-record.js";
+import type { ExcludedMember } from "../membership/removed-members.js";
 import type { InitialAddress } from "../ports/self-managed.js";
 
 export interface ManagedCluster {
   readonly members: readonly MemberRecord[];
   readonly plans: ReadonlyMap<MemberId, LearnerPlan>;
+  readonly excluded: readonly ExcludedMember[];
   readonly record: LifecycleRecord;
   /** --initial-cluster. */
   readonly initialMembers: readonly InitialAddress[];

@@ -15,6 +15,7 @@ import { clusterVersion } from "../../base/etcd/version.js";
 import { shell } from "../../base/text/printed-text.js";
 import { discardAdvice } from "../identity/conflicts.js";
 import { hasCluster, hasJoined, isAwaited, kinshipOf } from "../identity/origin.js";
+import { addWords } from "../membership/change.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import { addedLearner, type Disk, type Disposal, disposalOf, emptyDisk, mayDisplace } from "./disk.js";
@@ -191,9 +192,7 @@ function secondCluster(policy: Policy, { clusterId, members }: ClusterDirectory,
   const flags = "--initial-cluster-state=existing, and exactly that cluster's members in --initial-cluster";
   if (listed !== undefined && !hasJoined(listed)) return exit("wrong_state", { cluster, flags });
   const endpoints = members.flatMap((member) => (member === listed ? [] : member.clientUrls)).join();
-  const change = listed
-    ? `member repair ${listed.id.toString(16)}`
-    : shell`member add ${policy.name} --learner --auto-promote --peer-urls=${policy.peerUrls.join()}`;
+  const change = listed ? `member repair ${listed.id.toString(16)}` : addWords(policy);
   const command = change + (endpoints && shell` --endpoints=${endpoints}`);
   return exit("not_added", { cluster, command, flags: isSame ? "the same flags" : flags });
 }

@@ -6,7 +6,6 @@
 
 import { InOrder } from "../../base/async/in-order.js";
 import type { MemberId } from "../../base/brand.js";
-import { emptyBytes } from "../../base/bytes.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { isPaused } from "../../base/quorum.js";
 import { RequestField } from "../../core/apply/raft-request.js";
@@ -248,7 +247,11 @@ export class ChangeDecisions {
     if (!isRepeated || !membership.isRemoved(id)) {
       // Check the addition before the removal: the cluster must not lose a member that it can not replace.
       membership.checkLearners(this.options.learnersMax, id);
-      const removal = await this.carryOut({ kind: "remove", id, repair }, isRepeated, caller);
+      const removal = await this.carryOut(
+        { kind: "remove", id, mayReturn: true, repair },
+        isRepeated,
+        caller,
+      );
       if (removal === "notLeader") return removal;
     }
     // The others agree, so the cluster can accept writes again.
@@ -332,8 +335,10 @@ export class ChangeDecisions {
         const type = isLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
         return confChange(type, id, encodeChangeContext(id, { ...context, peerUrls, isLearner, plan }));
       }
-      case "remove":
-        return confChange(ConfChangeType.RemoveNode, change.id, emptyBytes);
+      case "remove": {
+        const encoded = encodeChangeContext(change.id, { ...context, isExcluded: !change.mayReturn });
+        return confChange(ConfChangeType.RemoveNode, change.id, encoded);
+      }
       case "update": {
         const { id, peerUrls } = change;
         // etcd before 3.5.31 and 3.6.12 takes over what the context says of the vote.

@@ -48,6 +48,7 @@ export class ManagedLog {
     return {
       members: membership.members(),
       plans: membership.plans,
+      excluded: membership.excluded,
       record: membership.selfManaged ?? firstRecord(size, initialMembers.length),
       initialMembers,
       nowMs: clock.nowMs(),

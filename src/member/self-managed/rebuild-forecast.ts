@@ -87,7 +87,7 @@ export class RebuildForecast {
     const view = { ...log.view(), isReachable: (other: MemberId) => other !== id };
     // The cluster ends its own changes by itself.
     if (view.record.isShrinking || view.members.some((member) => isAutomatic(member, view))) return undefined;
-    const step = joinStep({ name, peerUrls, disk: "empty", nonce: "" }, view, () => true);
+    const step = joinStep({ name, peerUrls, disk: "empty", formerId: 0n, nonce: "" }, view, () => true);
     if (step.kind === "wait") return { cause: "members", reason: step.reason };
     // With a greater size, the missing members are reported.
     if (votersOf(view.members).length === 2 && view.record.size <= 2)

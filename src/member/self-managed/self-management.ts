@@ -211,12 +211,15 @@ export class SelfManagement implements SelfManagedPart {
     const { size, isShrinking } = view.record;
     const count = countedMembers(view).length;
     if (count === size || isShrinking || this.deps.cluster.leader !== this.options.memberId) return [];
-    const remedy = count < size ? "Start the missing members, which join by themselves" : "Remove members";
     const missing = view.initialMembers.filter(
       (one) => !view.members.some((member) => sharesUrl(member, one)),
     );
-    const names =
-      count < size && missing.length > 0 ? `, without ${missing.map(({ name }) => name).join(", ")}` : "";
+    const excluded = missing.filter((one) => view.excluded.some((member) => sharesUrl(member, one)));
+    const start =
+      excluded.length > 0 ? "Add the removed members again, or start others" : "Start the missing members";
+    const remedy = count < size ? `${start}, which join by themselves` : "Remove members";
+    const shown = missing.map((one) => (excluded.includes(one) ? `${one.name} (removed)` : one.name));
+    const names = count < size && missing.length > 0 ? `, without ${shown.join(", ")}` : "";
     const text = `The cluster's size is ${size}, but its member count is ${count}${names}`;
     return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
   }

@@ -238,7 +238,9 @@ export class StartLoop {
     // This cluster may write backups.
     this.stateReadMs = Number.NEGATIVE_INFINITY;
     const disk = this.disk.kind === "empty" || this.disk.kind === "removed" ? this.disk.kind : "damaged";
-    const answer = await this.askLeader(members, { clusterId, token, name, peerUrls, disk, nonce: dataId });
+    const formerId = this.disk.own?.memberId ?? 0n;
+    const request: JoinRequest = { clusterId, token, name, peerUrls, disk, formerId, nonce: dataId };
+    const answer = await this.askLeader(members, request);
     if (answer === undefined) {
       // The others may need this member's restore for their quorum.
       this.hasRestoreFailed = false;

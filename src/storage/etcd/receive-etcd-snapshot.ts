@@ -5,15 +5,14 @@
 import type { Index, MemberId } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { confStateKey } from "../../core/member/replicated-state.js";
-import { encodeMember } from "../../core/membership/member-record.js";
+import { encodeMember, idKey } from "../../core/membership/member-record.js";
 import {
   clusterVersionKey,
   downgradeKey,
-  idKey,
   Membership,
   memberPrefix,
-  removedPrefix,
 } from "../../core/membership/membership.js";
+import { removedPrefix } from "../../core/membership/removed-members.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import type { SnapshotMessage } from "../../core/raft/message.js";

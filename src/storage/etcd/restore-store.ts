@@ -11,8 +11,8 @@ import {
   revisionKey,
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
-import { encodeMember, type MemberRecord } from "../../core/membership/member-record.js";
-import { featureVersionKey, idKey, memberPrefix } from "../../core/membership/membership.js";
+import { encodeMember, idKey, type MemberRecord } from "../../core/membership/member-record.js";
+import { featureVersionKey, memberPrefix } from "../../core/membership/membership.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";

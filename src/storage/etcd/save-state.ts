@@ -23,9 +23,9 @@ import {
   featureVersionKey,
   memberPrefix,
   planPrefix,
-  removedPrefix,
   selfManagedKey,
 } from "../../core/membership/membership.js";
+import { removedPrefix } from "../../core/membership/removed-members.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
 import { replicationKey } from "../../core/replication/record.js";

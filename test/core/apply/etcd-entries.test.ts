@@ -143,7 +143,7 @@ describe("next to a member of etcd", () => {
     expect(state.grant(1n, 1)).toMatchObject({ ttlSeconds: 1 });
     meetEtcd();
     expect(state.grant(2n, 1)).toMatchObject({ ttlSeconds: 2 });
-    state.membership.remove(etcd);
+    state.membership.remove(etcd, "may return");
     expect(state.grant(3n, 1)).toMatchObject({ ttlSeconds: 1 });
   });
 

@@ -38,10 +38,10 @@ describe("membership changes", () => {
   test("an id that is or was in the cluster cannot be added again, because it could vote twice", () => {
     const { membership } = withMembers(member(1n, 1), member(2n, 2));
     expect(refusal(() => membership.add(member(1n, 9)))).toBe("MemberExist");
-    membership.remove(2n);
+    membership.remove(2n, "may return");
     expect(refusal(() => membership.add(member(2n, 9)))).toBe("MemberExist");
     expect(membership.isRemoved(2n)).toBe(true);
-    expect(refusal(() => membership.remove(2n))).toBe("MemberNotFound");
+    expect(refusal(() => membership.remove(2n, "may return"))).toBe("MemberNotFound");
   });
 
   test("two members cannot have the same peer URL", () => {
@@ -66,7 +66,7 @@ describe("membership changes", () => {
   // Known bug (members): A removed member that came back.
   test("a removed member is not added again when its published name and URLs arrive late", () => {
     const { membership } = withMembers(member(1n, 1), member(2n, 2));
-    membership.remove(2n);
+    membership.remove(2n, "may return");
     membership.setAttributes(2n, { name: "ghost", clientUrls: [], etcdSince: 0 });
     expect(membership.members().map(({ id }) => id)).toEqual([1n]);
   });
@@ -78,7 +78,7 @@ describe("stored state", () => {
     const { membership, records } = withMembers(member(bigId, 1), member(2n, 2), member(3n, 3, true));
     const clientUrls = ["http://127.0.0.1:2379"];
     membership.setAttributes(bigId, { name: "m1", clientUrls, etcdSince: 5 });
-    membership.remove(2n);
+    membership.remove(2n, "may return");
     membership.promote(3n);
     membership.setClusterVersion("3.7.0");
     const again = new Membership({ records });

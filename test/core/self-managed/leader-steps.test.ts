@@ -22,6 +22,7 @@ class Cluster implements ManagedCluster {
   members: MemberRecord[] = [];
   readonly plans = new Map<bigint, LearnerPlan>();
   readonly initialMembers = ["m0", "m1", "m2"].map((name) => ({ name, peerUrls: urlsOf(name) }));
+  readonly excluded = [];
   readonly withEntries = new Set<bigint>();
   record;
   nowMs = 0;
@@ -78,6 +79,7 @@ class Cluster implements ManagedCluster {
       name,
       peerUrls: urlsOf(name),
       disk: "empty" as const,
+      formerId: 0n,
       nonce: "a",
       ...more,
     };

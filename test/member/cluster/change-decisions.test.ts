@@ -154,7 +154,7 @@ class Leader {
     const { type, nodeId, context } = change(1n);
     this.context = decodeChangeContext(context);
     const { peerUrls = [], isPromote } = this.context ?? {};
-    if (type === ConfChangeType.RemoveNode) this.membership.remove(nodeId);
+    if (type === ConfChangeType.RemoveNode) this.membership.remove(nodeId, "may return");
     else if (type === ConfChangeType.UpdateNode) this.membership.updatePeerUrls(nodeId, peerUrls);
     else if (isPromote === true) this.membership.promote(nodeId);
     else {

@@ -51,7 +51,7 @@ function apply(
 /** If this fails, a removed member votes again, although its disk may hold votes from before its removal. */
 test("a change of several members that is logged after a removal does not add the removed member again", () => {
   const membership = membersFrom(false, false, false);
-  membership.remove(3n);
+  membership.remove(3n, "may return");
   const changes = [
     { type: ConfChangeType.AddLearnerNode, nodeId: 2n },
     { type: ConfChangeType.AddNode, nodeId: 3n },

@@ -38,6 +38,9 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "ignored-caller": { members: 1, setup: "plain", faults: ["wipeFirst"], foundBy: "advice" },
   "advises-same-flags": { members: 1, setup: "plain", faults: ["wipeFirst"], foundBy: "advice" },
   "kept-learner": { auto: true, setup: "plain", faults: ["wipeOne"], foundBy: "full size" },
+  "forgotten-removal": { auto: true, setup: "plain", faults: ["removeOne"], foundBy: "removed" },
+  "replaced-returns": { auto: true, setup: "plain", faults: ["replaceTwo"], foundBy: "removed" },
+  "excludes-all": { auto: true, setup: "plain", faults: ["scaleToOne"], foundBy: "full size" },
 };
 
 /** Those that are cheap to find, with the file that has the check. */

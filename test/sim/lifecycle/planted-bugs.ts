@@ -85,6 +85,18 @@ export const plantedLifecycleBugs = {
   "kept-learner": [
     beginning("core/self-managed/leader-steps.ts", "renewal", 'if (member.isLearner) return wait("")'),
   ],
+  /** A restart forgets whom an operator has removed. */
+  "forgotten-removal": [beginning("core/membership/removed-members.ts", "store", "value = new Uint8Array()")],
+  /** Only `member remove` keeps a member out, so a replaced one takes a free place. */
+  "replaced-returns": [
+    {
+      file: "core/membership/membership.ts",
+      from: /"excluded"/,
+      to: (isPlanted) => `(${isPlanted} ? "may return" : $&)`,
+    },
+  ],
+  /** Each removal keeps a member out, also that for a smaller size. */
+  "excludes-all": [beginning("core/membership/membership.ts", "remove", 'removal = "excluded"')],
 } satisfies Record<string, readonly Edit[]>;
 
 export type PlantedLifecycleBug = keyof typeof plantedLifecycleBugs;

@@ -11,6 +11,8 @@ import type { Trouble } from "./trouble.js";
 const recoverySecondsMax = 30;
 /** Empty members that are going to bootstrap have done so after this much calm. */
 const bootstrapSeconds = 6;
+/** After a restart: an election, 5 s of steady links, and the join of another member before. */
+const joinSeconds = 20;
 
 export class Checks {
   /** The keys that all members had when the cluster was last whole. */
@@ -52,6 +54,21 @@ export class Checks {
     const check = async (pod: Pod) => checkHas("no new cluster", pod, await set.read(pod), keys);
     for (let seconds = 0; Math.min(seconds, this.trouble.calmSeconds) < bootstrapSeconds; seconds++)
       await Promise.all([this.world.pause(1), ...set.hosts.map(check)]);
+  }
+
+  /** For longer than a join takes, these pods serve no new write, and their volumes get none. */
+  async keptOut(pods: readonly Pod[]): Promise<void> {
+    const { world, set } = this;
+    // A write that was under way at the removal may have reached them.
+    await world.pause(noticeSeconds);
+    const from = set.written.length;
+    await world.pause(joinSeconds);
+    const later = set.written.slice(from);
+    for (const pod of pods) {
+      const has = [...world.copies.in(pod.volume), ...((await set.read(pod, { serializable: true })) ?? [])];
+      const leaked = later.filter((key) => has.includes(key));
+      if (leaked.length > 0) throw new Violation("removed", `${pod.label} has ${listed(leaked)}`);
+    }
   }
 
   /** Of the pods that reach each other, all that accept writes share them. */

@@ -1,6 +1,6 @@
 /** An operator uses the manual commands and flags on a self-managed cluster. What does not heal by itself must heal by the advice of `why`. */
 
-import { printedFlags } from "../../../support/manual/advised-commands.js";
+import { printedFlags, stepsIn } from "../../../support/manual/advised-commands.js";
 import { Violation } from "../../checks/violation.js";
 import { noticeSeconds } from "../accidents.js";
 import type { Output } from "../host.js";
@@ -33,7 +33,8 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
   }
 
   async removeOne(): Promise<void> {
-    await this.member("remove", this.anyPod.name);
+    const pod = this.anyPod;
+    if ((await this.member("remove", pod.name)).status === 0) await this.keepOutAndAdd([pod]);
   }
 
   async repairOne(): Promise<void> {
@@ -55,6 +56,7 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     await this.member("remove", pod.name);
     set.hosts = set.initial;
     pod.delete();
+    await this.growBeside([pod]);
   }
 
   /** Without a Service, two members move to other hosts, if they may. Then all initial hosts that are a minority come back empty. */
@@ -74,6 +76,7 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     await checks.recovery();
     for (const [spare, old] of moved) await this.replace(spare, old);
     await this.rollOut(autoFlags);
+    await this.growBeside(moved.map(([spare]) => spare));
   }
 
   /** One member runs with a flag that stops rebuilds. */
@@ -172,6 +175,33 @@ export class Interventions implements Record<Intervention, () => Promise<void>> 
     await this.set.resize(size);
     await this.checks.recovery();
     this.set.deleteSurplus();
+  }
+
+  /** Later there are free places, also for the spares that the operator has removed or replaced. */
+  private async growBeside(removed: readonly Pod[]): Promise<void> {
+    await this.set.resize(5);
+    await this.keepOutAndAdd(removed);
+    await this.checks.recovery();
+    await this.resize(3);
+  }
+
+  /** They get no later write, whatever restarts and whichever volume they have, until the operator types what they advise. */
+  private async keepOutAndAdd(removed: readonly Pod[]): Promise<void> {
+    const { world, set, checks } = this;
+    for (const pod of removed) if (world.dice.chance(0.5)) pod.mount();
+    // At once, the members replay the removal from the log. Later, they have it in the store.
+    await world.pause(world.dice.pick([0, 2]));
+    if (world.dice.chance(0.5)) set.stop();
+    else for (const pod of set.hosts) if (world.dice.chance(0.5)) pod.crash();
+    set.start();
+    await checks.keptOut(removed);
+    for (const pod of removed) {
+      const texts = (await this.operator.problemsAt(pod)).map(({ text }) => text);
+      const step = texts.flatMap(stepsIn).find((one) => one.kind === "command" && one.words[2] === "add");
+      if (step?.kind !== "command") throw new Violation("advice", `${pod.label} does not say how it returns`);
+      if (!(await world.soon(20, async () => (await pod.type(step.words)).status === 0)))
+        throw new Violation("advice", `the command that ${pod.label} prints does not work`);
+    }
   }
 
   private async rollOut(flags: readonly string[]): Promise<void> {
