@@ -52,8 +52,12 @@ async function expectAtMember(expected: { readonly streams: number; readonly wat
   await expect.poll(counts).toEqual(expected);
 }
 
-async function watch({ token }: { readonly token: string }, keys = ["k"]): Promise<WatchSession> {
-  const session = connection.watch({ token });
+async function watch(
+  { token }: { readonly token: string },
+  keys = ["k"],
+  metadata = {},
+): Promise<WatchSession> {
+  const session = connection.watch({ ...metadata, token });
   onTestFinished(() => session.close());
   for (const key of keys) session.create(key);
   await session.takeMany(keys.length);
@@ -90,4 +94,15 @@ test("a lost permission cancels its watch, and the others of the stream continue
   });
   await root.kv.put("kept", "");
   expect(await session.takeEvents(1)).toEqual([expect.stringMatching(/^kept=/)]);
+});
+
+test("before a new password ends a stream, each idle watch of Go's client hears a revision that is not compacted", async () => {
+  const user = await newUser();
+  const session = await watch(user, ["k", "kept"], { "client-api-version": "3.7" });
+  await root.kv.put("filler", "");
+  const { revision } = (await root.kv.put("filler", "")).header!;
+  await root.kv.compact(revision);
+  await root.auth.userChangePassword(user.name, "new");
+  expect((await session.ended).code).toBe(StatusCode.Unavailable);
+  expect(session.untaken).toMatchObject([0n, 1n].map((watchId) => ({ watchId, header: { revision } })));
 });

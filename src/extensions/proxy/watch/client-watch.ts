@@ -20,6 +20,8 @@ export interface WatchClient {
   readonly metadata: CallMetadata;
   /** It must learn that its member is lost, because the next one may have a restored store. */
   readonly checksTimeline: boolean;
+  /** It takes the progress notification that a member sends unasked before it ends a stream. */
+  readonly acceptsAnyProgress: boolean;
   /** Returns false if the client is behind. */
   send(response: Uint8Array | readonly Uint8Array[]): boolean;
   /** Resolves when the client has caught up. Rejects if it has gone. */
@@ -30,6 +32,8 @@ export interface WatchClient {
   ended(watch: ClientWatch): void;
   /** Its user has lost the right to it. */
   denied(watch: ClientWatch, status: RpcStatus): void;
+  /** The client must log in, and resume its watches. */
+  loginEnded(watch: ClientWatch, status: RpcStatus): void;
   /** All events up to the revision of the header have been sent. */
   progressed(watch: ClientWatch, header: ResponseHeader): void;
   /** Ends the call. */

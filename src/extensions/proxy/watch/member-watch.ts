@@ -194,7 +194,8 @@ export class MemberWatch implements EventSource {
       if (watch.next > next) continue;
       watch.next = next;
       if (watch.owesProgress) watch.client.progressed(watch, header);
-      if (watch.request.progressNotify && watchId !== noWatchId) watch.send(encoded);
+      const isWanted = watch.request.progressNotify || watch.client.acceptsAnyProgress;
+      if (isWanted && watchId !== noWatchId) watch.send(encoded);
     }
   }
 

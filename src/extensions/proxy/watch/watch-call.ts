@@ -47,6 +47,9 @@ export function watchMethod(
 export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
   readonly metadata: CallMetadata;
   readonly checksTimeline: boolean;
+  readonly acceptsAnyProgress: boolean;
+  /** The call fails with this once no progress is owed. */
+  private ending: RpcStatus | undefined;
   private readonly watches = new Map<bigint, ClientWatch>();
   private nextId = 0n;
   /** Watches that have not said yet how far they are. */
@@ -63,7 +66,9 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     private readonly deps: { readonly hub: WatchHub; readonly watches: Translation | undefined },
   ) {
     this.metadata = metadataOf(call, performance.now());
-    this.checksTimeline = clientHas({ way: "grpc", metadata: (key) => call.metadata(key) }, "checksTimeline");
+    const client = { way: "grpc", metadata: (key: string) => call.metadata(key) } as const;
+    this.checksTimeline = clientHas(client, "checksTimeline");
+    this.acceptsAnyProgress = clientHas(client, "acceptsAnyProgress");
   }
 
   /** Rejects when the call is over. A client that has ended its requests still gets events. */
@@ -120,6 +125,13 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     else this.cancel(watch.id, deniedReason);
   }
 
+  /** Each other watch has its own stream at the member, whose last progress notification the client needs to resume after a compaction. */
+  loginEnded(watch: ClientWatch, status: RpcStatus): void {
+    if (this.ending === undefined) this.askProgress();
+    this.ending = status;
+    this.forget(watch);
+  }
+
   progressed(watch: ClientWatch, header: ResponseHeader): void {
     watch.owesProgress = false;
     this.progressOwed--;
@@ -154,7 +166,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     const bytes = WatchCreateRequest.encode({ ...request, startRevision: 0n, watchId: 0n }).finish();
     // Without a leader, the watches of clients with "hasleader" end.
     const { hasleader, token, authorization } = this.metadata;
-    return `${JSON.stringify([hasleader, token, authorization])} ${bytesToLatin1(bytes)}`;
+    return `${JSON.stringify([hasleader, token, authorization, this.acceptsAnyProgress])} ${bytesToLatin1(bytes)}`;
   }
 
   private cancel(id: bigint, cancelReason = ""): void {
@@ -184,8 +196,9 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
 
   /** Answers for all watches together: the client has all events up to the lowest of their revisions. */
   private answerProgress(): void {
-    if (this.progressOwed > 0 || this.lowest === undefined) return;
-    this.respond({ header: this.lowest, watchId: noWatchId });
+    if (this.progressOwed > 0) return;
+    if (this.ending !== undefined) this.fail(this.ending);
+    else if (this.lowest !== undefined) this.respond({ header: this.lowest, watchId: noWatchId });
     this.lowest = undefined;
   }
 

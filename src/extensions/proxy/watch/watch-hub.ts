@@ -13,7 +13,7 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { ClusterLink } from "../../../net/api/routing/cluster-link.js";
-import { cannotServe } from "../../../net/api/routing/relay.js";
+import { cannotServe, isLoginEnded } from "../../../net/api/routing/relay.js";
 import type { Translation } from "../forward.js";
 import { proxyLimits } from "../limits.js";
 import { decoded } from "../namespace.js";
@@ -92,10 +92,14 @@ export class WatchHub implements WatchOwner {
     if (equal?.size === 0) this.sources.delete(source.shape);
   }
 
-  /** The watches continue at the next member, unless they are denied. A member that ended the stream before it answered would do so again. */
+  /** The watches continue at the next member, unless their right has ended. A member that ended the stream before it answered would do so again. */
   lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void {
     if (status.code === StatusCode.PermissionDenied) {
       for (const watch of watches) watch.client.denied(watch, status);
+      return;
+    }
+    if (isLoginEnded(status)) {
+      for (const watch of watches) watch.client.loginEnded(watch, status);
       return;
     }
     const reason =

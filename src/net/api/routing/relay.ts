@@ -48,9 +48,13 @@ export function wasRefused(error: unknown): boolean {
   return isOfLearner || error instanceof RefusedStatus;
 }
 
+export function isLoginEnded({ message }: RpcStatus): boolean {
+  return message === loginEnded.shown[1];
+}
+
 /** True if another member may serve a call that has failed with `error`. */
 export function cannotServe(error: unknown): boolean {
-  return (isUnavailable(error) && error.message !== loginEnded.shown[1]) || wasRefused(error);
+  return (isUnavailable(error) && !isLoginEnded(error)) || wasRefused(error);
 }
 
 /**
