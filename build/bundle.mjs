@@ -86,6 +86,7 @@ async function bundleCommands() {
     // The script can load the bundled server only with `require`.
     supported: { "dynamic-import": false },
   });
+  copyFileSync(join(root, "src/cli/setup/apply/agent.sh"), join(outdir, "agent.sh"));
 }
 
 /** The server, the file that starts it, and its threads. */

@@ -301,6 +301,8 @@ export interface CertificateFaults {
   failedHandshakes: FailedHandshake[];
   /** One of its files has just changed, so those of the other members may be about to change too. */
   isChanging: boolean;
+  /** Like failed_handshakes, but at once: also during a renewal, and while a handshake with changed files has not ended. */
+  newestFailures: FailedHandshake[];
 }
 
 export interface UnusableFile {
@@ -2963,7 +2965,7 @@ export const IssuerClients: MessageFns<IssuerClients> = {
 };
 
 function createBaseCertificateFaults(): CertificateFaults {
-  return { unusable: [], failedHandshakes: [], isChanging: false };
+  return { unusable: [], failedHandshakes: [], isChanging: false, newestFailures: [] };
 }
 
 export const CertificateFaults: MessageFns<CertificateFaults> = {
@@ -2976,6 +2978,9 @@ export const CertificateFaults: MessageFns<CertificateFaults> = {
     }
     if (message.isChanging !== false) {
       writer.uint32(24).bool(message.isChanging);
+    }
+    for (const v of message.newestFailures) {
+      FailedHandshake.encode(v!, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -3015,6 +3020,14 @@ export const CertificateFaults: MessageFns<CertificateFaults> = {
             }
 
             message.isChanging = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.newestFailures.push(FailedHandshake.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -2,6 +2,7 @@
  * The directory of a cluster, and the changes that a command wants to make in it. Nothing is written before `commit`, so a refusal leaves
  * no trace. A new folder then appears whole or not at all, and so does each file in an existing one.
  */
+import { isUtf8 } from "node:buffer";
 import {
   chmodSync,
   closeSync,
@@ -52,8 +53,14 @@ export class Draft {
     return this.changes.has(path) || statSync(this.pathOf(path), { throwIfNoEntry: false }) !== undefined;
   }
 
-  /** Errors: CliFailure if it is missing. */
+  /** Text has Unix line ends, also in a clone that git has made on Windows. Errors: CliFailure if it is missing. */
   read(path: string): PemFile {
+    const { name, bytes } = this.readExactly(path);
+    const isConverted = bytes.includes("\r\n") && !bytes.includes(0) && isUtf8(bytes);
+    return { name, bytes: isConverted ? Buffer.from(bytes.toString().replaceAll("\r\n", "\n")) : bytes };
+  }
+
+  private readExactly(path: string): PemFile {
     const name = this.pathOf(path);
     if (!this.has(path))
       throw new CliFailure(
@@ -85,7 +92,7 @@ export class Draft {
 
   set(path: string, content: string | Buffer): void {
     const bytes = Buffer.from(content);
-    if (!this.has(path) || !this.read(path).bytes.equals(bytes)) this.changes.set(path, bytes);
+    if (!this.has(path) || !this.readExactly(path).bytes.equals(bytes)) this.changes.set(path, bytes);
   }
 
   /** Leaves an existing file as it is. */

@@ -7,6 +7,7 @@
  * The hosts' C is not among those, so the second admin is refused.
  */
 import { createHash, type X509Certificate } from "node:crypto";
+import { CliFailure, ExitCode } from "../failure.js";
 import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { folderOf, type Host, memberAt, type Plan } from "./plan.js";
@@ -28,14 +29,21 @@ export function clusterIdOf(peerCa: X509Certificate): string {
   return digestOf(peerCa.publicKey.export({ type: "spki", format: "der" }));
 }
 
-/** Leaves out what is no line of a history. */
-export function historyIn(text: string): readonly string[] {
-  return text.split("\n").filter((line) => /^[\da-f]{64}$/.test(line));
+/** `name` is for the message. Errors: CliFailure, also for an empty file. */
+export function historyIn(name: string, text: string): readonly string[] {
+  const lines = text.trim().split("\n");
+  const odd = lines.findIndex((line) => !/^[\da-f]{64}$/.test(line));
+  if (odd < 0) return lines;
+  throw new CliFailure(
+    ExitCode.Error,
+    `line ${odd + 1} of ${name} is damaged, perhaps by a merge; bring that file back from the current copy of the directory`,
+  );
 }
 
 export function historyOf(draft: Draft): readonly string[] {
-  const lines = draft.has(historyFile) ? historyIn(draft.read(historyFile).bytes.toString()) : [];
-  return lines.length > 0 ? lines : [clusterIdOf(certificateOf(draft, "peer-ca"))];
+  if (!draft.has(historyFile)) return [clusterIdOf(certificateOf(draft, "peer-ca"))];
+  const { name, bytes } = draft.read(historyFile);
+  return historyIn(name, bytes.toString());
 }
 
 export function setHistory(draft: Draft, lines: readonly string[]): void {

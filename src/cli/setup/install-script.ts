@@ -21,11 +21,18 @@ export function needsRestart(name: string): boolean {
 const identify = "stat -c %i-%.9Y";
 export const programCommand = `${identify} /usr/lib/quorate/bin/etcd`;
 const restartPaths = restartPatterns.map((pattern) => `${installedFolder}/${pattern}`).join(" ");
+/** A member with data does not need the list of members. */
+const listVariable = "ETCD_INITIAL_CLUSTER";
+
+export function withoutMemberList(settings: string): string {
+  return settings.replace(new RegExp(`^${listVariable}=.*$`, "gm"), "");
+}
+
 /**
  * Prints a digest of all that a member reads only at its start. Each start records it, so a restart that is due is never forgotten.
  * It runs as the member's user, because it gets the member's environment.
  */
-export const fingerprintCommand = `{ ${programCommand} /etc/default/quorate; sha256sum ${restartPaths}; } 2>/dev/null | LC_ALL=C sort | sha256sum`;
+export const fingerprintCommand = `{ ${programCommand} /etc/default/quorate; sha256sum ${restartPaths} | grep -vF /settings.env; grep -anv ^${listVariable}= ${installedFolder}/settings.env; } 2>/dev/null | LC_ALL=C sort | sha256sum`;
 export const startedFile = "/run/quorate/started";
 
 export const installScript = `#!/bin/sh
@@ -37,6 +44,7 @@ target=${installedFolder}
 dropin=/etc/systemd/system/quorate.service.d/setup.conf
 fail() { echo "Error: $*" >&2; exit 1; }
 name_in() { grep -s ^ETCD_NAME= "$1/settings.env" || true; }
+settings_in() { grep -asv ^${listVariable}= "$1/settings.env" || true; }
 
 [ "$(id -u)" = 0 ] || fail "run this as root"
 getent passwd quorate >/dev/null || fail "install the package quorate first"
@@ -57,6 +65,8 @@ if [ "\${1-}" != --only-files ]; then
   [ ! -e $target/settings.env ] || [ "$(grep -s . ${generationFile})" = "$(grep -s . $target/${generationFile})" ] ||
     fail "a restore lies between this host and this folder. Run quorate setup apply," \\
       "or stop the member, and move $target and its data in /var/lib/quorate away"
+  # A later "quorate setup apply" must not undo this.
+  rm -rf /var/lib/quorate-setup/trial
 fi
 
 mkdir -p -m 755 $target "\${dropin%/*}"
@@ -80,7 +90,10 @@ replaced=/var/lib/quorate-setup/replaced-$(date -u +%Y%m%dT%H%M%S.%NZ)
 rm -rf $target/.new
 mkdir -m 700 $target/.new
 for file in *; do
-  cmp -s "./$file" "$target/$file" || case $file in ${restartPatterns.join(" | ")}) changed=yes ;; esac
+  case $file in
+    settings.env) [ "$(settings_in .)" = "$(settings_in $target)" ] || changed=yes ;;
+    ${restartPatterns.join(" | ")}) cmp -s "./$file" "$target/$file" || changed=yes ;;
+  esac
   # A key or a setting that was changed on this host may have no other copy.
   case $file in *.key | settings.env | members.env)
     [ ! -e "$target/$file" ] || cmp -s "./$file" "$target/$file" || install -D -m 600 "$target/$file" "$replaced/$file" ;;

@@ -19,6 +19,7 @@ import type { Draft } from "./draft.js";
 import { generationFile } from "./history.js";
 import { installScript } from "./install-script.js";
 import { issue, type Renewal } from "./issuance.js";
+import { cleanOwnSettings } from "./own-settings.js";
 import { bucketOf, folderOf, type Host, type Plan, userOf } from "./plan.js";
 import { planFile, planText } from "./plan-file.js";
 import { noteHost, noteSerial, revokeFormerHosts } from "./revocations.js";
@@ -47,6 +48,7 @@ export function addBackups(draft: Draft, bucketSettings: string | undefined): vo
 
 /** Makes the directory agree with `plan`: first its keys and certificates, and then the files that are copied or derived. */
 export function addFolders(draft: Draft, plan: Plan, renewal: Renewal): void {
+  cleanOwnSettings(draft, plan);
   addCertificates(draft, plan, renewal);
   draft.add("members.env", "# Your settings for all members, such as ETCD_QUOTA_BACKEND_BYTES=4294967296.\n");
   const passwordHash = passwordHashOf(draft, `${folderOf(plan.hosts[0]!)}/${passwordFile}`);

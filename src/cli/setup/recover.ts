@@ -105,7 +105,11 @@ export function recoverFrom(draft: Draft, all: readonly Fetched[], named: readon
   };
   checkPlan(plan);
   const histories = all
-    .map(({ files }) => historyIn(files.get(historyFile) ?? ""))
+    .map(({ host, files }) =>
+      files.has(historyFile)
+        ? historyIn(`/etc/quorate/${historyFile} on ${host.address}`, files.get(historyFile)!)
+        : [],
+    )
     .sort((a, b) => b.length - a.length);
   if (!histories.every((lines) => lines.every((line, at) => line === histories[0]![at])))
     throw failure(

@@ -5,6 +5,7 @@ import { shell } from "../../base/text/printed-text.js";
 import { badArguments } from "../failure.js";
 import type { CliHost } from "../host.js";
 import type { Draft } from "./draft.js";
+import { readEnvFile } from "./env-file.js";
 import { endpointsOf, type Host, type Plan, urlOf } from "./plan.js";
 
 /** Where a member finds the files of its folder. */
@@ -13,12 +14,8 @@ export const recipientsFile = "backup-recipients.txt";
 /** The revocation lists of both CAs. */
 export const revocationFile = "revoked.crl";
 
-/** The value that the last line for `variable` gives it, without the spaces around name and value, as for systemd. */
 export function settingIn(text: string, variable: string): string | undefined {
-  const lines = text.split("\n").filter((each) => each.includes("="));
-  const line = lines.findLast((each) => each.split("=")[0]!.trim() === variable);
-  const value = line?.slice(line.indexOf("=") + 1).trim();
-  return value?.replace(/^(["'])(.*)\1$/, "$2");
+  return readEnvFile(text).variables.get(variable);
 }
 
 export function addMemberSettings(draft: Draft, path: string, host: Host, plan: Plan): void {

@@ -50,6 +50,8 @@ interface Found extends Pick<CertificateReport, "own"> {
   readonly isChanging: boolean;
   readonly failures: readonly Failure[];
   readonly trials: readonly FailedTrial[];
+  /** Also those that do not count yet. */
+  readonly tried: readonly FailedTrial[];
 }
 
 export class CertificateInventory {
@@ -97,7 +99,7 @@ export class CertificateInventory {
 
   /** Undefined without TLS. Only root may see the clients. */
   async report({ withClients }: { readonly withClients: boolean }): Promise<CertificateReport | undefined> {
-    const { own, failures, trials, isChanging } = await this.own();
+    const { own, failures, trials, tried, isChanging } = await this.own();
     if (own.length + failures.length + trials.length === 0) return undefined;
     const nowMs = this.deps.nowMs();
     const due = withClients ? this.dueClients(nowMs) : [];
@@ -114,6 +116,7 @@ export class CertificateInventory {
         ),
         failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
         isChanging,
+        newestFailures: tried.map(({ peer, reason }) => ({ peer, reason })),
       },
       issuers: withClients ? { issuers: this.clientsByIssuer() } : undefined,
     };
@@ -159,7 +162,7 @@ export class CertificateInventory {
     const trials = tried.filter(({ sinceMs }) => this.hasLasted(sinceMs));
     this.logged = new Set([...this.logFailures(failures), ...this.logTrials(trials)]);
     const own = this.judgeOwn(states.flatMap(({ inUse }) => inUse ?? []));
-    return { own, failures, trials, isChanging: !this.hasLasted(changedMs) };
+    return { own, failures, trials, tried, isChanging: !this.hasLasted(changedMs) };
   }
 
   private hasLasted(sinceMs: number): boolean {

@@ -106,7 +106,8 @@ class Trial {
   async failure(changedMs: number): Promise<Omit<FailedTrial, "path"> | undefined> {
     this.changedMs = changedMs;
     await this.look();
-    return this.failed;
+    if (this.failed !== undefined || this.triedChangeMs === changedMs) return this.failed;
+    return { peer: this.peer.name, reason: "the handshake has not ended yet", sinceMs: this.deps.nowMs() };
   }
 
   private async tryIfDue(): Promise<void> {

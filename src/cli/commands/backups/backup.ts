@@ -11,10 +11,9 @@ import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.
 import { loggerOf } from "../../global-flags.js";
 import type { Rows } from "../../printers/printable.js";
 import { loadPrinter } from "../../printers/printer.js";
+import { backupAgeMsMax } from "./restore-flags.js";
 import { explain, ScratchMember } from "./scratch-member.js";
 
-/** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
-const usualAgeSecondsMax = 3_600;
 const ageTexts = {
   old: "that is older than --max-age, so later writes may be missing. To check backups of any age, pass --max-age 0",
   ahead: "that is in the future, so its age is unknown; check the clocks of this host and of the members",
@@ -47,7 +46,11 @@ The backups of an idle cluster do not age. TMPDIR needs twice the size of the st
 $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
   flags: [
     textFlag("backup-identity-file", "file with the age private keys of encrypted backups"),
-    durationFlag("max-age", usualAgeSecondsMax, "fail if the backups end longer ago than this; 0: any age"),
+    durationFlag(
+      "max-age",
+      backupAgeMsMax / 1_000,
+      "fail if the backups end longer ago than this; 0: any age",
+    ),
   ],
   async run(context) {
     const { positional, flags, host } = context;

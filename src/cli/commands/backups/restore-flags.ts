@@ -3,6 +3,9 @@ import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go
 import type { RestoreTarget } from "../../../replication/backups/find-state.js";
 import { badArguments } from "../../failure.js";
 
+/** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */
+export const backupAgeMsMax = 3_600_000;
+
 export const targetFlags = [
   intFlag("to-revision", "restore the state before the next revision"),
   textFlag("to-time", "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z"),

@@ -1,8 +1,7 @@
 /** What `setup apply` prints about its plan and its steps. */
 import { type Host, memberAt } from "../plan.js";
-import { changedFiles, isOutdated, needsPackage } from "./next-step.js";
-import { isForeign, isFormerMember } from "./refusals.js";
-import type { ClusterStep, HostState, HostStep, Seen, Wanted, WantedHost } from "./state.js";
+import type { Action, HostState, Seen, Wanted, WantedHost } from "./state.js";
+import { changedFiles, getsDataBack, isForeign, isOutdated, isOwn, needsPackage } from "./view.js";
 
 const phaseTexts = {
   trust: "trust the old and the new CAs",
@@ -20,7 +19,8 @@ export function planText(wanted: Wanted, seen: Seen): string {
   const lines = [
     ...hosts.map((host) => line(host, needsOf(wanted, seen, host))),
     ...leaving.map((host) => line(host, departureOf(wanted, seen, host))),
-    ...(isEmpty && wanted.origin === "bootstrap" ? ["cluster: create a new, empty one"] : []),
+    ...(isEmpty && wanted.origin.endsWith("bootstrap") ? ["cluster: create a new, empty one"] : []),
+    ...seen.findings.filter(({ kind }) => kind !== "why").map(({ text }) => `problem: ${text}`),
     ...(rotation === undefined
       ? []
       : [
@@ -41,24 +41,28 @@ function needsOf(wanted: Wanted, { hosts, cluster }: Seen, host: WantedHost): re
   const state = hosts.get(host.address)!;
   if (state.kind !== "seen") return [];
   const files = changedFiles({ host, state });
-  const isOther = isForeign(wanted, host, state);
+  const isOther = isForeign(wanted, { host, state });
   const isRestored = wanted.origin === "restore" && host === wanted.hosts[0] && (isOther || !state.hasData);
   const keepsPackage = wanted.package !== undefined && state.package === "by hand" && !wanted.package.isNamed;
   return [
+    state.trial !== undefined && "prove its last change, or undo it",
+    isRestored && "restore the backup beside the running members",
     isOther && "set its data aside",
+    getsDataBack(wanted, { host, state }) && "bring back the data from before the cancelled restore",
     needsPackage(wanted, state) && "install the package",
     keepsPackage && "keep the package that was installed by hand; --package replaces it",
     files.length > 0 && `install ${files.length === host.files.size ? "its folder" : files.join(", ")}`,
-    isRestored && "restore the backup",
+    !isOther && state.leavesData && "leave its data behind, for a new data directory",
     isOther || !state.isRunning ? "start" : isOutdated(wanted, { host, state }) && "restart",
     cluster.kind === "seen" && memberAt(cluster.members, host) === undefined && "add it to the cluster",
+    ...state.notes,
   ].filter((need) => need !== false);
 }
 
 function departureOf(wanted: Wanted, { hosts, cluster }: Seen, host: Host): readonly string[] {
   const state = hosts.get(host.address)!;
   const isInService =
-    state.kind === "seen" && isFormerMember(wanted, host, state) && (state.isRunning || state.isEnabled);
+    state.kind === "seen" && isOwn(wanted, { host, state }) && (state.isRunning || state.isEnabled);
   return [
     isInService && "stop and disable its service; its data stay",
     cluster.kind === "seen" && memberAt(cluster.members, host) !== undefined && "remove it from the cluster",
@@ -66,9 +70,10 @@ function departureOf(wanted: Wanted, { hosts, cluster }: Seen, host: Host): read
 }
 
 /** Undefined for a step that only changes the plan. */
-export function stepText(step: HostStep | ClusterStep, { rotation }: Wanted): string | undefined {
+export function stepText(step: Action, { rotation }: Wanted): string | undefined {
   switch (step.kind) {
     case "claim":
+    case "confirm":
     case "note bootstrap":
     case "note departures":
       return undefined;
@@ -76,12 +81,18 @@ export function stepText(step: HostStep | ClusterStep, { rotation }: Wanted): st
       return `${nameOf(step.host)}: stopping and disabling the service`;
     case "set aside":
       return `${nameOf(step.host)}: stopping the service, and moving its data to set-aside-TIME in the data directory`;
+    case "bring back":
+      return `${nameOf(step.host)}: bringing back the data from before the cancelled restore`;
+    case "undo":
+      return `${nameOf(step.host)}: putting its earlier files and package back`;
+    case "prepare restore":
+      return `${nameOf(step.host)}: restoring the backup into a separate folder`;
     case "reload":
       return `${nameOf(step.host)}: installing ${step.files.join(", ")}`;
     case "start":
     case "restart":
     case "restore": {
-      const action = { start: "starting", restart: "restarting", restore: "restoring the backup" }[step.kind];
+      const action = { start: "starting", restart: "restarting", restore: "the restored state" }[step.kind];
       return `${nameOf(step.host)}: installing ${step.withPackage ? "the package and " : ""}its folder, and ${action}`;
     }
     case "add member":

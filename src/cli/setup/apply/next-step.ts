@@ -2,78 +2,103 @@
  * Decides the next step of `setup apply`, from the directory and from what the hosts have just reported. It remembers nothing, so a run that
  * was interrupted resumes by running again.
  *
- * The order is: refuse what is in doubt, claim the hosts, start what is stopped, restart what is outdated one member at a time, change the
- * members, and only then go to the next phase of a rotation.
+ * The order is: refuse what is in doubt or would not work, prove a restore, claim the hosts, judge the last change, start what is stopped,
+ * restart what is outdated one member at a time, change the members, and only then go to the next phase of a rotation.
  *
- * Example: the directory has a new setting, and m1 leads. The steps are "claim" for m1, m2 and m3, then "restart" and "wait" for m2, for m3,
- * and for m1. If m3 does not become ready, the run ends at that "wait", and m1 keeps its old files.
+ * Example: the directory has a new setting, and m1 leads. The steps are "claim" for m1, m2 and m3, then "restart", "wait" and "confirm" for
+ * m2, for m3, and for m1. If m3 refuses clients after its restart, "undo" follows its "wait", and m1 keeps its old files.
  */
+import { assert } from "../../../base/assert.js";
 import { quorumOf } from "../../../base/quorum.js";
-import { needsRestart } from "../install-script.js";
 import { type Host, memberAt } from "../plan.js";
-import { isForeign, isFormerMember, refusalOf } from "./refusals.js";
-import type { Seen, SeenCluster, SeenHost, Step, Wanted, WantedHost } from "./state.js";
-
-export interface Reached<Of extends Host = WantedHost> {
-  readonly host: Of;
-  readonly state: SeenHost;
-}
-
-interface View extends Omit<Seen, "hosts"> {
-  readonly wanted: Wanted;
-  readonly hosts: readonly Reached[];
-  /** The leaving hosts that still have the files of their members. */
-  readonly former: readonly Reached<Host>[];
-}
+import { refusalOf } from "./refusals.js";
+import { awaitsRestore, proveRestore } from "./restore-steps.js";
+import type { Seen, SeenCluster, Step, Wanted } from "./state.js";
+import { installation, judgeTrial, reload } from "./trial.js";
+import {
+  changedFiles,
+  getsDataBack,
+  hasOwnData,
+  isForeign,
+  isInService,
+  isOfCluster,
+  isOutdated,
+  isOwn,
+  isReady,
+  keepsQuorum,
+  mayRestart,
+  needsPackage,
+  type Reached,
+  readyCountOf,
+  restartFiles,
+  type View,
+  viewOf,
+  voterCountOf,
+} from "./view.js";
 
 export function nextStep(wanted: Wanted, seen: Seen): Step {
   const reason = refusalOf(wanted, seen);
   if (reason !== undefined) return { kind: "refuse", reason };
-  const reached = <Of extends Host>(hosts: readonly Of[]): readonly Reached<Of>[] =>
-    hosts.flatMap((host) => {
-      const state = seen.hosts.get(host.address);
-      return state?.kind === "seen" ? [{ host, state }] : [];
-    });
-  const former = reached(wanted.leaving).filter(({ host, state }) => isFormerMember(wanted, host, state));
-  const view = { wanted, cluster: seen.cluster, hosts: reached(wanted.hosts), former };
-  return prepare(view) ?? start(view) ?? converge(view) ?? finish(view);
+  const view = viewOf(wanted, seen);
+  return (
+    proveRestore(view) ??
+    claim(view) ??
+    clear(view) ??
+    judgeTrial(view) ??
+    start(view) ??
+    converge(view) ??
+    finish(view)
+  );
 }
 
-function prepare({ wanted, hosts, former }: View): Step | undefined {
-  const foreign = hosts.filter(({ host, state }) => isForeign(wanted, host, state));
-  const isOfCluster = ({ state }: Reached) => state.history?.cluster === wanted.history[0];
-  // The history of another cluster stays until it is set aside.
-  const unclaimed = hosts.find(
-    (one) =>
-      one.state.history?.version !== wanted.history.at(-1) && (isOfCluster(one) || !foreign.includes(one)),
-  );
+function claim({ wanted, hosts, former }: View): Step | undefined {
+  const unclaimed = hosts.find((one) => {
+    const { history, knowsCluster } = one.state;
+    const isCurrent = history?.version === wanted.history.at(-1) && (knowsCluster || wanted.isNew);
+    // The history of another cluster stays until it is set aside.
+    return !isCurrent && (isOfCluster(wanted, one.state) || !isForeign(wanted, one));
+  });
   if (unclaimed !== undefined) return { kind: "claim", host: unclaimed.host };
-  const earlier = former.find(({ state }) => state.generation !== wanted.generation && isInService(state));
-  if (earlier !== undefined) return { kind: "retire", host: earlier.host };
-  if (foreign[0] !== undefined)
-    return { kind: "set aside", host: foreign[0].host, withFiles: !isOfCluster(foreign[0]) };
-  const hasData = [...hosts, ...former].some(({ state }) => state.hasData);
+  const hasData = [...hosts, ...former].some((one) => hasOwnData(wanted, one));
   return wanted.isNew && hasData ? { kind: "note bootstrap" } : undefined;
 }
 
-/** Steps that stop no voter. None of them waits, so all members of a stopped cluster start before any has to be ready. */
+/** Leaves only the data of the directory's generation in service. */
+function clear(view: View): Step | undefined {
+  const { wanted, hosts, former } = view;
+  const earlier = former.find(({ state }) => state.generation !== wanted.generation && isInService(state));
+  const foreign = hosts.find((one) => isForeign(wanted, one));
+  if (earlier !== undefined || foreign !== undefined)
+    assert(!awaitsRestore(view) || view.prepared !== undefined, "no member stops for an unproved restore");
+  if (earlier !== undefined) return { kind: "retire", host: earlier.host };
+  if (foreign !== undefined) {
+    const { host, state } = foreign;
+    assert(wanted.setAside.includes(host.address) || state.isUnserved, "only the admin gives data up");
+    const generation = isOwn(wanted, foreign) ? state.generation : undefined;
+    return { kind: "set aside", host, withFiles: !isOfCluster(wanted, state), generation };
+  }
+  const emptied = hosts.find((one) => getsDataBack(wanted, one));
+  return emptied && { kind: "bring back", host: emptied.host };
+}
+
+/** Steps that stop no voter. Without a quorum none of them waits, so all members of a stopped cluster start before any has to be ready. */
 function start(view: View): Step | undefined {
   const { wanted, hosts } = view;
+  if (awaitsRestore(view))
+    return { kind: "restore", host: hosts[0]!.host, withPackage: needsPackage(wanted, hosts[0]!.state) };
   // An empty member that runs must have the new generation before it gets data.
   const empty = hosts.find((one) => !one.state.hasData && one.state.isRunning && isOutdated(wanted, one));
-  if (wanted.origin === "restore" && !hosts.some(({ state }) => state.hasData))
-    return install("restore", wanted, hosts[0]!);
-  if (empty !== undefined) return install("restart", wanted, empty);
+  if (empty !== undefined) return installation(view, "restart", empty);
   const stopped = hosts.find(({ state }) => !state.isRunning);
-  if (stopped !== undefined) return install("start", wanted, stopped);
-  // A further CA shuts nobody out, and root needs it before it can change the members.
-  const isHarmless = (name: string): boolean =>
-    !needsRestart(name) || (wanted.rotation?.phase === "trust" && name.endsWith("ca.crt"));
+  if (stopped !== undefined) return installation(view, "start", stopped);
   for (const one of hosts) {
-    const changed = changedFiles(one);
+    const [changed, needed] = [changedFiles(one), restartFiles(one)];
+    // A further CA shuts nobody out, and root needs it before it can change the members.
+    const isHarmless = (name: string): boolean =>
+      !needed.includes(name) || (wanted.rotation?.phase === "trust" && name.endsWith("ca.crt"));
     // A certificate changes together with its key.
     const files = changed.some((name) => name.endsWith(".key")) ? [] : changed.filter(isHarmless);
-    if (files.length > 0) return { kind: "reload", host: one.host, files };
+    if (files.length > 0) return reload(view, one, files);
   }
   return undefined;
 }
@@ -85,9 +110,11 @@ function converge(view: View): Step | undefined {
   const outdated = hosts
     .filter((one) => isOutdated(wanted, one))
     .sort((a, b) => Number(a.state.isLeader) - Number(b.state.isLeader));
+  // Members that do not answer their probe at all may be serving.
+  const isDown = readyCountOf(view) === 0 && hosts.some(({ state }) => state.isListening);
   // Its new files may be the remedy.
-  const broken = outdated.find(({ host, state }) => !state.isReady && mayRestart(view, host));
-  if (broken !== undefined) return install("restart", wanted, broken);
+  const broken = outdated.find(({ host, state }) => !state.isReady && (isDown || mayRestart(view, host)));
+  if (broken !== undefined) return installation(view, "restart", broken);
   const isExpected = ({ host, state }: Reached): boolean =>
     cluster.kind === "seen"
       ? memberAt(cluster.members, host) !== undefined
@@ -99,14 +126,16 @@ function converge(view: View): Step | undefined {
       : "";
     return { kind: "wait", reason: `${late.host.name} is not ready: ${late.state.reason}${advice}` };
   }
-  if (cluster.kind !== "seen")
-    return { kind: "wait", reason: `the cluster does not answer this host: ${cluster.reason}` };
-  return remove(view, cluster) ?? (outdated[0] && guardedRestart(view, outdated[0])) ?? add(view, cluster);
+  const [next] = outdated;
+  if (cluster.kind === "seen")
+    return remove(view, cluster) ?? (next && guardedRestart(view, next)) ?? add(view, cluster);
+  // The new files may be what opens the client ports again.
+  if (next !== undefined && mayRestart(view, next.host)) return installation(view, "restart", next);
+  return { kind: "wait", reason: `the cluster does not answer this host: ${cluster.reason}` };
 }
 
 function guardedRestart(view: View, one: Reached): Step {
-  if (mayRestart(view, one.host)) return install("restart", view.wanted, one);
-  return noQuorum(one.host, "restarted");
+  return mayRestart(view, one.host) ? installation(view, "restart", one) : noQuorum(one.host, "restarted");
 }
 
 /** Only the hosts that a command has removed. Each is stopped first, because a removed member asks to join again. */
@@ -126,7 +155,7 @@ function remove(view: View, { members }: SeenCluster): Step | undefined {
     }
     if (member === undefined) continue;
     // One that SSH does not reach may still vote.
-    if (!isVoter || readyBeside(view, host) >= quorumOf(voterCountOf(view) - 1))
+    if (!isVoter || readyCountOf(view, host) >= quorumOf(voterCountOf(view) - 1))
       return { kind: "remove member", host };
     return noQuorum(host, "removed");
   }
@@ -146,7 +175,7 @@ function add({ hosts }: View, { members }: SeenCluster): Step | undefined {
 }
 
 /** All hosts that answer agree with the directory. */
-function finish({ wanted, hosts, cluster }: View): Step {
+function finish({ wanted, hosts, cluster, findings }: View): Step {
   const { rotation, leaving, origin } = wanted;
   const size = wanted.hosts.length;
   const absent = wanted.hosts.find((host) => !hosts.some((one) => one.host === host));
@@ -163,57 +192,8 @@ function finish({ wanted, hosts, cluster }: View): Step {
   if (origin === "restore") return { kind: "end restore" };
   if (rotation?.lacksApps) return { kind: "adopt apps" };
   const isPaused = rotation?.phase === "trust" && wanted.dropsOldCa === "not yet";
-  return { kind: rotation === undefined || isPaused ? "done" : "continue rotation" };
-}
-
-function install(kind: "start" | "restart" | "restore", wanted: Wanted, { host, state }: Reached): Step {
-  return { kind, host, withPackage: needsPackage(wanted, state) };
-}
-
-export function changedFiles({ host, state }: Reached): readonly string[] {
-  return [...host.files].flatMap(([name, digest]) => (state.files.get(name) === digest ? [] : name));
-}
-
-export function needsPackage(wanted: Wanted, state: SeenHost): boolean {
-  if (wanted.package === undefined) return false;
-  if (typeof state.package === "object") return state.package.digest !== wanted.package.digest;
-  return state.package === "none" || wanted.package.isNamed;
-}
-
-export function isOutdated(wanted: Wanted, one: Reached): boolean {
-  const { state } = one;
-  return (
-    state.isRestartDue ||
-    !state.isEnabled ||
-    needsPackage(wanted, state) ||
-    changedFiles(one).some(needsRestart)
-  );
-}
-
-/** One or two voters have no quorum without either, so they accept the pause. */
-function mayRestart(view: View, host: Host): boolean {
-  const voterCount = voterCountOf(view);
-  return keepsQuorum(view, host) || (voterCount <= 2 && readyBeside(view, host) >= voterCount - 1);
-}
-
-function keepsQuorum(view: View, host: Host): boolean {
-  return readyBeside(view, host) >= quorumOf(voterCountOf(view));
-}
-
-/** Without the cluster's list, every host may vote. */
-function voterCountOf({ wanted, cluster }: View): number {
-  if (cluster.kind === "seen") return cluster.members.filter(({ isLearner }) => !isLearner).length;
-  return wanted.hosts.length + wanted.leaving.length;
-}
-
-function readyBeside({ hosts, former }: View, host: Host): number {
-  return [...hosts, ...former].filter((one) => one.host !== host && isReady(one)).length;
-}
-
-function isReady({ state }: Reached<Host>): boolean {
-  return state.isReady;
-}
-
-function isInService({ isRunning, isEnabled }: SeenHost): boolean {
-  return isRunning || isEnabled;
+  if (rotation !== undefined && !isPaused) return { kind: "continue rotation" };
+  const failing = findings.find(({ kind }) => kind === "client" || kind === "backups");
+  if (failing === undefined) return { kind: "done" };
+  return { kind: "wait", reason: `the hosts have their files, but ${failing.text}`, isBrief: true };
 }

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { hostname, userInfo } from "node:os";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { setInterval, setTimeout } from "../../../base/timers.js";
-import { agentScript, remoteCommand, silenceSecondsMax, type Verb } from "./agent-script.js";
+import { agentScript, busyStatus, remoteCommand, silenceSecondsMax, type Verb } from "./agent.js";
 
 /** Nothing here weakens the check of host keys, or replaces the admin's own configuration of users, keys and jump hosts. */
 const sshOptions = ["-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=10"];
@@ -26,6 +26,9 @@ export class HostError extends Error {
     super(escapeControls(message.trim().slice(-errorBytesMax), "\n"));
   }
 }
+
+/** The verb has changed nothing, and may work later. */
+export class HostBusyError extends HostError {}
 
 export interface SessionOptions {
   /** As ssh takes it. */
@@ -72,14 +75,16 @@ export class Session {
       const advice = isUnreachable
         ? ""
         : "\nLog in as root, or as a user who may run sudo without a password";
-      this.end(new HostError((this.errors.trim() || "the SSH session has ended") + advice, isUnreachable));
+      // A forced command, as for root on a cloud image, prints its hint on standard output.
+      const said = `${isUnreachable ? "" : this.output.trim()}\n${this.errors.trim()}`.trim();
+      this.end(new HostError((said || "the SSH session has ended") + advice, isUnreachable));
     });
   }
 
   /** Resolves when it has the host's lock. Errors: HostError. */
   static async open(options: SessionOptions): Promise<Session> {
     const session = new Session(options);
-    session.child.stdin.write(`${agentScript}${session.mark}\n${adminName()}\n`);
+    session.child.stdin.write(`${agentScript()}${session.mark}\n${adminName()}\n`);
     try {
       await session.answer();
       return session;
@@ -123,6 +128,7 @@ export class Session {
         clearTimeout(timer);
         if (found === null) reject(this.ended);
         else if (found[1] === "0") resolve(text);
+        else if (found[1] === String(busyStatus)) reject(new HostBusyError(text, false));
         else reject(new HostError(text.trim() || `status ${found[1]}`, false));
       };
       this.changed();

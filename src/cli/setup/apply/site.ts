@@ -8,69 +8,67 @@ import { addLearner, connectAsRoot } from "../as-root.js";
 import { continueRotation, setRootPassword } from "../continue-rotation.js";
 import { saveHosts } from "../directory.js";
 import type { Draft } from "../draft.js";
-import { filesOf, historyFile, historyOf, packageFile, recordVersion, type Version } from "../history.js";
-import { folderOf, type Host, memberAt, type Plan, portOffsets, revokedUsersOf, urlOf } from "../plan.js";
+import { digestOf, filesOf, historyOf, recordVersion, type Version } from "../history.js";
+import { withoutMemberList } from "../install-script.js";
+import { folderOf, type Host, memberAt, type Plan, revokedUsersOf, urlOf } from "../plan.js";
 import { rotationsFolder } from "../rotation.js";
-import { backupKeyFile } from "../secrets.js";
-import type { Verb } from "./agent-script.js";
-import { homeCopiesIn, hostStateOf } from "./host-report.js";
-import { HostError, type Inputs } from "./session.js";
-import { asHostError, type Sessions } from "./sessions.js";
-import type { ClusterStep, HostState, HostStep, Seen, Wanted } from "./state.js";
+import { findingsOf } from "./findings.js";
+import { RemoteHost } from "./remote-host.js";
+import { readRestoreReport, restoredText } from "./restore-report.js";
+import type { Sessions } from "./sessions.js";
+import type { ClusterStep, HostStep, PreparedRestore, Seen, Wanted } from "./state.js";
+import { isOfCluster } from "./view.js";
 
 export class Site {
   wanted: Wanted;
   /** By address. */
-  readonly homeCopies = new Map<string, readonly string[]>();
+  private readonly remotes: ReadonlyMap<string, RemoteHost>;
+  private earlierRevision: number | undefined;
+  private prepared: PreparedRestore | undefined;
 
   /** `draft` has all that follows from `plan`. This adds the version to its history, and saves nothing. */
   constructor(
     private readonly context: CommandContext,
     private readonly draft: Draft,
     public plan: Plan,
-    private readonly sessions: Sessions,
+    sessions: Sessions,
   ) {
     this.wanted = this.readWanted(recordVersion(draft, plan));
+    const waitMs = context.flags.durationMs("wait");
+    const remoteOf = (host: Host) => new RemoteHost(host, sessions.get(host.address)!, draft, waitMs);
+    this.remotes = new Map([...plan.hosts, ...plan.leaving].map((host) => [host.address, remoteOf(host)]));
+  }
+
+  /** By address. */
+  get homeCopies(): ReadonlyMap<string, readonly string[]> {
+    return new Map([...this.remotes].map(([address, { report }]) => [address, report?.homeCopies ?? []]));
   }
 
   async look(): Promise<Seen> {
-    const { hosts, leaving } = this.plan;
-    const states = await Promise.all(
-      [...hosts, ...leaving].map(async (host) => [host, await this.lookAt(host)] as const),
-    );
-    const generation = this.wanted.generation;
-    const ready = states.filter(
-      ([, state]) => state.kind === "seen" && state.isReady && state.generation === generation,
-    );
-    return {
-      hosts: new Map(states.map(([{ address }, state]) => [address, state])),
-      cluster: await this.lookAtCluster(ready.map(([host]) => host)),
-    };
+    const { wanted, prepared } = this;
+    const all = [...this.plan.hosts, ...this.plan.leaving];
+    const states = await Promise.all(all.map((host) => this.remoteOf(host).look(wanted)));
+    const running = states.map((state) => (state.kind === "seen" && state.isRunning ? state : undefined));
+    const ready = all.filter((_, at) => running[at]?.isReady && running[at].generation === wanted.generation);
+    const skipped = all.filter((_, at) => running[at] === undefined);
+    const timeoutMs = this.context.flags.durationMs("command-timeout");
+    const [cluster, findings] = await Promise.all([
+      this.lookAtCluster(ready),
+      findingsOf({ ready, skipped }, { connect: (endpoints) => this.connect(endpoints), timeoutMs }),
+    ]);
+    this.earlierRevision ??= this.runningRevision();
+    const hosts = new Map(all.map(({ address }, at) => [address, states[at]!]));
+    return { hosts, cluster, findings, earlierRevision: this.earlierRevision, prepared };
   }
 
   /** `journal`: what the host's journal records. Errors: HostError. */
   async onHost(step: HostStep, journal: string): Promise<void> {
-    const { draft, wanted } = this;
-    const folder = folderOf(step.host);
-    const files = (names: readonly string[]): Inputs =>
-      Object.fromEntries(names.map((name) => [`files/${name}`, draft.read(`${folder}/${name}`).bytes]));
-    const run = async (verb: Verb, inputs: Inputs = {}): Promise<void> => {
-      await this.request(step.host, verb, {
-        ...inputs,
-        journal: `version ${wanted.history.at(-1)!.slice(0, 12)}: ${journal}`,
-      });
-    };
-    if (step.kind === "claim") return run("claim", files([historyFile]));
-    if (step.kind === "retire") return run("retire");
-    if (step.kind === "set aside") return run("set_aside", step.withFiles ? { "with-files": "" } : {});
-    if (step.kind === "reload") return run("reload", files(["install", ...step.files]));
-    const all = {
-      ...files(draft.filesIn(folder)),
-      ...(step.withPackage && { package: draft.read(packageFile).bytes }),
-    };
-    return step.kind === "restore"
-      ? run("restore", { ...all, ...this.restoreInputs(step.host) })
-      : run("start", all);
+    const output = await this.remoteOf(step.host).take(step, this.wanted, this.plan.restore, journal);
+    if (step.kind !== "prepare restore") return;
+    const report = readRestoreReport(output, Date.now());
+    this.prepared = report;
+    await this.look();
+    this.context.host.out(`${restoredText(report, this.runningRevision())}\n`);
   }
 
   /** Errors: CliFailure, QuorateClientError. */
@@ -83,21 +81,14 @@ export class Site {
 
   /** The last lines of a member's log, or why they cannot be read. */
   logOf(host: Host): Promise<string> {
-    return this.request(host, "log").then(
-      (text) => escapeControls(text.trim(), "\n"),
-      (error) => `its journal cannot be read: ${asHostError(error).message}`,
-    );
+    return this.remoteOf(host).log();
   }
 
   async withClient<Result>(
     hosts: readonly Host[],
     work: (client: QuorateClient) => Promise<Result>,
   ): Promise<Result> {
-    const endpoints = hosts.map((host) => urlOf(host, "client"));
-    const client = connectAsRoot(this.draft, this.plan, {
-      endpoints,
-      callMs: this.context.flags.durationMs("command-timeout"),
-    });
+    const client = this.connect(hosts.map((host) => urlOf(host, "client")));
     try {
       return await work(client);
     } finally {
@@ -105,16 +96,40 @@ export class Site {
     }
   }
 
+  private connect(endpoints: readonly string[]): QuorateClient {
+    const callMs = this.context.flags.durationMs("command-timeout");
+    return connectAsRoot(this.draft, this.plan, { endpoints, callMs });
+  }
+
+  private remoteOf({ address }: Host): RemoteHost {
+    return this.remotes.get(address)!;
+  }
+
+  /** The newest one of the members from before a restore, at the last look. */
+  private runningRevision(): number {
+    const { wanted } = this;
+    const reports = [...this.remotes.values()].flatMap(({ report }) => report ?? []);
+    const earlier = reports.filter(
+      ({ state }) => isOfCluster(wanted, state) && state.generation !== wanted.generation,
+    );
+    return Math.max(0, ...earlier.map(({ revision }) => revision));
+  }
+
   private readWanted({ packageDigest: digest }: Version): Wanted {
     const { draft, plan } = this;
     const { flags } = this.context;
-    const mayBootstrap = plan.isNew || flags.bool("bootstrap");
+    const { restore } = plan;
+    const bootstrap = flags.bool("bootstrap") ? "forced bootstrap" : plan.isNew ? "bootstrap" : "none";
+    const settingsOf = (host: Host): string =>
+      digestOf(withoutMemberList(draft.read(`${folderOf(host)}/settings.env`).bytes.toString()));
     return {
-      hosts: plan.hosts.map((host) => ({ ...host, files: filesOf(draft, host) })),
+      hosts: plan.hosts.map((host) => ({ ...host, files: filesOf(draft, host), settings: settingsOf(host) })),
       leaving: plan.leaving,
       history: historyOf(draft),
       generation: plan.generations.at(-1) ?? "",
-      origin: plan.restore !== undefined ? "restore" : mayBootstrap ? "bootstrap" : "none",
+      origin: restore === undefined ? bootstrap : "restore",
+      hasTarget: restore?.source.some((argument) => argument.startsWith("--to-")) === true,
+      assumedBackups: restore?.isAssumed && restore.source[0],
       isNew: plan.isNew,
       package: digest === undefined ? undefined : { digest, isNamed: flags.changed("package") },
       rotation: plan.rotation,
@@ -122,18 +137,6 @@ export class Site {
       revokedUsers: revokedUsersOf(plan),
       setAside: flags.strings("set-aside"),
     };
-  }
-
-  private async lookAt(host: Host): Promise<HostState> {
-    const inputs = { address: host.address, port: String(host.port + portOffsets.metrics) };
-    const report = await this.request(host, "observe", inputs).catch(asHostError);
-    if (report instanceof HostError) {
-      // The address of a former host may be somebody else's by now.
-      const isUnreachable = report.isUnreachable || this.plan.leaving.includes(host);
-      return { kind: isUnreachable ? "unreachable" : "refused", reason: report.message };
-    }
-    this.homeCopies.set(host.address, homeCopiesIn(report));
-    return hostStateOf(report, this.wanted.history[0]!);
   }
 
   private async lookAtCluster(ready: readonly Host[]): Promise<Seen["cluster"]> {
@@ -182,29 +185,6 @@ export class Site {
         if (draft.has(rotationsFolder)) await setRootPassword(client, draft);
         return { ...plan, restore: undefined };
     }
-  }
-
-  /** The other hosts join this one. So all get the same state, and only one sees the key. */
-  private restoreInputs(host: Host): Inputs {
-    const { draft, plan } = this;
-    const url = urlOf(host, "peer");
-    const member = [
-      `--name=${host.name}`,
-      `--initial-cluster=${host.name}=${url}`,
-      `--initial-advertise-peer-urls=${url}`,
-    ];
-    return {
-      options: `${[...member, ...plan.restore!.source].join("\n")}\n`,
-      ...(plan.restore!.isAssumed && { assumed: plan.restore!.source[0]! }),
-      seconds: String(Math.ceil(this.context.flags.durationMs("wait") / 1_000)),
-      ...(draft.has(backupKeyFile) && { key: draft.read(backupKeyFile).bytes }),
-    };
-  }
-
-  private async request({ address }: Host, verb: Verb, inputs: Inputs = {}): Promise<string> {
-    const session = this.sessions.get(address)!;
-    if (session instanceof HostError) throw session;
-    return session.request(verb, inputs);
   }
 }
 

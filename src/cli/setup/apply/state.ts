@@ -1,10 +1,15 @@
 /** What `setup apply` knows when it chooses a step: what the directory wants, and what the hosts and the cluster have just reported. */
 import type { Host, RotationPhase } from "../plan.js";
 
-export interface WantedHost extends Host {
-  /** The digest of each file of its folder, without the history. */
+/** The files of a folder, without the history. */
+export interface Folder {
+  /** The digest of each. */
   readonly files: ReadonlyMap<string, string>;
+  /** The digest of settings.env without the list of members, which a member with data does not need. */
+  readonly settings: string;
 }
+
+export interface WantedHost extends Host, Folder {}
 
 export interface Wanted {
   readonly hosts: readonly WantedHost[];
@@ -15,7 +20,11 @@ export interface Wanted {
   /** The ID of the last restore, or "". Data from before it belong to another cluster. */
   readonly generation: string;
   /** Where the data come from if no host has any. */
-  readonly origin: "bootstrap" | "restore" | "none";
+  readonly origin: "bootstrap" | "forced bootstrap" | "restore" | "none";
+  /** The admin has named the revision or the time to restore. */
+  readonly hasTarget: boolean;
+  /** The location to restore from, if the admin has not named it. */
+  readonly assumedBackups: string | undefined;
   /** The directory does not know yet that its cluster exists. */
   readonly isNew: boolean;
   /** `isNamed`: by this run, so that it also replaces a package that was installed by hand. */
@@ -28,24 +37,41 @@ export interface Wanted {
   readonly setAside: readonly string[];
 }
 
-export interface SeenHost {
+export interface SeenHost extends Folder {
   readonly kind: "seen";
   /** The first and the last line of its history. Undefined without files, and for the files of another cluster of 0.6.0. */
   readonly history: { readonly cluster: string; readonly version: string } | undefined;
   /** Who has last applied a directory there, and when; may be empty. */
   readonly appliedBy: string;
+  /** It was told that the directory's cluster has had data, and remembers that without them. */
+  readonly knowsCluster: boolean;
   /** Of the member in its settings; "" without any. */
   readonly name: string;
   readonly generation: string;
-  readonly files: ReadonlyMap<string, string>;
   /** The digest of the package that `apply` has installed. */
   readonly package: "none" | "by hand" | { readonly digest: string };
+  /** Where its present settings keep them, or where the new ones do. */
   readonly hasData: boolean;
+  /** It has data, and would not find any with the new settings. */
+  readonly leavesData: boolean;
+  /** Its data come from a restore, and no member has started on them. */
+  readonly isUnserved: boolean;
+  /** The generations whose data a restore has set aside there. */
+  readonly setAside: readonly string[];
+  /** The location of its backups, if its /etc/default/quorate sets one. */
+  readonly ownBackups: string | undefined;
+  /** Why its member could not work with the new files and package; "" if it could. */
+  readonly objection: string;
+  /** What the admin should know of the new settings there. */
+  readonly notes: readonly string[];
+  readonly trial: Trial | undefined;
   readonly isEnabled: boolean;
   /** False while systemd waits to restart a member that has exited. */
   readonly isRunning: boolean;
   /** The member has started with other files or another program than the host has now. */
   readonly isRestartDue: boolean;
+  /** Its port for probes answers. */
+  readonly isListening: boolean;
   /** It votes, has a quorum, and has caught up. */
   readonly isReady: boolean;
   readonly isLeader: boolean;
@@ -53,7 +79,13 @@ export interface SeenHost {
   readonly reason: string;
 }
 
-/** "refused": SSH works, but the host is locked or gives no rights. */
+/** A change that a host has got, and that is not proved yet. The host keeps what the change has replaced. */
+export interface Trial {
+  /** The IDs of the findings before it. Undefined if the member did not serve clients, so that nothing can make it worse. */
+  readonly before: readonly string[] | undefined;
+}
+
+/** "refused": the host is locked or gives no rights, or its session has ended during the run. */
 export type HostState = SeenHost | { readonly kind: "unreachable" | "refused"; readonly reason: string };
 
 export interface SeenCluster {
@@ -69,10 +101,39 @@ export interface SeenCluster {
   readonly users: readonly string[];
 }
 
+/** Something that does not work, as new connections to the members have shown. */
+export interface Finding {
+  /** "why": any other problem that `quorate why` reports. */
+  readonly kind: "client" | "peer" | "backups" | "why";
+  /** The names of the members that it is about; none for "why". */
+  readonly members: readonly string[];
+  /** One line, which stays the same while the problem lasts. */
+  readonly id: string;
+  readonly text: string;
+}
+
+/** A restore that this run has completed on the first host, beside its member. */
+export interface PreparedRestore {
+  readonly revision: number;
+  /** How long before the restore its state ends. Undefined for a snapshot file. */
+  readonly ageMs: number | undefined;
+  readonly warnings: readonly string[];
+}
+
 export interface Seen {
   /** By address, for the wanted hosts and the leaving ones. */
   readonly hosts: ReadonlyMap<string, HostState>;
   readonly cluster: SeenCluster | { readonly kind: "unreachable"; readonly reason: string };
+  readonly findings: readonly Finding[];
+  /** The newest revision of the members from before the restore, when the run began; 0 if none ran. */
+  readonly earlierRevision: number;
+  readonly prepared: PreparedRestore | undefined;
+}
+
+/** `trial`: undefined if there is nothing to go back to, or no cluster to ask. */
+interface Change {
+  readonly host: Host;
+  readonly trial: Trial | undefined;
 }
 
 export type HostStep =
@@ -80,11 +141,23 @@ export type HostStep =
   | { readonly kind: "claim"; readonly host: Host }
   /** Stops and disables the service, and leaves its data. */
   | { readonly kind: "retire"; readonly host: Host }
-  | { readonly kind: "set aside"; readonly host: Host; readonly withFiles: boolean }
-  /** Installs files that a running member reloads. */
-  | { readonly kind: "reload"; readonly host: Host; readonly files: readonly string[] }
-  /** All three install the whole folder while the member is stopped. "restore" leaves it stopped. */
-  | { readonly kind: "start" | "restart" | "restore"; readonly host: Host; readonly withPackage: boolean };
+  /** `generation`: of the data, if a cancelled restore may bring them back. */
+  | {
+      readonly kind: "set aside";
+      readonly host: Host;
+      readonly withFiles: boolean;
+      readonly generation: string | undefined;
+    }
+  | { readonly kind: "bring back"; readonly host: Host }
+  /** Installs files that a running member reloads, or does not need. */
+  | (Change & { readonly kind: "reload"; readonly files: readonly string[] })
+  /** Both install the whole folder while the member is stopped. */
+  | (Change & { readonly kind: "start" | "restart"; readonly withPackage: boolean })
+  /** Both end a trial. With a `failure`, the run stops afterwards. */
+  | { readonly kind: "confirm"; readonly host: Host; readonly failure?: string }
+  | { readonly kind: "undo"; readonly host: Host; readonly failure: string }
+  /** The first restores beside the member. The second installs that state and the whole folder, and leaves the member stopped. */
+  | { readonly kind: "prepare restore" | "restore"; readonly host: Host; readonly withPackage: boolean };
 
 export type ClusterStep =
   | { readonly kind: "add member" | "remove member"; readonly host: Host }
@@ -92,9 +165,19 @@ export type ClusterStep =
   | { readonly kind: "replace users" | "adopt apps" | "continue rotation" }
   | { readonly kind: "note bootstrap" | "note departures" | "end restore" };
 
+export type Action = HostStep | ClusterStep;
+
+export interface Wait {
+  readonly kind: "wait";
+  readonly reason: string;
+  /** For the seconds in which a working cluster settles, and not for as long as a start may take. */
+  readonly isBrief?: boolean;
+  /** What follows if the wait ends without a change. By default, the run fails. */
+  readonly otherwise?: Action;
+}
+
 export type Step =
-  | HostStep
-  | ClusterStep
-  | { readonly kind: "wait"; readonly reason: string }
+  | Action
+  | Wait
   | { readonly kind: "refuse"; readonly reason: string }
   | { readonly kind: "done" };

@@ -21,7 +21,7 @@ test("apply saves a version before a host gets it, and says why the journal of a
       report.set("history", `${lines[0]} ${lines.at(-1)}`);
     }
     if (verb === "start") {
-      starts.push("package" in inputs);
+      starts.push("with-package" in inputs);
       report.set("text settings.env", inputs["files/settings.env"]!.toString("base64"));
       report.set("data", "yes");
     }
@@ -30,7 +30,7 @@ test("apply saves a version before a host gets it, and says why the journal of a
   const open = vi.spyOn(Session, "open").mockResolvedValue({ request } as Session);
   onTestFinished(() => open.mockRestore());
   const { text } = await setup(["apply", `--package=${join(parent, "new.deb")}`]);
-  expect(text).toContain("Its member exits:\nits journal cannot be read: No journal files were found.\n");
+  expect(text).toContain("Its log ends with:\nits journal cannot be read: No journal files were found.\n");
   expect([starts, JSON.parse(read("setup.json")).new]).toEqual([[true], undefined]);
   // The host reports no package, and the plan has changed since the first step.
   expect(text.slice(text.indexOf("The hosts now"))).toContain("install the package");

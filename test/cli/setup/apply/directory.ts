@@ -10,12 +10,33 @@ export const hostAt = (number: number, name = `m${number}`): Host => ({
 
 export type Flags = Partial<Pick<Wanted, "dropsOldCa" | "setAside">>;
 
+/** What a member does with each content of members.env, besides working. Only the first is seen by the check before a change. */
+export const badSettings = {
+  misspelt: "does not start",
+  fatal: "exits",
+  useless: "never gets ready",
+  deaf: "refuses clients",
+  lonely: "refuses its peers",
+  forgetful: "saves no backups",
+  worrying: "makes `why` complain",
+} as const;
+
+/** The same for a certificate, which a member reloads. */
+export const badCertificates = { early: "does not start", foreign: "refuses clients" } as const;
+
+/** What settings.env says besides the list of members. */
+export function settingsIn(files: ReadonlyMap<string, string>): string {
+  return files.get("settings.env")?.split(" ").slice(0, 2).join(" ") ?? "";
+}
+
 export class Directory {
   hosts: readonly Host[] = [];
   leaving: readonly Host[] = [];
   history: readonly string[] = ["ours"];
-  /** A member with the setting "fatal" exits, and one with "useless" never gets ready. */
   setting = "usual";
+  dataDir = "usual";
+  certificate = "usual";
+  /** The package "fatal" exits. */
   package = "first";
   renewals = 0;
   /** The newest CA. */
@@ -23,6 +44,7 @@ export class Directory {
   phase: RotationPhase | undefined = undefined;
   generation = "";
   isRestoring = false;
+  hasTarget = false;
   isNew = true;
   revokedUsers: readonly string[] = [];
 
@@ -43,6 +65,8 @@ export class Directory {
     return new Map([
       ["settings.env", [host.name, host.address, ...this.hosts.map(({ address }) => address)].join(" ")],
       ["members.env", this.setting],
+      ["data.env", this.dataDir],
+      ["server.crt", this.certificate],
       ["peer-ca.crt", phase === "trust" || phase === "present" ? `${ca - 1},${ca}` : `${ca}`],
       ["peer.key", `${issuer}`],
       ["peer.crt", `${issuer} ${this.renewals}`],
@@ -52,13 +76,19 @@ export class Directory {
   }
 
   wanted({ dropsOldCa = "not yet", setAside = [] }: Flags): Wanted {
-    const hosts = this.hosts.map((host) => ({ ...host, files: this.filesOf(host) }));
+    const hosts = this.hosts.map((host) => {
+      const files = this.filesOf(host);
+      return { ...host, files, settings: settingsIn(files) };
+    });
     const version = [...hosts[0]!.files.values(), this.package].join();
-    if (this.history.at(-1) !== version) this.history = [...this.history, version];
+    if (!this.history.at(-1)!.endsWith(`: ${version}`))
+      this.history = [...this.history, `${this.history.length}: ${version}`];
     const { leaving, history, generation, isNew, revokedUsers, phase } = this;
     return {
       ...{ hosts, leaving, history, generation, isNew, revokedUsers, dropsOldCa, setAside },
       origin: this.isRestoring ? "restore" : isNew ? "bootstrap" : "none",
+      hasTarget: this.hasTarget,
+      assumedBackups: undefined,
       package: { digest: this.package, isNamed: false },
       rotation: phase && { phase, lacksApps: false },
     };

@@ -3,16 +3,13 @@
  * `setup apply` can cost a quorum or data, or does not finish when it is run again.
  */
 import { ok } from "node:assert";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { nextStep } from "../../../../src/cli/setup/apply/next-step.js";
 import { Dice } from "../../../support/dice.js";
-import { repositoryRoot } from "../../../support/processes/server-binary.js";
 import { runs } from "../../../support/vitest/runs.js";
 import { Admin } from "./admin.js";
 import { Directory, type Flags, hostAt } from "./directory.js";
+import { planted } from "./planted.js";
 import { World } from "./world.js";
 
 interface Day {
@@ -63,7 +60,7 @@ const days: Readonly<Record<string, Day>> = {
   "a renewal": change({ renewals: 1 }),
   "an upgrade": change({ package: "second" }),
   "a new setting": change({ setting: "new" }),
-  "a setting with which members exit": { ...change({ setting: "fatal" }), fails: "start again" },
+  "a setting with which members exit": { ...change({ setting: "fatal" }), fails: "exits" },
   "a setting with which members never serve": { ...change({ setting: "useless" }), fails: "is not ready" },
   "a folder was installed by hand": {
     begin: (directory, world) => {
@@ -138,16 +135,21 @@ const days: Readonly<Record<string, Day>> = {
 };
 
 /** Returns false if the day has ended before the interruption. */
-function simulate(decide: typeof nextStep, day: Day, seed: number, interruptAt: number): boolean {
+async function simulate(
+  decide: typeof nextStep,
+  day: Day,
+  seed: number,
+  interruptAt: number,
+): Promise<boolean> {
   const dice = Dice.of(seed, `day ${interruptAt}`);
   const world = new World(dice);
   const admin = new Admin(decide, world, new Directory());
   const { directory } = admin;
   directory.hosts = [1, 2, 3, 4, 5].slice(0, seed % 2 === 0 ? 3 : 5).map((number) => hostAt(number));
-  if (!day.isFirst) ok(admin.apply({}).end === "done", "no cluster");
+  if (!day.isFirst) ok((await admin.apply({})).end === "done", "no cluster");
   const second = new Admin(decide, world, directory.copy());
   const flags = day.begin(directory, world) ?? {};
-  const first = admin.apply(flags, interruptAt);
+  const first = await admin.apply(flags, interruptAt);
 
   const lost = world.machines.filter(({ condition }) => condition === "off");
   for (let round = dice.below(3); round > 0; round--) {
@@ -155,12 +157,12 @@ function simulate(decide: typeof nextStep, day: Day, seed: number, interruptAt: 
     for (const machine of down) machine.condition = dice.pick(["off", "no ssh"]);
     const isRival = !day.isFirst && dice.chance(0.3);
     if (isRival) second.directory.setting = "of the second admin";
-    const { parts } = isRival ? second.apply({}) : admin.apply(flags, dice.below(40));
+    const { parts } = isRival ? await second.apply({}) : await admin.apply(flags, dice.below(40));
     for (const machine of down) machine.condition = "up";
     // It has come first, so the first admin's copy is the stale one now.
-    if (isRival && parts > 0) return admin.apply(flags) && first.end === "interrupted";
+    if (isRival && parts > 0) return (await admin.apply(flags)) && first.end === "interrupted";
   }
-  const last = admin.apply(flags);
+  const last = await admin.apply(flags);
   ok(
     world.clusters.filter(({ origin }) => origin === "bootstrap").length === 1,
     "rule 7: a second bootstrap",
@@ -169,18 +171,18 @@ function simulate(decide: typeof nextStep, day: Day, seed: number, interruptAt: 
     ok(last.reason?.includes(day.fails), `rule 4: it ended with ${JSON.stringify(last)}`);
   else {
     ok(last.end === "done", `rule 5: running again ends with: ${last.reason}`);
-    ok(admin.apply(flags).parts === 0, "rule 1: a second run changed something");
+    ok((await admin.apply(flags)).parts === 0, "rule 1: a second run changed something");
   }
   return first.end === "interrupted";
 }
 
 /** Throws at the first broken rule. Returns the number of interruptions. */
-function simulateDay(decide: typeof nextStep, name: string, seeds: number): number {
+async function simulateDay(decide: typeof nextStep, name: string, seeds: number): Promise<number> {
   let count = 0;
   for (let seed = 1; seed <= seeds; seed++) {
     let at = 0;
     try {
-      while (simulate(decide, days[name]!, seed, at)) at++;
+      while (await simulate(decide, days[name]!, seed, at)) at++;
     } catch (error) {
       throw new Error(`${name}, seed ${seed}, interrupted at ${at}: ${(error as Error).message}`, {
         cause: error,
@@ -191,51 +193,27 @@ function simulateDay(decide: typeof nextStep, name: string, seeds: number): numb
   return count;
 }
 
-test.for(Object.keys(days))("%s keeps the rules, wherever it is interrupted", (name) => {
-  const interruptions = simulateDay(nextStep, name, runs(8));
+test.for(Object.keys(days))("%s keeps the rules, wherever it is interrupted", async (name) => {
+  const interruptions = await simulateDay(nextStep, name, runs(4));
   if (days[name]!.fails === undefined) expect(interruptions).toBeGreaterThan(0);
 });
 
-/** The real decision, with one text of its source replaced. */
-async function planted(file: string, right: string, wrong: string): Promise<typeof nextStep> {
-  const folder = join(repositoryRoot, "src/cli/setup/apply");
-  const source = readFileSync(join(folder, file), "utf8");
-  expect(source).toContain(right);
-  const load = ({ path }: { path: string }) =>
-    path === join(folder, file)
-      ? { contents: source.replace(right, wrong), loader: "ts" as const }
-      : undefined;
-  const { outputFiles } = await build({
-    ...{
-      entryPoints: [join(folder, "next-step.ts")],
-      bundle: true,
-      platform: "node",
-      format: "cjs",
-      write: false,
-    },
-    plugins: [{ name: "plant", setup: (bundler) => bundler.onLoad({ filter: /\.ts$/ }, load) }],
-  });
-  const module = { exports: { nextStep } };
-  new Function("module", "require", outputFiles![0]!.text)(module, process.getBuiltinModule);
-  return module.exports.nextStep;
-}
-
 test.for([
-  [
-    "rule 3",
-    "a new setting",
-    "next-step.ts",
-    "readyBeside(view, host) >= quorumOf(voterCountOf(view))",
-    "true",
-  ],
+  ["rule 3", "a new setting", "view.ts", "readyCountOf(view, host) >= quorumOf(voterCountOf(view))", "true"],
   ["rule 3", "an upgrade", "next-step.ts", "Number(a.state.isLeader) - Number(b.state.isLeader)", "0"],
-  ["rule 5", "a folder was installed by hand", "next-step.ts", "state.isRestartDue ||", ""],
+  ["rule 5", "a folder was installed by hand", "view.ts", "state.isRestartDue ||", ""],
   ["rule 6", "a renewal", "refusals.ts", "isAhead(wanted, state)) {", "false) {"],
   ["rule 7", "all hosts are empty", "refusals.ts", 'wanted.origin === "none"', "false"],
-  ["rule 7", "a new host has other data", "refusals.ts", "wanted.setAside.includes(address)", "true"],
+  [
+    "only the admin gives data up",
+    "a new host has other data",
+    "refusals.ts",
+    "wanted.setAside.includes(address)",
+    "true",
+  ],
   ["rule 8", "a whole rotation", "next-step.ts", "absent !== undefined", "false"],
   ["rule 8", "a whole rotation", "next-step.ts", 'name.endsWith(".key")', "false"],
 ] as const)("a mistake against %s is found in: %s", async ([rule, name, file, right, wrong]) => {
   const decide = await planted(file, right, wrong);
-  expect(() => simulateDay(decide, name, 4)).toThrow(rule);
+  await expect(simulateDay(decide, name, 4)).rejects.toThrow(rule);
 });

@@ -1,64 +1,10 @@
-/** A model of hosts and their self-managed members. It knows nothing of how steps are chosen. */
+/** A model of hosts, their self-managed members, their clients and their backups. It knows nothing of how steps are chosen. */
 import { quorumOf } from "../../../../src/base/quorum.js";
-import type { ClusterStep, HostState, HostStep, Seen } from "../../../../src/cli/setup/apply/state.js";
+import type { ClusterStep, Finding, HostState, Seen } from "../../../../src/cli/setup/apply/state.js";
 import { type Host, urlOf } from "../../../../src/cli/setup/plan.js";
 import type { Dice } from "../../../support/dice.js";
-import type { Directory } from "./directory.js";
-
-export interface Cluster {
-  readonly origin: "bootstrap" | "restore" | "stranger";
-  members: { readonly host: Host; isLearner: boolean }[];
-  size: number;
-  users: readonly string[];
-  leader?: Machine | undefined;
-}
-
-export class Machine {
-  /** Off: the member is down too. Without SSH, it still serves. */
-  condition: "up" | "off" | "no ssh" = "up";
-  files = new Map<string, string>();
-  history: readonly string[] = [];
-  package: string | undefined = undefined;
-  data: Cluster | undefined = undefined;
-  isEnabled = false;
-  /** What the process has started with; undefined while it is stopped. */
-  process:
-    | { readonly files: ReadonlyMap<string, string>; readonly package: string; ticksToReady: number }
-    | undefined = undefined;
-
-  constructor(public address: string) {}
-
-  get name(): string {
-    return this.files.get("settings.env")?.split(" ")[0] ?? "";
-  }
-
-  /** It listens at the address of its settings. */
-  get isListening(): boolean {
-    return (
-      this.condition !== "off" && this.process?.files.get("settings.env")?.split(" ")[1] === this.address
-    );
-  }
-
-  get isRestartDue(): boolean {
-    const { process, files } = this;
-    const isReloaded = (name: string): boolean => name === "peer.crt" || name === "revoked.crl";
-    const differs = [...files].some(
-      ([name, content]) => !isReloaded(name) && process?.files.get(name) !== content,
-    );
-    return process !== undefined && (differs || process.package !== this.package);
-  }
-
-  start(dice: Dice): void {
-    const { files } = this;
-    const canStart =
-      files.get("members.env") !== "fatal" && files.get("peer.crt")?.split(" ")[0] === files.get("peer.key");
-    const ticksToReady = files.get("members.env") === "useless" ? Infinity : dice.below(4);
-    this.process =
-      canStart && this.package !== undefined
-        ? { files: new Map(files), package: this.package, ticksToReady }
-        : undefined;
-  }
-}
+import { type Directory, settingsIn } from "./directory.js";
+import { type Cluster, Machine } from "./machine.js";
 
 /** True if a new connection between members with these files passes its handshake. */
 export function trustEachOther(
@@ -70,11 +16,20 @@ export function trustEachOther(
   return trusts(one, other) && trusts(other, one);
 }
 
+function connects(one: Machine, other: Machine): boolean {
+  const isRefused = one.setting === "lonely" || other.setting === "lonely";
+  return one === other || (!isRefused && trustEachOther(one.process!.files, other.process!.files));
+}
+
 export class World {
   readonly machines: Machine[] = [];
   readonly clusters: Cluster[] = [];
+  /** The admin's mistake: for the address of the key, SSH reaches the machine at the value. */
+  readonly sshNames = new Map<string, string>();
+  /** They lag by a tick. "stale": members save theirs elsewhere. "unreadable": a restore fails. */
+  readonly backups = { revision: 1, condition: "fine" as "fine" | "stale" | "unreadable" };
 
-  constructor(private readonly dice: Dice) {}
+  constructor(readonly dice: Dice) {}
 
   /** Each address has a machine, which is empty at first. */
   at({ address }: Pick<Host, "address">): Machine {
@@ -83,15 +38,28 @@ export class World {
     return this.machines.find((machine) => machine.address === address)!;
   }
 
-  /** The voters that could serve a write now. */
+  overSsh({ address }: Host): Machine {
+    return this.at({ address: this.sshNames.get(address) ?? address });
+  }
+
+  /** The voters that could commit a write now. */
   ready(cluster: Cluster): readonly Machine[] {
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ host }) => this.at(host));
     const working = voters.filter(
       (one) => one.data === cluster && one.isListening && one.process!.ticksToReady <= 0,
     );
-    const reach = (one: Machine) =>
-      working.filter((other) => trustEachOther(one.process!.files, other.process!.files));
-    return working.filter((one) => reach(one).length >= quorumOf(voters.length));
+    return working.filter(
+      (one) => working.filter((other) => connects(one, other)).length >= quorumOf(voters.length),
+    );
+  }
+
+  isReady(machine: Machine): boolean {
+    return machine.data !== undefined && this.ready(machine.data).includes(machine);
+  }
+
+  /** A client that tries all endpoints can write. */
+  serves(cluster: Cluster): boolean {
+    return this.ready(cluster).some(({ admitsClients }) => admitsClients);
   }
 
   tick(): void {
@@ -101,9 +69,12 @@ export class World {
       if (!ready.includes(cluster.leader!))
         cluster.leader = ready.length > 0 ? this.dice.pick(ready) : undefined;
       const { leader } = cluster;
-      for (const member of leader === undefined ? [] : cluster.members) {
+      if (leader === undefined) continue;
+      if (this.backups.condition !== "stale") this.backups.revision = cluster.revision;
+      if (this.serves(cluster)) cluster.revision++;
+      for (const member of cluster.members) {
         const machine = this.at(member.host);
-        if (!machine.isListening || !trustEachOther(machine.process!.files, leader!.process!.files)) continue;
+        if (!machine.isListening || !connects(machine, leader)) continue;
         if (machine.data === cluster && machine.process!.ticksToReady <= 0) member.isLearner = false;
         machine.data ??= cluster;
       }
@@ -119,22 +90,22 @@ export class World {
         ?.split(" ")
         .slice(2)
         .map((address) => this.at({ address }));
-      if (!initial?.every(({ isListening, data }) => isListening && data === undefined)) continue;
-      this.found("bootstrap", initial);
+      if (initial?.every(({ isListening, data }) => isListening && data === undefined))
+        this.found("bootstrap", initial);
     }
   }
 
-  found(origin: Cluster["origin"], machines: readonly Machine[]): void {
+  found(origin: Cluster["origin"], machines: readonly Machine[], revision = 1): void {
     const members = machines.map(({ name, address }) => ({
       host: { name, address, port: 2379 },
       isLearner: false,
     }));
-    const cluster = { origin, members, size: members.length, users: ["shop"] };
+    const cluster = { origin, members, size: members.length, users: ["shop"], revision };
     this.clusters.push(cluster);
     for (const machine of machines) machine.data = cluster;
   }
 
-  look(directory: Directory): Seen {
+  look(directory: Directory): Pick<Seen, "hosts" | "cluster" | "findings"> {
     const all = [...directory.hosts, ...directory.leaving];
     const cluster = this.clusterOf(directory);
     const members = cluster?.members.map(({ host, isLearner }) => ({
@@ -143,73 +114,67 @@ export class World {
       isLearner,
     }));
     return {
-      hosts: new Map(all.map((host) => [host.address, this.stateOf(this.at(host))])),
+      hosts: new Map(all.map((host) => [host.address, this.stateOf(host, directory)])),
       cluster: cluster
         ? { kind: "seen", members: members!, size: cluster.size, users: cluster.users }
         : { kind: "unreachable", reason: "" },
+      findings: all.flatMap((host) => this.findingsAt(host, directory, cluster !== undefined)),
     };
   }
 
-  /** The one that answers the admin, whose certificate is of the newest CA. */
+  /** The admin's certificate is of the newest CA. */
+  private admitsAdmin(machine: Machine, { ca }: Directory): boolean {
+    return machine.admitsClients && machine.files.get("peer-ca.crt")!.split(",").includes(`${ca}`);
+  }
+
+  private isAsked(machine: Machine, { generation }: Directory): boolean {
+    return (
+      machine.condition === "up" && this.isReady(machine) && machine.files.get("generation") === generation
+    );
+  }
+
+  /** The one that answers the admin. */
   private clusterOf(directory: Directory): Cluster | undefined {
     const machines = [...directory.hosts, ...directory.leaving].map((host) => this.at(host));
-    const answers = (machine: Machine): boolean =>
-      machine.condition === "up" &&
-      this.isReady(machine) &&
-      machine.files.get("generation") === directory.generation &&
-      machine.files.get("peer-ca.crt")!.split(",").includes(`${directory.ca}`);
-    return machines.find(answers)?.data;
+    return machines.find((one) => this.isAsked(one, directory) && this.admitsAdmin(one, directory))?.data;
   }
 
-  isReady(machine: Machine): boolean {
-    return machine.data !== undefined && this.ready(machine.data).includes(machine);
+  private findingsAt(host: Host, directory: Directory, hasCluster: boolean): readonly Finding[] {
+    const machine = this.at(host);
+    const found = (kind: Finding["kind"], members = [host.name]): readonly Finding[] => [
+      { kind, members, id: `${kind} ${host.name}`, text: `${kind} fails at ${host.name}` },
+    ];
+    if (machine.setting === "lonely" && hasCluster) return found("peer");
+    if (!this.isAsked(machine, directory)) return [];
+    if (!this.admitsAdmin(machine, directory)) return found("client");
+    if (machine.setting === "forgetful") return found("backups");
+    return machine.setting === "worrying" ? found("why", []) : [];
   }
 
-  private stateOf(machine: Machine): HostState {
+  private stateOf(host: Host, directory: Directory): HostState {
+    const machine = this.overSsh(host);
     if (machine.condition !== "up") return { kind: "unreachable", reason: "" };
-    const { history, name, files, isEnabled, isRestartDue } = machine;
+    const { history, name, files, isEnabled, isRestartDue, knowsCluster, isUnserved, isListening, data } =
+      machine;
+    const later = machine.stores.get(directory.dataDir);
+    const isInvalid = directory.setting === "misspelt" || directory.certificate === "early";
     return {
-      ...{ kind: "seen", name, files: new Map(files), isEnabled, isRestartDue, appliedBy: "", reason: "" },
+      ...{ kind: "seen", name, isEnabled, isRestartDue, knowsCluster, isUnserved, isListening },
+      ...{ appliedBy: "", reason: "", notes: [], ownBackups: undefined },
+      files: new Map(files),
+      settings: settingsIn(files),
       history: history.length === 0 ? undefined : { cluster: history[0]!, version: history.at(-1)! },
       generation: files.get("generation") ?? "",
       package: machine.package === undefined ? "none" : { digest: machine.package },
-      hasData: machine.data !== undefined,
+      hasData: (data ?? later) !== undefined,
+      leavesData: data !== undefined && later === undefined,
+      setAside: machine.setAside.flatMap(({ generation }) => generation ?? []),
+      objection: isInvalid ? "invalid" : "",
+      trial: machine.trial,
       isRunning: machine.process !== undefined,
       isReady: this.isReady(machine),
-      isLeader: machine.data?.leader === machine,
+      isLeader: data?.leader === machine,
     };
-  }
-
-  /** The parts of a step, between which an interruption can come. */
-  partsOf(step: HostStep, directory: Directory): readonly (() => void)[] {
-    const machine = this.at(step.host);
-    const files = directory.filesOf(step.host);
-    const copy = (names: Iterable<string>) => () => {
-      for (const name of names) machine.files.set(name, files.get(name)!);
-    };
-    const set = (change: Partial<Machine>) => () => void Object.assign(machine, change);
-    const [stop, disable] = [set({ process: undefined }), set({ isEnabled: false })];
-    switch (step.kind) {
-      case "claim":
-        return [set({ history: directory.history })];
-      case "retire":
-        return [disable, stop];
-      case "set aside":
-        return [
-          disable,
-          stop,
-          set({ data: undefined }),
-          set(step.withFiles ? { files: new Map(), history: [] } : {}),
-        ];
-      case "reload":
-        return [copy(step.files)];
-      default: {
-        const install = [set(step.withPackage ? { package: directory.package } : {}), copy(files.keys())];
-        return step.kind === "restore"
-          ? [disable, stop, ...install, () => this.found("restore", [machine])]
-          : [stop, ...install, set({ isEnabled: true }), () => machine.start(this.dice)];
-      }
-    }
   }
 
   take(step: ClusterStep, directory: Directory): void {

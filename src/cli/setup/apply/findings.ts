@@ -1,0 +1,134 @@
+/** Tries what users of the cluster would try. Every connection is new, because an open one outlives the files with which it was made. */
+import { escapeControls } from "../../../base/text/printed-text.js";
+import { GrpcCode, isClientError, type QuorateClient } from "../../../client/index.js";
+import { isTlsFailure } from "../../../diagnosis/certificate-problems.js";
+import { type ClusterView, type MemberView, shownName } from "../../../diagnosis/cluster-view.js";
+import { ClusterReader } from "../../../diagnosis/load-cluster.js";
+import { problemsOf } from "../../../diagnosis/problems.js";
+import { isApart } from "../../../diagnosis/trouble-problems.js";
+import { failureText } from "../../failure.js";
+import { type Host, urlOf } from "../plan.js";
+import type { Finding } from "./state.js";
+
+export interface Targets {
+  readonly ready: readonly Host[];
+  /** Known not to run, or out of reach. Each look would wait for their answer. */
+  readonly skipped: readonly Host[];
+}
+
+export interface FindingDeps {
+  /** As root. */
+  readonly connect: (endpoints: readonly string[]) => QuorateClient;
+  readonly timeoutMs: number;
+}
+
+export async function findingsOf(
+  targets: Targets,
+  { connect, timeoutMs }: FindingDeps,
+): Promise<readonly Finding[]> {
+  if (targets.ready.length === 0) return [];
+  const clients: QuorateClient[] = [];
+  const open = (endpoints: readonly string[]): QuorateClient => {
+    clients.push(connect(endpoints));
+    return clients.at(-1)!;
+  };
+  try {
+    const all = await Promise.all([
+      ...targets.ready.map((host) => tryMember(host, open)),
+      askWhy(targets, { connect: open, timeoutMs }),
+    ]);
+    return all.flat().map((found) => ({ ...found, text: escapeControls(found.text) }));
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+function finding(kind: Finding["kind"], members: readonly string[], text: string): Finding {
+  return { kind, members, id: [kind, ...members.toSorted()].join(" "), text };
+}
+
+async function tryMember(host: Host, connect: FindingDeps["connect"]): Promise<readonly Finding[]> {
+  const { name } = host;
+  const endpoints = [urlOf(host, "client")];
+  try {
+    // For its report, a member reloads its certificates, and opens new connections to its peers with them.
+    const { certificates } = await connect(endpoints).load.member();
+    const client = connect(endpoints);
+    await client.kv.get("health", { serializable: true });
+    const problem = await backupProblemOf(client);
+    return [
+      ...(certificates?.faults?.newestFailures ?? []).map(({ peer, reason }) =>
+        finding("peer", [name, peer], `a new connection from ${name} to ${peer} fails: ${reason}`),
+      ),
+      ...(problem === "" ? [] : [finding("backups", [name], `${name} cannot save backups: ${problem}`)]),
+    ];
+  } catch (error) {
+    return [finding("client", [name], `${name} does not serve a new client: ${failureText(error)}`)];
+  }
+}
+
+async function backupProblemOf({ maintenance }: QuorateClient): Promise<string> {
+  try {
+    return (await maintenance.checkBackups()).problem;
+  } catch (error) {
+    // Before an upgrade, and after a rollback.
+    return isClientError(error, GrpcCode.Unimplemented) ? "" : failureText(error);
+  }
+}
+
+async function askWhy(
+  { ready, skipped }: Targets,
+  { connect, timeoutMs }: FindingDeps,
+): Promise<readonly Finding[]> {
+  const clientOf = (urls: readonly string[]): QuorateClient => {
+    const client = connect(urls);
+    if (skipped.some((host) => urls.includes(urlOf(host, "client")))) void client.close();
+    return client;
+  };
+  const endpoints = ready.map((host) => urlOf(host, "client"));
+  const reader = new ClusterReader(endpoints, clientOf, timeoutMs);
+  // If nobody answers, each member has a finding of its own.
+  const view = await reader.read(new AbortController().signal).catch(() => undefined);
+  return view === undefined ? [] : [...brokenLinksIn(view), ...otherProblemsIn(view)];
+}
+
+/** Only to members that are past their start, which may take long. */
+function brokenLinksIn({ members }: ClusterView): readonly Finding[] {
+  return members.flatMap((from) =>
+    members.flatMap((to) => {
+      const link = from.brokenLinks?.get(to.id);
+      const hasStarted = to.status !== undefined && !isApart(to.status);
+      if (link === undefined || !(hasStarted || isTlsFailure(link.reason))) return [];
+      const names = [shownName(from), shownName(to)];
+      return finding("peer", names, `${names.join(" does not reach ")}${link.reason && `: ${link.reason}`}`);
+    }),
+  );
+}
+
+/**
+ * A problem's text has figures and lists of members that change while it lasts. So its ID is the rest of the text, and a count: a problem
+ * is new if there are more of its kind.
+ */
+function otherProblemsIn(view: ClusterView): readonly Finding[] {
+  const names = new Set(view.members.map(shownName));
+  const kinds: string[] = [];
+  return problemsOf({ ...view, members: view.members.map(withoutNoise) }).map(({ text }) => {
+    const words = text.split(/[\s,:]+/).filter((word) => !names.has(word) && !/\d/.test(word));
+    const kind = words.join(" ");
+    kinds.push(kind);
+    return {
+      kind: "why",
+      members: [],
+      id: `why ${kind} ${kinds.filter((one) => one === kind).length}`,
+      text,
+    };
+  });
+}
+
+/** Load and time bring these about without any change. Certificates and backups have checks of their own. */
+function withoutNoise(member: MemberView): MemberView {
+  const { status } = member;
+  const isNoise = (kind = ""): boolean => ["overload", "degraded", "backup"].includes(kind);
+  const troubles = status?.troubles.filter(({ kind }) => !isNoise(kind?.$case)) ?? [];
+  return { ...member, clocks: undefined, certificates: undefined, status: status && { ...status, troubles } };
+}

@@ -1,0 +1,83 @@
+/** The environment that a host's member has, and the one that it would have with the new files. The order is that of `install-script.ts`. */
+import { posix } from "node:path";
+import type { Draft } from "../draft.js";
+import { readEnvFile, wordsIn } from "../env-file.js";
+import { folderOf, type Host } from "../plan.js";
+import { installedFolder } from "../settings.js";
+import { stagedFolder } from "./agent.js";
+import { textsIn } from "./host-report.js";
+import type { Inputs } from "./session.js";
+
+export type Environment = ReadonlyMap<string, string>;
+
+const folderFiles = ["settings.env", "bucket.env", "members.env"];
+const defaultsFile = "/etc/default/quorate";
+/** systemd creates it before each start. */
+const stateDirectory = "/var/lib/quorate";
+
+export class HostSettings {
+  readonly present: Environment;
+  readonly next: Environment;
+  /** Those of the host's own file. */
+  readonly own: Environment;
+  readonly faults: readonly string[];
+  /** The variables of members.env and bucket.env to which the host's own file gives another value. */
+  readonly overridden: readonly string[];
+
+  /** `report`: the answer to "settings". A leaving host may have no folder. */
+  constructor(
+    report: string,
+    private readonly draft: Draft,
+    private readonly host: Host,
+  ) {
+    const texts = textsIn(report);
+    const unit = wordsIn(texts.get("unit") ?? "").map((word): [string, string] => {
+      const [name, ...value] = word.split("=");
+      return [name!, value.join("=")];
+    });
+    const own = readEnvFile(texts.get("default") ?? "");
+    const variablesIn = (text = "") => [...readEnvFile(text).variables];
+    const wanted = folderFiles.map((name) => variablesIn(this.wantedText(name) ?? texts.get(name)));
+    const installed = folderFiles.flatMap((name) => variablesIn(texts.get(name)));
+    this.present = new Map([...unit, ...installed, ...own.variables]);
+    this.next = new Map([...unit, ...wanted.flat(), ...own.variables]);
+    this.own = own.variables;
+    this.faults = own.faults.map((fault) => `${defaultsFile}: ${fault}`);
+    this.overridden = [...new Map(wanted.slice(1).flat())]
+      .filter(([name, value]) => (own.variables.get(name) ?? value) !== value)
+      .map(([name]) => name);
+  }
+
+  /** The inputs of the agent's `run_staged`, except for the files. `args`: by default, those of the member. */
+  staged(args: readonly string[] = wordsIn(this.next.get("DAEMON_ARGS") ?? "")): Inputs {
+    const next = new Map(this.next);
+    if (dataDirOf(next) === stateDirectory) next.set("ETCD_DATA_DIR", `${stagedFolder}/data`);
+    const names = this.draft.filesIn(folderOf(this.host));
+    const restage = (text: string): string =>
+      text.replace(new RegExp(`${installedFolder}/([\\w.-]+)`, "g"), (path, name) =>
+        names.includes(name) ? `${stagedFolder}/${name}` : path,
+      );
+    const list = (items: readonly string[]): string => items.map((item) => `${restage(item)}\0`).join("");
+    return { environment: list([...next].map((pair) => pair.join("="))), arguments: list(args) };
+  }
+
+  private wantedText(name: string): string | undefined {
+    const path = `${folderOf(this.host)}/${name}`;
+    return this.draft.has(path) ? this.draft.read(path).bytes.toString() : undefined;
+  }
+}
+
+export function dataDirOf(environment: Environment): string {
+  return posix.resolve("/", environment.get("ETCD_DATA_DIR") || stateDirectory);
+}
+
+/** A member has data if this has files. */
+export function logDirOf(environment: Environment): string {
+  return environment.get("ETCD_WAL_DIR") || `${dataDirOf(environment)}/member/wal`;
+}
+
+/** True if moving the data directory's contents moves all data. */
+export function hasOneDataDir(environment: Environment): boolean {
+  const isInFlags = /-(?:data-dir|wal-dir|config-file)/.test(environment.get("DAEMON_ARGS") ?? "");
+  return !isInFlags && !environment.get("ETCD_WAL_DIR") && !environment.get("ETCD_CONFIG_FILE");
+}

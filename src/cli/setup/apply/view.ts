@@ -1,0 +1,115 @@
+/** The directory beside the hosts that answer, and the questions that all decisions ask of them. */
+import { quorumOf } from "../../../base/quorum.js";
+import { needsRestart } from "../install-script.js";
+import type { Host } from "../plan.js";
+import type { Finding, Seen, SeenHost, Wanted, WantedHost } from "./state.js";
+
+export interface Reached<Of extends Host = WantedHost> {
+  readonly host: Of;
+  readonly state: SeenHost;
+}
+
+export interface View extends Omit<Seen, "hosts"> {
+  readonly wanted: Wanted;
+  readonly hosts: readonly Reached[];
+  /** The leaving hosts that still have the files of their members. */
+  readonly former: readonly Reached<Host>[];
+}
+
+export function viewOf(wanted: Wanted, seen: Seen): View {
+  const reached = <Of extends Host>(hosts: readonly Of[]): readonly Reached<Of>[] =>
+    hosts.flatMap((host) => {
+      const state = seen.hosts.get(host.address);
+      return state?.kind === "seen" ? [{ host, state }] : [];
+    });
+  const former = reached(wanted.leaving).filter((one) => isOwn(wanted, one));
+  return { ...seen, wanted, hosts: reached(wanted.hosts), former };
+}
+
+export function isOfCluster({ history }: Wanted, state: Pick<SeenHost, "history">): boolean {
+  return state.history !== undefined && state.history.cluster === history[0];
+}
+
+/** True if it has the files of this very member. The address of a leaving host may belong to another machine by now. */
+export function isOwn(wanted: Wanted, { host, state }: Reached<Host>): boolean {
+  return isOfCluster(wanted, state) && state.name === host.name;
+}
+
+/** True if it has the files of another cluster, or data that are not those of this member since the last restore. */
+export function isForeign(wanted: Wanted, one: Reached<Host>): boolean {
+  const { state } = one;
+  if (state.history === undefined) return state.files.size > 0 || state.hasData || state.isRunning;
+  if (!isOfCluster(wanted, state)) return true;
+  return state.hasData && (!isOwn(wanted, one) || state.generation !== wanted.generation);
+}
+
+export function hasOwnData(wanted: Wanted, one: Reached<Host>): boolean {
+  return one.state.hasData && !isForeign(wanted, one);
+}
+
+/** True if a restore that was cancelled since has set its data aside. */
+export function getsDataBack(wanted: Wanted, one: Reached<Host>): boolean {
+  return isOwn(wanted, one) && !hasOwnData(wanted, one) && one.state.setAside.includes(wanted.generation);
+}
+
+export function changedFiles({ host, state }: Reached): readonly string[] {
+  return [...host.files].flatMap(([name, digest]) => (state.files.get(name) === digest ? [] : name));
+}
+
+/** The changed files that take effect by a restart. A member without data needs the list of members to find its cluster. */
+export function restartFiles(one: Reached): readonly string[] {
+  const keepsSettings = one.state.hasData && one.state.settings === one.host.settings;
+  return changedFiles(one).filter(
+    (name) => needsRestart(name) && !(name === "settings.env" && keepsSettings),
+  );
+}
+
+export function needsPackage(wanted: Wanted, { package: installed }: Pick<SeenHost, "package">): boolean {
+  if (wanted.package === undefined) return false;
+  if (typeof installed === "object") return installed.digest !== wanted.package.digest;
+  return installed === "none" || wanted.package.isNamed;
+}
+
+export function isOutdated(wanted: Wanted, one: Reached): boolean {
+  const { state } = one;
+  return (
+    state.isRestartDue || !state.isEnabled || needsPackage(wanted, state) || restartFiles(one).length > 0
+  );
+}
+
+export function isReady({ state }: Reached<Host>): boolean {
+  return state.isReady;
+}
+
+export function isInService({ isRunning, isEnabled }: SeenHost): boolean {
+  return isRunning || isEnabled;
+}
+
+export function findingAt({ findings }: View, kind: Finding["kind"], { name }: Host): Finding | undefined {
+  return findings.find((finding) => finding.kind === kind && finding.members.includes(name));
+}
+
+/** Why a new client cannot use that member; undefined if it can. */
+export function outageOf(view: View, { host, state }: Reached): string | undefined {
+  return state.isReady ? findingAt(view, "client", host)?.text : `${host.name} is not ready: ${state.reason}`;
+}
+
+export function readyCountOf({ hosts, former }: View, except?: Host): number {
+  return [...hosts, ...former].filter((one) => one.host !== except && isReady(one)).length;
+}
+
+/** Without the cluster's list, every host may vote. */
+export function voterCountOf({ wanted, cluster }: View): number {
+  if (cluster.kind === "seen") return cluster.members.filter(({ isLearner }) => !isLearner).length;
+  return wanted.hosts.length + wanted.leaving.length;
+}
+
+export function keepsQuorum(view: View, host: Host): boolean {
+  return readyCountOf(view, host) >= quorumOf(voterCountOf(view));
+}
+
+/** One or two voters have no quorum without either, so they accept the pause. */
+export function mayRestart(view: View, host: Host): boolean {
+  const voterCount = voterCountOf(view);
+  return keepsQuorum(view, host) || (voterCount <= 2 && readyCountOf(view, host) >= voterCount - 1);
+}
