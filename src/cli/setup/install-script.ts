@@ -47,7 +47,7 @@ name_in() { grep -s ^ETCD_NAME= "$1/settings.env" || true; }
 settings_in() { grep -asv ^${listVariable}= "$1/settings.env" || true; }
 
 [ "$(id -u)" = 0 ] || fail "run this as root"
-getent passwd quorate >/dev/null || fail "install the package quorate first"
+getent passwd quorate >/dev/null && [ -e /usr/lib/quorate/bin/etcd ] || fail "install the package quorate first"
 if [ "\${1-}" != --only-files ]; then
   same=
   if [ -e $target/${historyFile} ] && [ "$(head -n 1 $target/${historyFile})" = "$(head -n 1 ${historyFile})" ]; then

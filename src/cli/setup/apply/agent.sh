@@ -226,6 +226,7 @@ do_undo() {
   for added in "$trial"/added/*; do
     if [ -e "$added" ]; then rm -f -- "$etc/${added##*/}"; fi
   done
+  if [ -e $trial/restart ]; then systemctl start --no-block quorate; fi
   do_confirm
 }
 

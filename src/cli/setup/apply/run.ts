@@ -94,7 +94,8 @@ export class Run {
   }
 
   private async take(step: Action, seen: Seen): Promise<void> {
-    if (step.kind === "confirm" || step.kind === "undo") return this.endTrial(step, seen);
+    if (step.kind === "undo") return this.undo(step, seen);
+    if (step.kind === "confirm") return void (await this.attempt(step));
     const { site } = this.deps;
     const { history, isNew } = site.wanted;
     const key = [history.at(-1), isNew, step.kind, "host" in step && step.host.address].join();
@@ -111,22 +112,24 @@ export class Run {
       const after = await site.look();
       const state = after.hosts.get(step.host.address);
       if (state?.kind !== "seen" || state.trial === undefined) throw error;
-      await this.endTrial({ kind: "undo", host: step.host, failure: failureText(error) }, after);
+      await this.undo(
+        { kind: "undo", host: step.host, failure: failureText(error), awaitsRecovery: true },
+        after,
+      );
       throw error;
     }
   }
 
-  private async endTrial(step: Extract<HostStep, { kind: "confirm" | "undo" }>, seen: Seen): Promise<void> {
+  private async undo(step: Extract<HostStep, { kind: "undo" }>, seen: Seen): Promise<void> {
     const { host } = step;
-    const failure = step.failure && step.failure + (await this.exitLog(host, seen));
-    if (!(await this.attempt(step)) || failure === undefined) return;
-    if (step.kind === "undo") await this.awaitRecovery(host, failure);
-    const outcome =
-      step.kind === "undo"
-        ? "has its earlier state back"
-        : "did not serve before either, and keeps the change";
-    if (this.onTrial.has(host.address))
-      throw new Error(`${failure}\n${nameOf(host)} ${outcome}, and the run stops`);
+    const failure = step.failure + (await this.exitLog(host, seen));
+    if (!(await this.attempt(step))) return;
+    const outage = step.awaitsRecovery ? await this.awaitRecovery(host) : undefined;
+    if (!this.onTrial.has(host.address)) return;
+    const rest =
+      outage &&
+      `, but is not ready: ${outage}. Look at its /etc/default/quorate, which apply does not change`;
+    throw new Error(`${failure}\n${nameOf(host)} has its earlier files and package back${rest ?? ""}`);
   }
 
   /** "" unless the member has exited. */
@@ -159,19 +162,18 @@ export class Run {
     }
   }
 
-  /** `failure`: why the change was undone. */
-  private async awaitRecovery(host: Host, failure: string): Promise<void> {
+  /** Resolves to the reason if the member does not become ready. */
+  private async awaitRecovery(host: Host): Promise<string | undefined> {
     for (;;) {
       const state = (await this.deps.site.look()).hosts.get(host.address)!;
-      if (state.kind === "seen" && state.isReady) return this.noteProgress();
-      const reason = `${host.name} is not ready with its earlier files: ${state.reason}`;
-      const isOver =
-        state.kind !== "seen" || !state.isRunning || this.deps.nowMs() - this.progressMs > this.waitMs;
-      if (isOver)
-        throw new Error(
-          `${failure}\n${reason}. Look at its /etc/default/quorate, which apply does not change`,
-        );
-      await this.wait({ reason });
+      const isReady = state.kind === "seen" && state.isReady;
+      const isLate = this.deps.nowMs() - this.progressMs > this.waitMs;
+      if (isReady || isLate || state.kind !== "seen" || !state.isRunning) {
+        this.noteProgress();
+        return isReady ? undefined : state.reason;
+      }
+      this.say(`waiting: ${host.name} starts with its earlier files`);
+      await this.deps.pause(lookAgainMs);
     }
   }
 

@@ -81,7 +81,7 @@ export interface SeenHost extends Folder {
 
 /** A change that a host has got, and that is not proved yet. The host keeps what the change has replaced. */
 export interface Trial {
-  /** The IDs of the findings before it. Undefined if the member did not serve clients, so that nothing can make it worse. */
+  /** The IDs of the findings before it. Undefined if the member did not serve clients, which hides its other problems. */
   readonly before: readonly string[] | undefined;
 }
 
@@ -153,9 +153,9 @@ export type HostStep =
   | (Change & { readonly kind: "reload"; readonly files: readonly string[] })
   /** Both install the whole folder while the member is stopped. */
   | (Change & { readonly kind: "start" | "restart"; readonly withPackage: boolean })
-  /** Both end a trial. With a `failure`, the run stops afterwards. */
-  | { readonly kind: "confirm"; readonly host: Host; readonly failure?: string }
-  | { readonly kind: "undo"; readonly host: Host; readonly failure: string }
+  /** Both end a trial. `awaitsRecovery`: the member was ready with its earlier files, and can be so again. */
+  | { readonly kind: "confirm"; readonly host: Host }
+  | { readonly kind: "undo"; readonly host: Host; readonly failure: string; readonly awaitsRecovery: boolean }
   /** The first restores beside the member. The second installs that state and the whole folder, and leaves the member stopped. */
   | { readonly kind: "prepare restore" | "restore"; readonly host: Host; readonly withPackage: boolean };
 

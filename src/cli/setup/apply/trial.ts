@@ -8,8 +8,10 @@
 import { assert } from "../../../base/assert.js";
 import type { Finding, HostStep, Step, Trial } from "./state.js";
 import {
+  changedFiles,
   hasOwnData,
   isOutdated,
+  mayRestart,
   needsPackage,
   outageOf,
   type Reached,
@@ -20,7 +22,13 @@ import {
 /** Installs the whole folder, and starts the member. */
 export function installation(view: View, kind: "start" | "restart", one: Reached): Step {
   const withPackage = needsPackage(view.wanted, one.state);
-  return change(view, one, { kind, host: one.host, withPackage, trial: trialOf(view, one) });
+  const isChange = kind === "restart" || withPackage || changedFiles(one).length > 0;
+  return change(view, one, {
+    kind,
+    host: one.host,
+    withPackage,
+    trial: isChange ? trialOf(view, one) : undefined,
+  });
 }
 
 export function reload(view: View, one: Reached, files: readonly string[]): Step {
@@ -39,7 +47,7 @@ function trialOf(view: View, one: Reached): Trial | undefined {
   return { before: outageOf(view, one) === undefined ? view.findings.map(({ id }) => id) : undefined };
 }
 
-/** An election or one lost connection must not pass for an outage, after which nothing would be undone. */
+/** An election or one lost connection must not pass for an outage, after which only clients would be tried. */
 function change(view: View, one: Reached, step: Extract<HostStep, { trial: unknown }>): Step {
   assert(
     step.trial === undefined || view.hosts.every(({ state }) => state.trial === undefined),
@@ -58,11 +66,13 @@ export function judgeTrial(view: View): Step | undefined {
   if (one === undefined) return undefined;
   const { host, state } = one;
   const { before } = state.trial!;
-  const ending = (failure: string): HostStep => ({ kind: before ? "undo" : "confirm", host, failure });
-  if (!state.isRunning) return ending(`${host.name} exits`);
   // After a power failure, nothing can be proved before the others run.
-  if (readyCountOf(view) === 0 && view.hosts.some((other) => !other.state.isRunning))
-    return ending("the other members have stopped");
+  const isAlone =
+    readyCountOf(view) === 0 && view.hosts.some((other) => other !== one && !other.state.isRunning);
+  const awaitsRecovery = before !== undefined && !isAlone;
+  const undo = (failure: string): HostStep => ({ kind: "undo", host, failure, awaitsRecovery });
+  if (!state.isRunning) return undo(`${host.name} exits`);
+  if (isAlone) return undo("the other members have stopped");
   const outage = outageOf(view, one);
   const added = before === undefined ? [] : view.findings.filter(({ id }) => !before.includes(id));
   // While it starts, which may take long, the others miss it. That says nothing about the change.
@@ -70,5 +80,8 @@ export function judgeTrial(view: View): Step | undefined {
   const fault = added.find(isOwnFault) ?? (state.isReady ? added[0] : undefined);
   const reason = fault?.text ?? outage;
   if (reason === undefined) return { kind: "confirm", host };
-  return { kind: "wait", reason, isBrief: state.isReady || fault !== undefined, otherwise: ending(reason) };
+  // Another member has failed meanwhile. The quorum is worth more than the earlier files, and no further member restarts without one.
+  const otherwise: HostStep =
+    state.isReady && !mayRestart(view, host) ? { kind: "confirm", host } : undo(reason);
+  return { kind: "wait", reason, isBrief: state.isReady || fault !== undefined, otherwise };
 }

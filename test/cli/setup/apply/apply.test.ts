@@ -19,6 +19,7 @@ test("apply saves a version before a host gets it, and says why the journal of a
       expect(String(inputs["files/history"])).toBe(read("history"));
       const lines = read("history").trim().split("\n");
       report.set("history", `${lines[0]} ${lines.at(-1)}`);
+      if ("formed" in inputs) report.set("text formed", btoa(String(inputs.formed)));
     }
     if (verb === "start") {
       starts.push("with-package" in inputs);

@@ -141,7 +141,7 @@ export class Machine {
       case "undo": {
         const { files: kept, package: keptPackage, isRestart } = this.trial!;
         const back = [set({ package: keptPackage }), set({ files: new Map(kept) })];
-        return isRestart ? [stop, ...back, endTrial, start] : [...back, endTrial];
+        return isRestart ? [stop, ...back, start, endTrial] : [...back, endTrial];
       }
       case "prepare restore":
         return [install];

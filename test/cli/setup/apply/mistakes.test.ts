@@ -184,7 +184,22 @@ const days: Readonly<Record<string, Day>> = {
     for (const machine of machines) machine.process = undefined;
     directory.dataDir = `directory ${life.next()}`;
     await life.apply();
+    ok(
+      machines.every(({ process }) => process === undefined),
+      "rule 7: a member has started without its data",
+    );
     directory.dataDir = right;
+    await life.succeeds();
+  },
+  async "another host fails during a change"(life) {
+    const { admin, directory, machines, dice } = life;
+    directory.setting = `setting ${life.next()}`;
+    await admin.apply({}, dice.below(25));
+    life.world.tick();
+    const other = dice.pick(machines.filter(({ trial }) => trial === undefined));
+    other.condition = "off";
+    await admin.apply({});
+    other.condition = "up";
     await life.succeeds();
   },
   async "swapped SSH names"(life) {
@@ -239,7 +254,8 @@ test.for([
   ["rule 7", "refusals.ts", "lostSightOfData(view) ??", ""],
   ["rule 7", "refusals.ts", "state.knowsCluster", "false"],
   ["rule 15", "trial.ts", "!before.includes(id)", "false"],
-  ["rule 15", "trial.ts", 'before ? "undo" : "confirm"', '"confirm"'],
+  ["rule 15", "trial.ts", "state.isReady && !mayRestart(view, host)", "true"],
+  ["rule 3", "trial.ts", "state.isReady && !mayRestart(view, host)", "false"],
   ["rule 15", "next-step.ts", "isDown ||", ""],
   ["rule 15", "next-step.ts", "next !== undefined && mayRestart(view, next.host)", "false"],
   ["rule 14", "next-step.ts", "failing === undefined", "true"],

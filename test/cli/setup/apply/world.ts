@@ -144,6 +144,7 @@ export class World {
     const found = (kind: Finding["kind"], members = [host.name]): readonly Finding[] => [
       { kind, members, id: `${kind} ${host.name}`, text: `${kind} fails at ${host.name}` },
     ];
+    if (machine.condition === "off" && hasCluster) return found("why", []);
     if (machine.setting === "lonely" && hasCluster) return found("peer");
     if (!this.isAsked(machine, directory)) return [];
     if (!this.admitsAdmin(machine, directory)) return found("client");
