@@ -47,8 +47,8 @@ name_in() { grep -s ^ETCD_NAME= "$1/settings.env" || true; }
 settings_in() { grep -asv ^${listVariable}= "$1/settings.env" || true; }
 
 [ "$(id -u)" = 0 ] || fail "run this as root"
-getent passwd quorate >/dev/null && [ -e /usr/lib/quorate/bin/etcd ] || fail "install the package quorate first"
 if [ "\${1-}" != --only-files ]; then
+  command -v quorate >/dev/null && getent passwd quorate >/dev/null || fail "install the package quorate first"
   same=
   if [ -e $target/${historyFile} ] && [ "$(head -n 1 $target/${historyFile})" = "$(head -n 1 ${historyFile})" ]; then
     grep -qxF -e "$(tail -n 1 $target/${historyFile})" ${historyFile} ||
@@ -65,11 +65,11 @@ if [ "\${1-}" != --only-files ]; then
   [ ! -e $target/settings.env ] || [ "$(grep -s . ${generationFile})" = "$(grep -s . $target/${generationFile})" ] ||
     fail "a restore lies between this host and this folder. Run quorate setup apply," \\
       "or stop the member, and move $target and its data in /var/lib/quorate away"
-  # A later "quorate setup apply" must not undo this.
-  rm -rf /var/lib/quorate-setup/trial
 fi
 
 mkdir -p -m 755 $target "\${dropin%/*}"
+# A later "quorate setup apply" must not undo what is installed by hand.
+[ "\${1-}" = --only-files ] || rm -rf /var/lib/quorate-setup/trial
 cat >$dropin.part <<'END'
 [Service]
 EnvironmentFile=

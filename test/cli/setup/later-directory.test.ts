@@ -108,9 +108,13 @@ test("install refuses the folder of a restore on the member from before it, whos
   // Only its checks, as if root ran them on a host with the package.
   const checks = read("hosts/10.0.0.1/install").split("\nmkdir ")[0]!.replaceAll("/etc/quorate", installed);
   const install = () =>
-    spawnSync("sh", ["-c", `id() { echo 0; }; getent() { :; }\n${checks}`, join(folder, "install")], {
-      encoding: "utf8",
-    });
+    spawnSync(
+      "sh",
+      ["-c", `id() { echo 0; }; getent() { :; }; quorate() { :; }\n${checks}`, join(folder, "install")],
+      {
+        encoding: "utf8",
+      },
+    );
   await succeeds("restore");
   expect(install()).toMatchObject({ status: 1, stderr: expect.stringContaining("a restore lies between") });
   // As on a host of 0.6.0.
