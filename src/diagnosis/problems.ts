@@ -52,6 +52,9 @@ export function problemsOf(
   // The symptoms of a copy are not those of its member.
   const twins = said.filter(({ kind }) => kind === "twin");
   if (twins.length > 0 && members.some(({ status, id }) => isTwin(status, BigInt(id)))) return twins;
+  // Advice to repair this cluster would keep a second one alive.
+  const replaced = said.filter(({ kind }) => kind === "replaced");
+  if (replaced.length > 0) return replaced;
   // The view then mixes two clusters, so the usual advice could cost the only copy.
   const survivors = said.filter(({ kind }) => kind === "survivor");
   if (survivors.length > 0) return survivors;

@@ -94,6 +94,8 @@ function problemOf(
       const { member, text, advice } = kind.value;
       return { about: member, text, advice, page: "members" };
     }
+    case "replaced":
+      return { about: "", text: kind.value.text, advice: kind.value.advice };
     case "rolledBack": {
       // Beside a leader that it does not reach, its advice to force a cluster would split this one.
       const { member, text, advice } = kind.value;

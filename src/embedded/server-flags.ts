@@ -239,6 +239,8 @@ export interface ServerFlags {
   readonly backupRecipientsFile?: string | undefined;
   /** File with the age private keys that read encrypted backups. Saving them needs none. */
   readonly backupIdentityFile?: string | undefined;
+  /** Serve although a cluster that was restored until this time (2026-12-19T18:04:05Z) has taken over --backup-dir. */
+  readonly backupIgnoreRestoresUntil?: string | undefined;
   /** Client URLs of the primary that this cluster replicates, or the directory or s3:// URL with its backups. */
   readonly standbyOf?: string | readonly string[] | undefined;
   /** Login (name:password) at the other site, of a user with the role root. */

@@ -374,6 +374,9 @@ export interface BackupReport {
   archivedIndex: bigint;
   dataId: string;
   archivedUntilMs: bigint;
+  /** Both are absent from release 0.7. */
+  servedMs?: bigint | undefined;
+  restoredMs?: bigint | undefined;
 }
 
 function createBaseJoinRequest(): JoinRequest {
@@ -3620,7 +3623,16 @@ export const MembersResponse: MessageFns<MembersResponse> = {
 };
 
 function createBaseBackupReport(): BackupReport {
-  return { saves: false, isAble: false, savedMs: 0n, archivedIndex: 0n, dataId: "", archivedUntilMs: 0n };
+  return {
+    saves: false,
+    isAble: false,
+    savedMs: 0n,
+    archivedIndex: 0n,
+    dataId: "",
+    archivedUntilMs: 0n,
+    servedMs: undefined,
+    restoredMs: undefined,
+  };
 }
 
 export const BackupReport: MessageFns<BackupReport> = {
@@ -3651,6 +3663,18 @@ export const BackupReport: MessageFns<BackupReport> = {
         throw new globalThis.Error("value provided for field message.archivedUntilMs of type int64 too large");
       }
       writer.uint32(48).int64(message.archivedUntilMs);
+    }
+    if (message.servedMs !== undefined) {
+      if (BigInt.asIntN(64, message.servedMs) !== message.servedMs) {
+        throw new globalThis.Error("value provided for field message.servedMs of type int64 too large");
+      }
+      writer.uint32(56).int64(message.servedMs);
+    }
+    if (message.restoredMs !== undefined) {
+      if (BigInt.asIntN(64, message.restoredMs) !== message.restoredMs) {
+        throw new globalThis.Error("value provided for field message.restoredMs of type int64 too large");
+      }
+      writer.uint32(64).int64(message.restoredMs);
     }
     return writer;
   },
@@ -3714,6 +3738,22 @@ export const BackupReport: MessageFns<BackupReport> = {
             }
 
             message.archivedUntilMs = reader.int64() as bigint;
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.servedMs = reader.int64() as bigint;
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.restoredMs = reader.int64() as bigint;
             continue;
           }
         }

@@ -78,6 +78,9 @@ export interface Trouble {
     | //
     /** The member has started on an old copy of its volume. It does not vote, and serves no data. */
     { $case: "rolledBack"; value: DataConflict }
+    | //
+    /** The cluster has stopped serving, because its backups show that a restored one has replaced it. */
+    { $case: "replaced"; value: DataConflict }
     | undefined;
 }
 
@@ -214,6 +217,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "rolledBack":
         DataConflict.encode(message.kind.value, writer.uint32(122).fork()).join();
+        break;
+      case "replaced":
+        DataConflict.encode(message.kind.value, writer.uint32(130).fork()).join();
         break;
     }
     return writer;
@@ -406,6 +412,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "rolledBack", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.kind = { $case: "replaced", value: DataConflict.decode(reader, reader.uint32()) };
             continue;
           }
         }

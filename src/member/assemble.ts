@@ -153,7 +153,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const warnings = new RaftWarnings(own, context);
   const hashes = new Hashes({ ...context, keeper, requests });
   const checks = new CorruptionChecks(own, { ...context, hashes, requests });
-  const saved = { keeper, requests, cluster, health, timelines, hashes };
+  const saved = { keeper, requests, cluster, health, timelines, hashes, identity };
   const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake, stall });

@@ -48,7 +48,7 @@ export interface SavedMember
   extends MemberIdentity,
     Pick<
       MemberParts,
-      "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines" | "hashes"
+      "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines" | "hashes" | "identity"
     >,
     Pick<Surroundings, "random">,
     Pick<OpenedLog, "knownPeers"> {}

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
-import { cpuBoundArchive } from "../../src/core/ports/backups.js";
+import { cpuBoundArchive, lacksRecipients } from "../../src/core/ports/backups.js";
 import type { MemberStatus, MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import { StatusResponse } from "../../src/gen/etcdserver.js";
@@ -21,6 +21,12 @@ const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: st
     "degraded: its disk has stalled",
     "m1 is degraded: its disk has stalled",
   ],
+  [
+    { $case: "replaced", value: { member: "1", text: "It was replaced", advice: "Stop it" } },
+    "It was replaced",
+    "Stop it",
+  ],
+  [{ $case: "backup", value: lacksRecipients }, `backup failed: ${lacksRecipients}`, "of the other members"],
   [{ $case: "backup", value: "no space" }, "backup failed: no space", "--backup-dir"],
   [{ $case: "backup", value: cpuBoundArchive }, `backup failed: ${cpuBoundArchive}`, "more CPU time"],
   [

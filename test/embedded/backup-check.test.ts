@@ -1,7 +1,9 @@
 /** If this fails, `setup apply` reports success for a member whose backups cannot work. */
-import { writeFile } from "node:fs/promises";
+import { readdir, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
+import { makeAgeKey } from "../support/certificates/age-keys.js";
+import { advised, whyAt } from "../support/manual/advice.js";
 import { planEmbedded } from "../support/processes/embedded-plan.js";
 
 test("each member answers for its own backup location, and its status has a failure", async () => {
@@ -21,4 +23,22 @@ test("each member answers for its own backup location, and its status has a fail
   expect((await maintenance.status(broken)).troubles).toContainEqual({
     kind: { $case: "backup", value: problem },
   });
+});
+
+test("a member that lost its recipients is reported, and saves again with them", async () => {
+  const { create, path } = await planEmbedded(1);
+  const { recipientsFile } = await makeAgeKey(path(""), "key");
+  const plain = { backupDir: path("backups") };
+  const encrypting = { ...plain, backupRecipientsFile: recipientsFile };
+  const first = await create(0, encrypting).start();
+  await expect.poll(async () => (await readdir(plain.backupDir)).join()).toMatch(/\.db\.gz\.age(?:,|$)/);
+  await first.stop();
+  const second = await create(0, plain).start();
+  await advised(
+    () => whyAt(second.endpoints[0]!),
+    "Restart it with the --backup-recipients-file of the other members",
+  );
+  await second.stop();
+  await using client = (await create(0, encrypting).start()).client();
+  expect((await client.maintenance.checkBackups()).problem).toBe("");
 });

@@ -1,5 +1,6 @@
 /** What `quorate why` says where the members of one list have the data of two clusters. Both sides use the same words. */
 import type { Index, MemberId } from "../../base/brand.js";
+import { StoreError } from "../../base/etcd/errors.js";
 import { quorumOf } from "../../base/quorum.js";
 import { shell } from "../../base/text/printed-text.js";
 import type { Vitals } from "../health/vitals.js";
@@ -13,7 +14,7 @@ import { relationOf } from "../replication/identity.js";
 import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 
 export interface Conflict {
-  readonly kind: "survivor" | "foreign" | "twin" | "rolledBack";
+  readonly kind: "survivor" | "foreign" | "twin" | "rolledBack" | "replaced";
   readonly member: MemberId;
   readonly text: string;
   readonly advice: string;
@@ -164,6 +165,24 @@ export function rollbackConflict(
     needed,
     `Start ${needed}, which may have the only copy of acknowledged writes. The cluster then rebuilds ${own.name}. Only if those data are lost for good, ${accept}`,
   );
+}
+
+/** `time`: when the restored cluster began to save its backups at `location`. */
+export function replacedConflict(member: MemberId, location: string, time: string): Conflict {
+  return {
+    kind: "replaced",
+    member,
+    text: `This cluster has stopped serving: while it was down, a restored one began to save backups in ${location}, at ${time}`,
+    advice:
+      'If that one has replaced it, stop these members for good; they keep their data, and "snapshot save" still works. ' +
+      `To continue with this cluster instead, stop the restored one, and restart one member here with --backup-ignore-restores-until=${time}`,
+  };
+}
+
+/** What the clients of a member get that has stopped serving. */
+export function stopError(reason: string): StoreError {
+  const text = `etcdserver: this member serves no data: ${reason}`;
+  return new StoreError({ code: "Other", status: "Unavailable", text });
 }
 
 export function discardAdvice(who: string, dataIds: string): string {

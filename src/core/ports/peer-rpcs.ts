@@ -183,4 +183,8 @@ export interface BackupReport {
   readonly archivedIndex: Index;
   /** The log is archived until then, as far as it knows. */
   readonly archivedUntilMs: EpochMs;
+  /** The cluster was running until then, and no restored one had replaced it. Release 0.7 says neither this nor the next. */
+  readonly servedMs?: EpochMs | undefined;
+  /** When the newest restored cluster began to save at its location; 0: it knows of none. */
+  readonly restoredMs?: EpochMs | undefined;
 }

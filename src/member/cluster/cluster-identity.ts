@@ -16,6 +16,7 @@ import {
   type Conflict,
   calledConflict,
   foreignConflict,
+  stopError,
   survivorConflict,
   twinConflict,
 } from "../../core/identity/conflicts.js";
@@ -57,6 +58,7 @@ export class ClusterIdentity implements IdentityChecks {
   /** Another process has answered with these data at the stored peer URL. That one's restart ends no stop. */
   isTwin = false;
   private rollback: Conflict | undefined;
+  private replacement: Conflict | undefined;
   /** The last answers of the peers that run in another cluster. */
   private readonly foreign = new Map<MemberId, ClusterDirectory>();
   /** The peers whose answer is outstanding. */
@@ -111,6 +113,7 @@ export class ClusterIdentity implements IdentityChecks {
     // Each request of a client comes here.
     if (this.isTwin) return 'it is a copy of a member that runs elsewhere; see "quorate why"';
     if (this.rollback) return 'it has started on an old copy of its volume; see "quorate why"';
+    if (this.replacement) return 'a restored cluster has replaced its own; see "quorate why"';
     if (this.later !== undefined)
       return 'its cluster has continued on a later member list; see "quorate why"';
     if (!this.deps.knownPeers.knowsSurvivors) return undefined;
@@ -119,7 +122,7 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   checkServing(): void {
-    if (this.stopReason !== undefined) throw this.stopError();
+    if (this.stopReason !== undefined) throw stopError(this.stopReason);
   }
 
   onChange(listener: (error: Error | undefined) => void): () => void {
@@ -132,6 +135,7 @@ export class ClusterIdentity implements IdentityChecks {
     if (this.isTwin)
       return members.filter(({ id }) => id === this.options.memberId).map((own) => twinConflict(own));
     if (this.rollback !== undefined) return [this.rollback];
+    if (this.replacement !== undefined) return [this.replacement];
     const twins = members.flatMap((member) => {
       const { twinUrls } = this.deps.peers.about(member.id);
       return twinUrls ? twinConflict(member, twinUrls) : [];
@@ -155,6 +159,13 @@ export class ClusterIdentity implements IdentityChecks {
     const isNew = !this.isExcluded;
     this.rollback = conflict;
     if (isNew) this.stop({});
+  }
+
+  /** Undefined ends the stop. */
+  setReplaced(conflict: Conflict | undefined): void {
+    const isNew = this.replacement === undefined && conflict !== undefined;
+    this.replacement = conflict;
+    if (isNew && !this.isClosed) this.stop({});
   }
 
   private dataConflicts(): readonly Conflict[] {
@@ -247,6 +258,7 @@ export class ClusterIdentity implements IdentityChecks {
   /** An old volume can list more voters than the cluster has today, so a quorum of the peers' own list counts too. */
   private isOutvotedBy(foreign: readonly MemberRecord[]): boolean {
     const members = this.membership.members();
+    const votersIn = (list: readonly MemberRecord[]): number => votersOf(list).length;
     const areQuorumOf = (list: readonly MemberRecord[]): boolean => 2 * votersIn(foreign) > votersIn(list);
     if (areQuorumOf(members)) return true;
     const linked = members.filter(({ id }) => this.deps.peers.about(id).isActive);
@@ -357,21 +369,16 @@ export class ClusterIdentity implements IdentityChecks {
   private stop(fields: Readonly<Record<string, string>>): void {
     const { requests, logger } = this.deps;
     logger.warn(caller, "stopped serving", { ...fields, reason: this.stopReason });
-    requests.withdraw(({ way }) => way === "grpc" || way === "json", this.stopError());
+    requests.withdraw(({ way }) => way === "grpc" || way === "json", stopError(this.stopReason!));
     this.announce();
   }
 
   private announce(): void {
-    const isStopped = this.stopReason !== undefined;
-    if (isStopped === this.wasStopped) return;
-    this.wasStopped = isStopped;
-    const error = isStopped ? this.stopError() : undefined;
+    const reason = this.stopReason;
+    if ((reason !== undefined) === this.wasStopped) return;
+    this.wasStopped = reason !== undefined;
+    const error = reason === undefined ? undefined : stopError(reason);
     for (const listener of [...this.listeners]) listener(error);
-  }
-
-  private stopError(): StoreError {
-    const text = `etcdserver: this member serves no data: ${this.stopReason}`;
-    return new StoreError({ code: "Other", status: "Unavailable", text });
   }
 
   private noteForeign(peer: MemberId, answer: ClusterDirectory): void {
@@ -389,8 +396,4 @@ export class ClusterIdentity implements IdentityChecks {
     const answer = await Promise.any(urls.map((url) => this.deps.describeAt(url))).catch(() => undefined);
     return this.isClosed ? undefined : answer;
   }
-}
-
-function votersIn(members: readonly MemberRecord[]): number {
-  return votersOf(members).length;
 }

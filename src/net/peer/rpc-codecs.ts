@@ -172,6 +172,8 @@ const forms: {
         savedMs: BigInt(backups.savedMs),
         archivedIndex: BigInt(backups.archivedIndex),
         archivedUntilMs: BigInt(backups.archivedUntilMs),
+        servedMs: backups.servedMs === undefined ? undefined : BigInt(Math.ceil(backups.servedMs)),
+        restoredMs: backups.restoredMs === undefined ? undefined : BigInt(backups.restoredMs),
       },
     }),
     fromAnswer: ({ clusterVersion, members, removed, backups, origin, ...same }) => ({
@@ -187,6 +189,8 @@ const forms: {
         savedMs: Number(backups.savedMs),
         archivedIndex: Number(backups.archivedIndex),
         archivedUntilMs: Number(backups.archivedUntilMs),
+        servedMs: backups.servedMs === undefined ? undefined : Number(backups.servedMs),
+        restoredMs: backups.restoredMs === undefined ? undefined : Number(backups.restoredMs),
       },
     }),
   },

@@ -34,10 +34,9 @@ import { SnapshotAttempts } from "./snapshot-attempts.js";
 const lookMs = 5_000;
 /** A member that has failed leaves the backups to others for this long. */
 const retryMs = 600_000;
-const answerMsMax = 2_000;
 /** A member stops in time although its archive hangs. An upload gets as long as it has in normal work. */
 const stopMsMax = 500;
-const { behindMsMax } = archiveLimits;
+const { answerMsMax, behindMsMax } = archiveLimits;
 /** After a stall of this length, another member takes over. A shorter one is not worth a snapshot in another directory. */
 const stalledMsMax = 15_000;
 
@@ -88,9 +87,10 @@ export class Backups implements MemberBackups {
       do {
         if (this.hasNewTimeline) this.attempts.forget();
         this.seen = this.history;
-        if (deps.role().follows) return this.standDown();
+        if (deps.role().follows || deps.replacement.isFound) return this.standDown();
         await this.decide();
         if (!this.saves) continue;
+        if (!(await deps.replacement.admitsBackups())) return this.standDown();
         this.nameTimeline();
         await this.saveDue();
         this.hashes.recordDue().catch(failed);
@@ -127,7 +127,13 @@ export class Backups implements MemberBackups {
       savedMs,
       archivedIndex: archiver.archivedIndex,
       archivedUntilMs: archiver.archivedUntilMs || this.heardUntilMs,
+      ...this.deps.replacement.report(),
     };
+  }
+
+  /** When this member last had a quorum; 0: not since its start. */
+  get confirmedMs(): EpochMs {
+    return this.archiver.quorum.confirmedMs;
   }
 
   status(): BackupStatus {
@@ -197,7 +203,7 @@ export class Backups implements MemberBackups {
     this.deps.nameTimeline().catch((error: unknown) => this.fail(error));
   }
 
-  /** The cluster is a standby. The primary has its own backups. */
+  /** The cluster is a standby, or was replaced. The cluster that serves has its own backups. */
   private standDown(): void {
     this.saves = false;
     this.failure = undefined;

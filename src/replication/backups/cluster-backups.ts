@@ -7,6 +7,7 @@ import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { relationOf } from "../../core/replication/identity.js";
+import { isRepaired } from "../../core/replication/precedence.js";
 import { randomId } from "../../member/timelines.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
@@ -204,9 +205,12 @@ export class ClusterBackups {
     return entry.index > log.applied ? "missing" : "dropped";
   }
 
-  /** True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back, for example. */
+  /**
+   * True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back. A forced cluster
+   * cannot know that: it may be a copy of a data directory whose cluster is running.
+   */
   private async isContinued(series: Series, own: Series): Promise<boolean> {
-    if (!sharesMembers(series, own) || isSameTimeline(series, own)) return false;
+    if (!sharesMembers(series, own) || isSameTimeline(series, own) || isRepaired(own.timelines)) return false;
     let isCertain = true;
     const onUnreadable = (): void => {
       isCertain = false;

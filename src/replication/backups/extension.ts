@@ -1,6 +1,7 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
 import { silentLogger } from "../../base/logger.js";
+import { parseTime } from "../../base/text/parse-time.js";
 import { BackupsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -12,6 +13,8 @@ import { bundleSource } from "../../server/tls/certificate-files.js";
 import type { Backups } from "./backups.js";
 import { openBackups } from "./open-backups.js";
 import { openConfigured, refuseMistyped, tryOpening } from "./open-configured.js";
+import { awaitingCheck, openReplacement } from "./open-replacement.js";
+import type { ReplacementCheck } from "./replacement.js";
 
 export const archives: Extension = {
   flags: {
@@ -37,6 +40,12 @@ export const archives: Extension = {
         "string",
         "",
         "File with the age private keys that read encrypted backups. Saving them needs none.",
+      ),
+      flag(
+        "backup-ignore-restores-until",
+        "string",
+        "",
+        "Serve although a cluster that was restored until this time (2026-12-19T18:04:05Z) has taken over --backup-dir.",
       ),
     ],
   },
@@ -71,6 +80,10 @@ export const archives: Extension = {
       name: values.text("name"),
     };
     if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
+    const ignoredUntil = values.text("backup-ignore-restores-until");
+    const ignoredUntilMs = ignoredUntil === "" ? 0 : parseTime(ignoredUntil);
+    if (ignoredUntilMs === undefined)
+      throw new ConfigError("--backup-ignore-restores-until takes a time like 2026-12-19T18:04:05Z");
     return async (context): Promise<ExtensionInstance> => {
       let backups: Backups | undefined;
       const methods: ExtensionInstance["methods"] = ({ member }) => [checkMethod(member, () => backups)];
@@ -79,13 +92,20 @@ export const archives: Extension = {
       const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
       const { AWS_CA_BUNDLE: caFile } = process.env;
       if (caFile && location.startsWith("s3://")) context.certificates.add(bundleSource(caFile));
+      let replacement: ReplacementCheck | undefined;
       return {
         backups: (member) => {
-          backups = openBackups(options, member, { ...context, archive });
+          const confirmedMs = (): number => backups?.confirmedMs ?? 0;
+          replacement = openReplacement(ignoredUntilMs, member, { ...context, archive, confirmedMs });
+          backups = openBackups(options, member, { ...context, archive, replacement });
           return backups;
         },
+        wrapRequests: (requests) => awaitingCheck(requests, replacement!),
         methods,
-        close: () => archive[Symbol.dispose](),
+        close: () => {
+          replacement?.stop();
+          archive[Symbol.dispose]();
+        },
       };
     };
   },

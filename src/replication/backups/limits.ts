@@ -6,6 +6,8 @@ export const archiveLimits = {
   sparePart: 0.02,
   /** A backup disk or a bucket that works takes no longer for a write. */
   behindMsMax: 60_000,
+  /** A member that is well says within this time what it knows of the backups. */
+  answerMsMax: 2_000,
   /** Bytes of entries that are encoded in one step: below a millisecond. */
   chunkBytes: 256 * kib,
   /** The same while the archive is behind. A step takes a turn or a write, and an import brings entries faster than the smaller step takes them. */

@@ -164,6 +164,10 @@ export class LogArchiver {
   async stop(): Promise<void> {
     this.stopWrites();
     this.noteUnanswered();
+    // The archive must show how long an idle cluster has run (replacement.ts).
+    const timeMs = this.quorum.confirmedMs;
+    if (this.isActive && timeMs > this.noted.timeMs)
+      this.note({ ...this.timePointNow(), timeMs, isQuiet: true });
     await this.end();
   }
 

@@ -14,9 +14,9 @@ import type { BackupOptions, BackupsDeps } from "./ports.js";
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  context: Pick<BackupsDeps, "clock" | "logger" | "archive" | "timers">,
+  context: Pick<BackupsDeps, "clock" | "logger" | "archive" | "timers" | "replacement">,
 ): Backups {
-  const { clock, logger, archive, timers } = context;
+  const { clock, logger, archive, timers, replacement } = context;
   const { cluster, peers, random, timelines, knownPeers } = member;
   const role: BackupsDeps["role"] = () => member.core.state.standby;
   const log = archivedLog(member);
@@ -29,7 +29,7 @@ export function openBackups(
   });
   const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
   return new Backups(options, {
-    ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random },
+    ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random, replacement },
     writer: writerOf(archive, clock),
     hashKeys: () => member.hashes.keysAt(0),
     nextStep: member.keeper.store.nextStep,

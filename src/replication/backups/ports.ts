@@ -8,6 +8,7 @@ import type { Timers } from "../../member/settings.js";
 import type { ArchiveWriter } from "../../storage/backups/archive-writer.js";
 import type { ClusterBackupsDeps, Retention } from "./cluster-backups.js";
 import type { HashScheduleDeps } from "./hash-schedule.js";
+import type { ReplacementCheck } from "./replacement.js";
 
 export interface BackupOptions extends Retention {
   readonly intervalMs: number;
@@ -30,6 +31,7 @@ export interface BackupsDeps extends ClusterBackupsDeps, Pick<HashScheduleDeps, 
   readonly upkeep: Pick<Upkeep, "openStore">;
   readonly cluster: Pick<Cluster, "leader" | "members">;
   readonly peers: PeerAsker;
+  readonly replacement: Pick<ReplacementCheck, "isFound" | "admitsBackups" | "report">;
   readonly role: () => Site;
   /** How long this member has had a stalled disk, or has lagged; 0 if neither. */
   readonly stalledMs: () => number;

@@ -20,6 +20,7 @@ import { Backups } from "../../../src/replication/backups/backups.js";
 import { chooseSaver } from "../../../src/replication/backups/choose-saver.js";
 import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
+import { neverReplaced } from "../../support/fakes/never-replaced.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 const random = seededRandom(1);
@@ -53,6 +54,7 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
     { ageMsMax: 0, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
       nextStep: nextTurn,
+      replacement: neverReplaced,
       dataId: `${log.id} ${id}`,
       nameTimeline: async () => {},
       random,

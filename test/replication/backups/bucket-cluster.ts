@@ -22,6 +22,7 @@ import { Archive } from "../../../src/storage/backups/archive.js";
 import type { ObjectStore } from "../../../src/storage/backups/object-store.js";
 import { openArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { ArchivedMember, stateOf } from "../../support/fakes/archived-member.js";
+import { neverReplaced } from "../../support/fakes/never-replaced.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
 export const hourMs = 3_600_000;
@@ -85,6 +86,7 @@ export class BucketCluster {
       {
         ...{ log, dataId, clock, random, archive, upkeep: log, writer: writerOf(archive, clock) },
         nextStep: nextTurn,
+        replacement: neverReplaced,
         hashKeys: () => {
           const hash = log.hashKeys();
           this.hashed = hash;

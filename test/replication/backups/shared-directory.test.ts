@@ -13,6 +13,7 @@ import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { relationOf } from "../../../src/core/replication/identity.js";
+import { promotionId } from "../../../src/core/replication/precedence.js";
 import { nowhere } from "../../../src/core/replication/role.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
@@ -26,6 +27,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { ArchivedMember, restored, startMs } from "../../support/fakes/archived-member.js";
 import { run } from "../../support/fakes/fake-host.js";
+import { neverReplaced } from "../../support/fakes/never-replaced.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 const hourMs = 3_600_000;
@@ -90,6 +92,7 @@ class Cluster {
       {
         ...{ log, dataId, clock, random, upkeep: log, archive: log.archive },
         nextStep: nextTurn,
+        replacement: neverReplaced,
         writer: writerOf(log.archive, clock),
         hashKeys: () => log.hashKeys(),
         nameTimeline: async () => {},
@@ -315,12 +318,20 @@ test("an old copy of the data directory never replaces the writes that it lacks,
   await expect(standby.follow()).rejects.toThrow("the standby keeps its data");
 });
 
+test("a forced copy of the data directory prunes nothing of its original, which may be running and idle", async () => {
+  const copy = await firstClusters["with a timeline id"]();
+  const original = await snapshots();
+  copy.startTimeline("b");
+  await copy.runFor(3);
+  expect(await snapshots()).toEqual(expect.arrayContaining(original));
+});
+
 test.each([
   { lost: 0, left: 2 },
   { lost: 1, left: 4 },
-])("after a new timeline that lost $lost writes, $left snapshots stay", async ({ lost, left }) => {
+])("after a promotion that lost $lost writes, $left snapshots stay", async ({ lost, left }) => {
   const cluster = await firstClusters["with a timeline id"]();
-  cluster.startTimeline("b", cluster.log.revision - lost);
+  cluster.startTimeline(promotionId("b".repeat(16), nowMs, 0), cluster.log.revision - lost);
   await cluster.runFor(3);
   expect([await revisionOf(directory.path), (await snapshots()).length]).toEqual([6, left]);
 });

@@ -10,6 +10,7 @@ import type { SavedMember } from "../../../src/member/ports.js";
 import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
 import { openBackups } from "../../../src/replication/backups/open-backups.js";
 import { Dice } from "../../support/dice.js";
+import { neverReplaced } from "../../support/fakes/never-replaced.js";
 import type { Coverage } from "../checks/coverage.js";
 import { History } from "../checks/history.js";
 import { RaftChecks } from "../checks/raft-checks.js";
@@ -201,6 +202,7 @@ export class SimulatedCluster {
     return openBackups({ ageMsMax: 0, intervalMs, kept: 5, name }, member, {
       clock,
       logger: { ...silentLogger, info: say, error: say },
+      replacement: neverReplaced,
       archive: simulatedArchive(simulatedBackupDisk(this.backupFiles, sleep), this.options.seed),
       timers: { heartbeatMs, electionTicks },
     });

@@ -1,5 +1,7 @@
 /** The flags that choose a state in a snapshot file or in backups: for `snapshot restore` and `export`. */
+
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { parseTime } from "../../../base/text/parse-time.js";
 import type { RestoreTarget } from "../../../replication/backups/find-state.js";
 import { badArguments } from "../../failure.js";
 
@@ -44,8 +46,8 @@ export function targetOf(flags: FlagValues): RestoreTarget {
     return { kind: "revision", revision };
   }
   if (time === "") return { kind: "newest" };
-  const timeMs = /^[^T]*T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
-  if (Number.isNaN(timeMs))
+  const timeMs = parseTime(time);
+  if (timeMs === undefined)
     throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
   return { kind: "time", timeMs };
 }

@@ -22,6 +22,7 @@ function sentenceOf(kind: TroubleKind): string {
     case "foreign":
     case "twin":
     case "rolledBack":
+    case "replaced":
       return kind.value.text;
     case "degraded":
       return `degraded: ${kind.value.reason}`;

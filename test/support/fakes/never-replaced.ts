@@ -1,0 +1,8 @@
+import type { BackupsDeps } from "../../../src/replication/backups/ports.js";
+
+/** For backups of a cluster that no restored one replaces. */
+export const neverReplaced: BackupsDeps["replacement"] = {
+  isFound: false,
+  admitsBackups: async () => true,
+  report: () => ({}),
+};
