@@ -12,6 +12,7 @@ const programs = [
   { name: "python3", packages: "python3 python3-venv", test: "python3 -c 'import ensurepip, venv'" },
   { name: "nginx", packages: "nginx" },
   { name: "strace", packages: "strace" },
+  { name: "shellcheck", packages: "shellcheck" },
   { name: "fish", packages: "fish" },
   { name: "zsh", packages: "zsh" },
   { name: "cc", packages: "gcc libc6-dev" },

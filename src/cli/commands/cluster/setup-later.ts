@@ -39,12 +39,15 @@ const applyCommand: Subcommand = {
   description: `Looks at every host, prints the plan, and carries it out: it installs the package and the folders, starts members, restarts
 them one at a time with the leader last, and adds or removes members. After a failure or an interruption, run it again.
 
+Each host first checks its new files. After each change, the member must serve a new client, reach its peers and save backups as well as
+before. Otherwise its host gets the earlier files and package back, and the run stops.
+
 It runs the system's ssh, and logs in as root or as a user who may run sudo without a password. It also calls the members' client port.`,
   examples: `  quorate setup apply --package quorate_*.deb
   quorate setup apply --dry-run --ssh-user admin`,
   flags: [
     textFlag("package", "Debian package for all hosts; the directory keeps it for later ones"),
-    switchFlag("dry-run", "print the plan, and change nothing"),
+    switchFlag("dry-run", "print the plan, check the new files on each host, and change nothing"),
     listFlag("set-aside", "addresses of hosts whose other data may be moved aside"),
     switchFlag(
       "bootstrap",
@@ -187,8 +190,11 @@ from now on can be read, and only with the new key. Name all hosts, also one tha
 const restoreCommand: Subcommand = {
   use: "restore [options] [[name=]address[:port]]...",
   summary: "Plans to restore the backups onto these hosts, or onto the present ones",
-  description: `The next apply restores the backups on the first host, and lets the others join it. The CAs stay, so applications only need the new
-endpoints. Writes after the restored state are lost. Hosts that still have data keep them: apply asks for --set-aside.
+  description: `The next apply restores the backups on the first host, prints their revision and time, and only then stops any member. The others join
+that host. Without --to-revision or --to-time, it refuses backups that may lack writes.
+
+The CAs stay, so applications only need the new endpoints. Writes after the restored state are lost.
+Hosts that still have data keep them: apply asks for --set-aside.
 
 The restored cluster saves its backups where the original does, so this is no way to make a copy for staging.`,
   examples: `  quorate setup restore 10.0.1.1 10.0.1.2 10.0.1.3
@@ -203,7 +209,10 @@ The restored cluster saves its backups where the original does, so this is no wa
       "bump-revision",
       "add this to the revision (default: a billion, and twice as much for each earlier restore)",
     ),
-    switchFlag("cancel", "take back a restore that apply has not carried out"),
+    switchFlag(
+      "cancel",
+      "take back a restore that apply has not finished; the next apply brings the earlier data back",
+    ),
   ],
   run: (context) =>
     inDirectory(context, async (draft) => {

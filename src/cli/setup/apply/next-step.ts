@@ -178,6 +178,10 @@ function add({ hosts }: View, { members }: SeenCluster): Step | undefined {
 function finish({ wanted, hosts, cluster, findings }: View): Step {
   const { rotation, leaving, origin } = wanted;
   const size = wanted.hosts.length;
+  // This revokes their certificates, which must not wait for a host that is down.
+  const hasLeft = (host: Host): boolean =>
+    cluster.kind === "seen" && memberAt(cluster.members, host) === undefined;
+  if (leaving.length > 0 && leaving.every(hasLeft)) return { kind: "note departures" };
   const absent = wanted.hosts.find((host) => !hosts.some((one) => one.host === host));
   if (absent !== undefined) {
     const remedy = 'Bring it back, or use "quorate setup replace-host" or "remove-host"';
@@ -188,7 +192,7 @@ function finish({ wanted, hosts, cluster, findings }: View): Step {
   }
   if (cluster.kind === "seen" && size % 2 === 1 && (cluster.size ?? size) !== size)
     return { kind: "scale", size };
-  if (leaving.length > 0) return { kind: "note departures" };
+  if (leaving.length > 0) return { kind: "wait", reason: "the new members get their votes" };
   if (origin === "restore") return { kind: "end restore" };
   if (rotation?.lacksApps) return { kind: "adopt apps" };
   const isPaused = rotation?.phase === "trust" && wanted.dropsOldCa === "not yet";

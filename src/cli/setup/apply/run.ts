@@ -98,7 +98,9 @@ export class Run {
     if (step.kind === "confirm") return void (await this.attempt(step));
     const { site } = this.deps;
     const { history, isNew } = site.wanted;
-    const key = [history.at(-1), isNew, step.kind, "host" in step && step.host.address].join();
+    // Hosts are claimed again once the cluster exists.
+    const isEarly = step.kind === "claim" && isNew;
+    const key = [history.at(-1), step.kind, isEarly, "host" in step && step.host.address].join();
     if (this.taken.has(key)) {
       const log = step.kind === "start" ? await this.exitLog(step.host, seen) : "";
       throw new Error(`${stepText(step, site.wanted) ?? step.kind} has had no lasting effect${log}`);

@@ -10,6 +10,7 @@ import { saveHosts } from "../directory.js";
 import type { Draft } from "../draft.js";
 import { digestOf, filesOf, historyOf, recordVersion, type Version } from "../history.js";
 import { withoutMemberList } from "../install-script.js";
+import { hasOwnUsers } from "../own-users.js";
 import { folderOf, type Host, memberAt, type Plan, revokedUsersOf, urlOf } from "../plan.js";
 import { rotationsFolder } from "../rotation.js";
 import { findingsOf } from "./findings.js";
@@ -142,15 +143,18 @@ export class Site {
   private async lookAtCluster(ready: readonly Host[]): Promise<Seen["cluster"]> {
     if (ready.length === 0) return { kind: "unreachable", reason: "no member is ready" };
     try {
-      return await this.withClient(ready, async ({ cluster, maintenance, auth }) => ({
+      return await this.withClient(ready, async (client) => ({
         kind: "seen",
-        members: (await cluster.memberList()).members.map(({ name, peerURLs, isLearner }) => ({
+        members: (await client.cluster.memberList()).members.map(({ name, peerURLs, isLearner }) => ({
           name: escapeControls(name),
           peerURLs: peerURLs.map((url) => escapeControls(url)),
           isLearner,
         })),
-        size: (await maintenance.status()).membership?.size,
-        users: this.wanted.revokedUsers.length === 0 ? [] : (await auth.userList()).users,
+        size: (await client.maintenance.status()).membership?.size,
+        users:
+          this.wanted.revokedUsers.length > 0 && (await hasOwnUsers(client))
+            ? (await client.auth.userList()).users
+            : [],
       }));
     } catch (error) {
       return { kind: "unreachable", reason: escapeControls(failureText(error)) };

@@ -97,7 +97,7 @@ export interface SeenCluster {
   }[];
   /** Undefined unless it is self-managed. */
   readonly size: number | undefined;
-  /** Read only if the directory has revoked one. */
+  /** Read only if the directory has revoked one. A standby has none of its own. */
   readonly users: readonly string[];
 }
 

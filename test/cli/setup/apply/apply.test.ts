@@ -1,10 +1,11 @@
-/** If this fails, a host gets a version that the directory lacks, or an admin is not told why a member's log is missing. */
+/** `apply` with a host whose answers are given. If this fails, it misreads a host, or does not tell the admin what the host has said. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { HostError, Session } from "../../../../src/cli/setup/apply/session.js";
+import { stagedFolder, type Verb } from "../../../../src/cli/setup/apply/agent.js";
+import { HostError, type Inputs, Session } from "../../../../src/cli/setup/apply/session.js";
 import { freePortRow } from "../../../support/network/ports.js";
-import { parent, read, setup, succeeds, useNewDirectory } from "../offline.js";
+import { at, parent, read, setup, succeeds, useNewDirectory } from "../offline.js";
 
 beforeEach(useNewDirectory);
 
@@ -35,4 +36,74 @@ test("apply saves a version before a host gets it, and says why the journal of a
   expect([starts, JSON.parse(read("setup.json")).new]).toEqual([[true], undefined]);
   // The host reports no package, and the plan has changed since the first step.
   expect(text.slice(text.indexOf("The hosts now"))).toContain("install the package");
+});
+
+/** One host with the package and without data. `answers` has the output of each verb. Returns the requests. */
+function fakeHost(answers: Partial<Record<Verb, string | HostError>>): readonly (readonly [Verb, Inputs])[] {
+  const requests: (readonly [Verb, Inputs])[] = [];
+  const request: Session["request"] = async (verb, inputs = {}) => {
+    requests.push([verb, inputs]);
+    const answer = answers[verb] ?? (verb === "observe" ? "program 1" : "");
+    if (answer instanceof HostError) throw answer;
+    return answer;
+  };
+  const open = vi.spyOn(Session, "open").mockResolvedValue({ request } as Session);
+  onTestFinished(() => open.mockRestore());
+  return requests;
+}
+
+const ownFile = (text: string) => ({ settings: `text default ${btoa(text)}` });
+
+test("a dry run has the host check the new files with its own settings, and reports what it says", async () => {
+  await succeeds("cluster", "10.0.0.1");
+  writeFileSync(at("members.env"), "ETCD_LOG_LEVEL=debug\nETCD_LOG_OUTPUTS=/etc/quorate/other\n");
+  const requests = fakeHost({
+    ...ownFile('ETCD_LOG_LEVEL=warn\nDAEMON_ARGS="--enable-pprof --name=a"'),
+    check: new HostError(`${stagedFolder}/server.crt is not valid yet`, false),
+  });
+  const { exitCode, text } = await setup(["apply", "--dry-run"]);
+  expect([exitCode, text]).toEqual([1, expect.stringContaining("10.0.0.1:\n/etc/quorate/server.crt is not")]);
+  expect(text).toContain("/etc/default/quorate overrides ETCD_LOG_LEVEL");
+  const { environment, arguments: args } = requests.find(([verb]) => verb === "check")![1];
+  expect(String(environment).split("\0")).toEqual(
+    expect.arrayContaining([
+      "ETCD_LOG_LEVEL=warn",
+      `ETCD_CERT_FILE=${stagedFolder}/server.crt`,
+      "ETCD_LOG_OUTPUTS=/etc/quorate/other",
+    ]),
+  );
+  expect(args).toBe("--enable-pprof\0--name=a\0");
+});
+
+const logOf = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join("\n");
+const ofMinutesAgo = (minutes: number) => ({ revision: 7, time: new Date(Date.now() - 60_000 * minutes) });
+
+test.for([
+  ["saves backups to /own, not to /planned", "ETCD_BACKUP_DIR=/own", logOf(ofMinutesAgo(0)), []],
+  ["the backups end 90 minutes ago", "", logOf(ofMinutesAgo(90)), []],
+  [
+    "Warning: the log ends early",
+    "",
+    logOf({ level: "warn", msg: "the log ends early" }, ofMinutesAgo(0)),
+    [],
+  ],
+  ["claimed", 'ETCD_BACKUP_DIR="/planned"', logOf(ofMinutesAgo(1)), []],
+  ["claimed", "ETCD_BACKUP_DIR=/own", logOf({ revision: 7 }), ["--from=/snapshot.db"]],
+  ["claimed", "", logOf(ofMinutesAgo(90)), ["--to-revision=7"]],
+] as const)(
+  "a restore changes a host only if its state is beyond doubt: %s %s",
+  async ([said, own, log, flags]) => {
+    await succeeds("cluster", "10.0.0.1", "--backup-dir=/planned");
+    await succeeds("restore", ...flags);
+    fakeHost({ ...ownFile(own), prepare_restore: log, claim: new HostError("claimed", false) });
+    const { text } = await setup(["apply"]);
+    expect([text, text.includes("claimed")]).toEqual([expect.stringContaining(said), said === "claimed"]);
+    if (!said.includes("/own")) expect(text).toContain("The restored state has revision 7");
+  },
+);
+
+test("apply shows what a host prints when it turns the login away", async () => {
+  await succeeds("cluster", "10.0.0.1");
+  writeFileSync(join(parent, "ssh"), "#!/bin/sh\necho Log in as ubuntu.\nexit 142\n", { mode: 0o755 });
+  expect((await setup(["apply"], { PATH: parent })).text).toContain("Log in as ubuntu.");
 });
