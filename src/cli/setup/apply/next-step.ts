@@ -138,7 +138,7 @@ function guardedRestart(view: View, one: Reached): Step {
   return mayRestart(view, one.host) ? installation(view, "restart", one) : noQuorum(one.host, "restarted");
 }
 
-/** Only the hosts that a command has removed. Each is stopped first, because a removed member asks to join again. */
+/** Only the hosts that a command has removed. Each is stopped first, because a leader of 0.7.0 admits a removed member again. */
 function remove(view: View, { members }: SeenCluster): Step | undefined {
   const { wanted, former } = view;
   const isComplete = wanted.hosts.every((host) => memberAt(members, host)?.isLearner === false);
