@@ -2,7 +2,6 @@
  * A client that lists both sites has one token for both. It logs in at the primary, and may then watch or ask for the status at a standby.
  * A replicated login may come late, or have expired here, so a member that is not the primary asks the primary whose token it is, once.
  */
-import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { anonymous, type Identity } from "../../core/auth/caller.js";
@@ -20,7 +19,7 @@ import { standbyLimits } from "./limits.js";
 
 interface Session {
   readonly name: string;
-  /** A new password ends the sessions of a user, here as at the primary. */
+  /** Compared by identity: setting a password ends the user's sessions, here as at the primary, also if the hash is equal. */
   readonly passwordHash: Uint8Array;
   /** Of the member's own sessions: `auth disable` ends all. So does a snapshot or a resync, which may hide that entry. */
   readonly generation: number;
@@ -90,9 +89,8 @@ export class PrimaryTokens implements Tokens {
     const { auth, sessions } = this.deps.member.access;
     const user = auth.user(session.name);
     const nowMs = this.deps.clock.monotonicMs();
-    const hasEnded = user === undefined || !equalBytes(user.passwordHash, session.passwordHash);
     if (
-      hasEnded ||
+      user?.passwordHash !== session.passwordHash ||
       session.generation !== sessions.generation ||
       this.deps.clock.nowMs() >= session.expiresMs ||
       (nowMs - session.usedMs >= this.options.ttlMs && !sessions.isHeld(token))

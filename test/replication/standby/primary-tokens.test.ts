@@ -23,7 +23,8 @@ test("a signed token of the primary expires at the standby too, and a simple one
   );
   const read = async () => StandbyTokenUserResponse.encode({ name: "app" }).finish();
   const primary = { isReachable: () => true, read } as unknown as Forwarder;
-  const auth = { enabled: true, revision: 3, user: () => ({ passwordHash: new Uint8Array(1) }) };
+  const user = { passwordHash: new Uint8Array(1) };
+  const auth = { enabled: true, revision: 3, user: () => user };
   const sessions = new SessionTable({ ttlMs, nowMs });
   const member = { access: { auth, sessions } } as unknown as Member;
   const tokens = new PrimaryTokens(
@@ -67,6 +68,16 @@ test("a token of the primary does not come back when authentication is enabled a
   expect(tokens.identify("token")).toMatchObject({ name: "root" });
   auth.disable();
   auth.enable();
+  expect(tokens.identify("token")).toBeUndefined();
+});
+
+test("a token of the primary outlasts a grant, and ends when the same password is set again", async () => {
+  const { tokens, auth } = standbyWith(ofRoot);
+  await tokens.lookUp("token");
+  auth.addRole("other");
+  auth.grantRole("root", "other");
+  expect(tokens.identify("token")).toMatchObject({ name: "root" });
+  auth.changePassword("root", new Uint8Array(1));
   expect(tokens.identify("token")).toBeUndefined();
 });
 
