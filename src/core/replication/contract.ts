@@ -20,7 +20,7 @@ export type Replacement = { readonly id: string; readonly head: StandbyTakeHead 
 export interface Replication {
   /** True if the writes belong to another cluster. That one also expires leases, compacts and raises alarms. */
   readonly isReadOnly: boolean;
-  /** True while the revisions of an incremental resync come. Its users and permissions count only from its end. */
+  /** True while the revisions of an incremental resync come. If a member of release 0.7 leads, deleted users go only at its end. */
   readonly isResyncing: boolean;
   /** True while no lease may expire, although this cluster has the writes. */
   readonly holdsLeases: boolean;

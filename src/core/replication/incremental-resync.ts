@@ -1,14 +1,15 @@
 /**
  * What a standby lacks of the store of the primary, when that one no longer has the next entry of its log. The leader of the standby
  * puts it into its log in parts: the records first, then the revisions in their order, and in the end the removal of surplus records.
+ * Surplus users and roles go before the revisions.
  */
 import { copyBytes } from "../../base/bytes.js";
 import type { StateRecords } from "../../base/state-records.js";
 import type { StandbyTakeHead, TakenRecords, TakenRevisions } from "../../gen/quorate.js";
 import { type Alarms, alarmPrefix } from "../apply/alarms.js";
 import { type UsageLimits, usageLimitsKey } from "../apply/usage-limits.js";
-import type { AuthStore } from "../auth/auth-store.js";
-import { authRecords } from "../auth/records.js";
+import { type AuthStore, decodeRevision } from "../auth/auth-store.js";
+import { authPrefix, authRecords } from "../auth/records.js";
 import { decodeLease } from "../lease/lease.js";
 import { type LeaseTable, leasePrefix } from "../lease/lease-table.js";
 import type { MvccStore } from "../mvcc/store.js";
@@ -27,7 +28,7 @@ export interface ReplicationDeps {
 }
 
 /** The records of a store that a standby copies: all but the members and what belongs to the log. */
-export const replicatedPrefixes = [alarmPrefix, "auth/", leasePrefix, usageLimitsKey] as const;
+export const replicatedPrefixes = [alarmPrefix, authPrefix, leasePrefix, usageLimitsKey] as const;
 
 export function copyRecords(
   { records, from, to, isExact }: TakenRecords,
@@ -53,8 +54,10 @@ export function copyRevisions(
   { revisions, revision }: TakenRevisions,
   { store, auth, records }: Pick<ReplicationDeps, "store" | "auth" | "records">,
 ): void {
-  // The primary has enabled authentication meanwhile, so these revisions are not for everybody.
-  if (!auth.enabled && records.getState(authRecords.enabled) !== undefined) auth.reload();
+  // These revisions may be from after a change of users, or after `auth enable`, which takes no auth revision.
+  const hasSameUsers = auth.revision === decodeRevision(records.getState(authRecords.revision));
+  const isEnabled = records.getState(authRecords.enabled) !== undefined;
+  if (!hasSameUsers || auth.enabled !== isEnabled) auth.reload();
   for (const { main, sub, tombstone, keyValue } of revisions)
     store.copy({ main: Number(main), sub, tombstone, keyValue });
   store.raise(Number(revision));

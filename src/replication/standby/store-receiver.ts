@@ -1,6 +1,7 @@
 /** Puts what a standby lacks of the store into its log, part by part, so that all its members get the same. */
 import type { Random } from "../../base/prng.js";
 import { draw48Bits } from "../../base/prng.js";
+import { authPrefix } from "../../core/auth/records.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
 import type { StandbyStep } from "./steps.js";
 
@@ -48,19 +49,25 @@ export class StoreTaker {
   }
 
   private async writeRevisions(revisions: StoreRevision[]): Promise<void> {
-    // Keys can only be attached to leases that are there.
-    if (!this.hasRevisions) await this.writeRecords(false);
+    if (!this.hasRevisions) {
+      // A deleted user must not read the later keys, and keys can only be attached to leases that are there.
+      await this.writeRecords(true, authPrefix);
+      await this.writeRecords(false);
+    }
     this.hasRevisions = true;
     if (revisions.length === 0) return;
     const revision = revisions.at(-1)!.main;
     await this.write([{ $case: "revisions", value: { part: this.part++, revisions, revision } }]);
   }
 
-  private async writeRecords(isExact: boolean): Promise<void> {
-    let from = "";
-    const parts = this.records.length === 0 ? [[]] : this.records;
+  private async writeRecords(isExact: boolean, prefix = ""): Promise<void> {
+    let from = prefix;
+    const found = this.records
+      .map((records) => records.filter(({ key }) => key.startsWith(prefix)))
+      .filter((records) => records.length > 0);
+    const parts = found.length === 0 ? [[]] : found;
     for (const [at, records] of parts.entries()) {
-      const to = at === parts.length - 1 ? endOfKeys : records.at(-1)!.key;
+      const to = at === parts.length - 1 ? prefix + endOfKeys : records.at(-1)!.key;
       await this.write([{ $case: "records", value: { part: this.part++, records, from, to, isExact } }]);
       from = `${to}\0`;
     }

@@ -3,17 +3,25 @@
 import { expect, test } from "vitest";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
+import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
-import { authRecords } from "../../../src/core/auth/records.js";
+import { authPrefix, authRecords } from "../../../src/core/auth/records.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
 import { decodeReplicationRecord, replicationKey } from "../../../src/core/replication/record.js";
 import { newTimeline } from "../../../src/core/replication/timelines.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { FollowedEntry, SiteEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
+import {
+  FollowedEntry,
+  SiteEntry,
+  StandbyEntry,
+  StandbyTakeHead,
+  StandbyTakeResponse,
+} from "../../../src/gen/quorate.js";
+import { StoreTaker } from "../../../src/replication/standby/store-receiver.js";
 import { State } from "../apply/state.js";
 
 type Step = NonNullable<StandbyEntry["step"]>;
@@ -175,6 +183,33 @@ test("a standby that was away during `auth enable` requires a login before it ha
   apply(state, { $case: "records", value: { part: 100n, records, from: "", to: "\x7f", isExact: false } });
   apply(state, { $case: "revisions", value: { part: 101n, revisions: [pair("secret", 3)], revision: 3n } });
   expect([state.store.revision, state.auth.enabled]).toEqual([3, true]);
+});
+
+test("a resync takes the rights that the primary has taken, before it brings the later keys", async () => {
+  const [primary, state] = [new State(), freshStandby()];
+  for (const { auth } of [primary, state]) {
+    for (const name of ["root", "revoked", "deleted"]) {
+      auth.addUser({ name, passwordHash: emptyBytes, noPassword: true });
+      auth.grantRole(name, "root");
+    }
+    auth.enable();
+  }
+  primary.auth.revokeRole("revoked", "root");
+  primary.auth.deleteUser("deleted");
+  const records = [...primary.records.listState(authPrefix)].map(([key, value]) => ({ key, value }));
+  async function* cutShort() {
+    for (const record of records) yield newMessage(StandbyTakeResponse, { records: [record] });
+    yield newMessage(StandbyTakeResponse, { revisions: [pair("secret", 3), pair("more", 4)] });
+  }
+  const write = async (steps: readonly Step[]) => apply(state, steps[0]!);
+  const taken = new StoreTaker(write, seededRandom(1)).take(
+    headOf({ revision: 9n, fromRevision: 1n }),
+    cutShort(),
+  );
+  await expect(taken).rejects.toThrow("has not sent all");
+  expect([state.store.revision, state.auth.enabled]).toEqual([3, true]);
+  const roles = ["root", "revoked", "deleted"].map((name) => state.auth.user(name)?.roles);
+  expect(roles).toEqual([["root"], [], undefined]);
 });
 
 test("a lease that ended while the standby was away goes after its keys", () => {
