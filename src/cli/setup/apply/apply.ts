@@ -8,6 +8,7 @@ import type { Draft } from "../draft.js";
 import { packageFile } from "../history.js";
 import { afterApplySteps } from "../later-steps.js";
 import { addFolders } from "../layout.js";
+import { cleanOwnSettings } from "../own-settings.js";
 import { planText } from "./describe.js";
 import { nextStep } from "./next-step.js";
 import { runOn } from "./run.js";
@@ -28,6 +29,7 @@ export async function apply(context: CommandContext, draft: Draft): Promise<void
       'Warning: --now has no effect, because no rotation is under way; "quorate setup rotate" begins one\n',
     );
   if (flags.changed("package")) draft.set(packageFile, readPackage(flags.string("package")));
+  for (const note of cleanOwnSettings(draft, plan)) host.out(`${note}\n`);
   addFolders(draft, plan, "none");
   checkFolders(draft, plan);
   await withSessions(context, [...plan.hosts, ...plan.leaving], async (sessions) => {
