@@ -63,8 +63,8 @@ export function environmentName(flagName: string): string {
 /**
  * Sets the flags in `specs` from ETCDCTL_… variables. As in etcdctl:
  *
- * - a variable for a flag that is also on the command line ends the command. In `quorate` --endpoints wins, because the commands
- *   that `why` and the log advise have it, and must work in a shell with ETCDCTL_ENDPOINTS;
+ * - a variable for a flag that is also on the command line ends the command. In `quorate` the flag wins, because the commands
+ *   that `why` and the log advise have flags, and must work in any shell;
  * - an invalid value is ignored;
  * - an unknown variable logs a warning, except ETCDCTL_API, which older tools needed.
  *
@@ -76,7 +76,7 @@ export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], 
     if (value === undefined || !name.startsWith(prefix) || name === `${prefix}API`) continue;
     const spec = byName.get(name);
     if (spec !== undefined && flags.changed(spec.name)) {
-      if (host.program === "quorate" && spec.name === "endpoints") continue;
+      if (host.program === "quorate") continue;
       log(host, "fatal", shadowedMessage, { "environment-variable": name });
       throw new CliExit(ExitCode.Error);
     }

@@ -400,9 +400,12 @@ describe("the environment", () => {
     });
   });
 
-  test("yields to --endpoints of quorate, so that an advised command works in each shell", async () => {
-    const environment = { ETCDCTL_ENDPOINTS: "127.0.0.1:2", ETCDCTL_COMMAND_TIMEOUT: "40ms" };
-    const { error } = await run(["endpoint", "hashkv", dead], { environment, program: "quorate" });
+  test("yields to a flag of quorate, so that an advised command works in each shell", async () => {
+    const environment = { ETCDCTL_ENDPOINTS: "127.0.0.1:2", ETCDCTL_COMMAND_TIMEOUT: "1h" };
+    const { error } = await run(["endpoint", "hashkv", dead, "--command-timeout=40ms"], {
+      environment,
+      program: "quorate",
+    });
     expect(error).toContain("Failed to get the hash of endpoint 127.0.0.1:1 ");
     expect(error).not.toContain("127.0.0.1:2");
   });

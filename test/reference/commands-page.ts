@@ -67,7 +67,7 @@ The programs \`etcdctl\` and \`etcdutl\` have the subsets that scripts for etcd 
 See also the [flags of a member](flags.md) and the [exit codes](errors.md#exit-codes-of-commands).`,
   ...overview,
   "## Global flags",
-  "Each of them can also be set by an environment variable: `--endpoints` is `ETCDCTL_ENDPOINTS`. Setting both is an error, except that `--endpoints` wins in `quorate`.",
+  "Each of them can also be set by an environment variable: `--endpoints` is `ETCDCTL_ENDPOINTS`. Setting both is an error, except in `quorate`, where the flag wins.",
   commandFlagTable(globalFlags),
   ...(await Promise.all(entries.map((entry) => sections(["quorate"], entry)))).flat(),
   ...(await etcdutlSections()),
