@@ -301,8 +301,12 @@ export interface CertificateFaults {
   failedHandshakes: FailedHandshake[];
   /** One of its files has just changed, so those of the other members may be about to change too. */
   isChanging: boolean;
+  newest: NewestHandshakes | undefined;
+}
+
+export interface NewestHandshakes {
   /** Like failed_handshakes, but at once: also during a renewal, and while a handshake with changed files has not ended. */
-  newestFailures: FailedHandshake[];
+  failed: FailedHandshake[];
 }
 
 export interface UnusableFile {
@@ -2965,7 +2969,7 @@ export const IssuerClients: MessageFns<IssuerClients> = {
 };
 
 function createBaseCertificateFaults(): CertificateFaults {
-  return { unusable: [], failedHandshakes: [], isChanging: false, newestFailures: [] };
+  return { unusable: [], failedHandshakes: [], isChanging: false, newest: undefined };
 }
 
 export const CertificateFaults: MessageFns<CertificateFaults> = {
@@ -2979,8 +2983,8 @@ export const CertificateFaults: MessageFns<CertificateFaults> = {
     if (message.isChanging !== false) {
       writer.uint32(24).bool(message.isChanging);
     }
-    for (const v of message.newestFailures) {
-      FailedHandshake.encode(v!, writer.uint32(34).fork()).join();
+    if (message.newest !== undefined) {
+      NewestHandshakes.encode(message.newest, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -3027,7 +3031,53 @@ export const CertificateFaults: MessageFns<CertificateFaults> = {
               break;
             }
 
-            message.newestFailures.push(FailedHandshake.decode(reader, reader.uint32()));
+            message.newest = NewestHandshakes.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseNewestHandshakes(): NewestHandshakes {
+  return { failed: [] };
+}
+
+export const NewestHandshakes: MessageFns<NewestHandshakes> = {
+  encode(message: NewestHandshakes, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.failed) {
+      FailedHandshake.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NewestHandshakes {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNewestHandshakes();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.failed.push(FailedHandshake.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -142,7 +142,7 @@ function certificatesOf({
     clients: clients.map(({ user = "", address = "", end_ms: endMs }) => ({ user, address, endMs })),
     moreClients: more_clients,
     unreadable: [...unreadable],
-    faults: { unusable, failedHandshakes: failed_handshakes, isChanging: is_changing, newestFailures: [] },
+    faults: { unusable, failedHandshakes: failed_handshakes, isChanging: is_changing },
   };
 }
 

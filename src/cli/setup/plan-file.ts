@@ -25,6 +25,7 @@ interface Stored {
   readonly json?: readonly string[] | undefined;
   readonly generations?: readonly string[] | undefined;
   readonly restore?: (Omit<Restore, "before"> & { readonly before: readonly string[] }) | undefined;
+  readonly cancelling?: true | undefined;
   readonly rotation?: Rotation | undefined;
 }
 
@@ -42,6 +43,7 @@ export function planText(plan: Plan): string {
     json: plan.jsonApps.length > 0 ? plan.jsonApps : undefined,
     generations: generations.length > 0 ? generations : undefined,
     restore: restore && { ...restore, before: restore.before.map(hostText) },
+    cancelling: plan.isCancelling,
     rotation,
   };
   return `${JSON.stringify(stored, undefined, 2)}\n`;
@@ -75,6 +77,7 @@ export function parsePlan(text: string): Plan {
     jsonApps: [...json],
     generations,
     restore: restore && { ...restore, before: hostsOf(restore.before) },
+    ...(stored.cancelling === true && { isCancelling: true as const }),
     rotation,
   };
   checkPlan(plan);

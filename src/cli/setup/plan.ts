@@ -35,6 +35,8 @@ export interface Plan {
   readonly generations: readonly string[];
   /** The last of them, until `apply` has finished it. */
   readonly restore: Restore | undefined;
+  /** Set from the cancellation of a restore until `apply` has stopped the restored cluster. */
+  readonly isCancelling?: true | undefined;
   readonly rotation: Rotation | undefined;
 }
 

@@ -6,7 +6,7 @@ import { findHost, nextName, withHosts } from "./change-hosts.js";
 import type { Draft } from "./draft.js";
 import { checkPlan, folderOf, type Host, type Plan, parseHost } from "./plan.js";
 import { backupKeyFile, newTag } from "./secrets.js";
-import { settingIn } from "./settings.js";
+import { setSetting, settingIn } from "./settings.js";
 
 /** More than the writes that a restore loses. It doubles with each restore, because the next one may go back beyond all before it. */
 const firstBump = 1e9;
@@ -43,6 +43,7 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
   const next = {
     ...withHosts(draft, plan, hosts.length > 0 ? hosts : plan.hosts),
     isNew: false,
+    isCancelling: undefined,
     generations: [...earlier, newTag()],
     restore: {
       source,
@@ -76,5 +77,17 @@ export function cancelRestore(draft: Draft, plan: Plan): Plan {
     ...withHosts(draft, plan, plan.restore.before),
     generations: plan.generations.slice(0, -1),
     restore: undefined,
+    isCancelling: true,
   };
+}
+
+/** Members do not serve if a restored cluster has saved backups while they were down. So they are told that it has stopped. */
+export function ignoreRestoresUntil(draft: Draft, { hosts }: Plan, timeMs: number): void {
+  for (const host of hosts)
+    setSetting(
+      draft,
+      `${folderOf(host)}/settings.env`,
+      "ETCD_BACKUP_IGNORE_RESTORES_UNTIL",
+      new Date(timeMs).toISOString(),
+    );
 }

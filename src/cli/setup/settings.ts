@@ -87,6 +87,11 @@ export ETCDCTL_KEY="\${quorate_file%/*}/${pair}.key"
   replaceLine(draft, path, (line) => line === trust("ca.crt"), [bundle]);
 }
 
+export function setSetting(draft: Draft, path: string, variable: string, value: string): void {
+  appendUnless(draft, path, `\n${variable}=`, `${variable}=\n`);
+  keepCurrent(draft, path, `${variable}=${value}`);
+}
+
 /** A bucket can come later than the file. A line that the operator has changed or turned into a comment stays. */
 function appendUnless(draft: Draft, path: string, mark: string, lines: string): void {
   const { bytes } = draft.read(path);

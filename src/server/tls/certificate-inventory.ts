@@ -116,7 +116,7 @@ export class CertificateInventory {
         ),
         failedHandshakes: trials.map(({ peer, reason }) => ({ peer, reason })),
         isChanging,
-        newestFailures: tried.map(({ peer, reason }) => ({ peer, reason })),
+        newest: { failed: tried.map(({ peer, reason }) => ({ peer, reason })) },
       },
       issuers: withClients ? { issuers: this.clientsByIssuer() } : undefined,
     };

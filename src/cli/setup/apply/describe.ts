@@ -75,6 +75,7 @@ export function stepText(step: Action, { rotation }: Wanted): string | undefined
     case "claim":
     case "confirm":
     case "note bootstrap":
+    case "note cancellation":
     case "note departures":
       return undefined;
     case "retire":

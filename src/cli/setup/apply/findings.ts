@@ -57,7 +57,7 @@ async function tryMember(host: Host, connect: FindingDeps["connect"]): Promise<r
     await client.kv.get("health", { serializable: true });
     const problem = await backupProblemOf(client);
     return [
-      ...(certificates?.faults?.newestFailures ?? []).map(({ peer, reason }) =>
+      ...(certificates?.faults?.newest?.failed ?? []).map(({ peer, reason }) =>
         finding("peer", [name, peer], `a new connection from ${name} to ${peer} fails: ${reason}`),
       ),
       ...(problem === "" ? [] : [finding("backups", [name], `${name} cannot save backups: ${problem}`)]),

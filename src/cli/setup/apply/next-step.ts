@@ -78,7 +78,10 @@ function clear(view: View): Step | undefined {
     return { kind: "set aside", host, withFiles: !isOfCluster(wanted, state), generation };
   }
   const emptied = hosts.find((one) => getsDataBack(wanted, one));
-  return emptied && { kind: "bring back", host: emptied.host };
+  if (emptied !== undefined) return { kind: "bring back", host: emptied.host };
+  if (!wanted.isCancelling) return undefined;
+  const resumes = readyCountOf(view) === 0 && view.silentCount === 0;
+  return { kind: "note cancellation", resumes };
 }
 
 /** Steps that stop no voter. Without a quorum none of them waits, so all members of a stopped cluster start before any has to be ready. */

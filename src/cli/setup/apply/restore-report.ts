@@ -36,6 +36,13 @@ export function restoredText({ revision, time, warnings }: RestoreReport, runnin
   return [state, ...warnings.map((warning) => `Warning: ${warning}`)].join("\n");
 }
 
+/** Throws the failure of a restore, without the lines of its log that are no problem. */
+export function withoutProgress(error: Error): never {
+  const lines = error.message.split("\n").filter((line) => recordIn(line)[0]?.level !== "info");
+  error.message = lines.join("\n");
+  throw error;
+}
+
 function recordIn(line: string): readonly LogRecord[] {
   try {
     return line.startsWith("{") ? [JSON.parse(line)] : [];

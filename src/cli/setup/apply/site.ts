@@ -12,10 +12,11 @@ import { digestOf, filesOf, historyOf, recordVersion, type Version } from "../hi
 import { withoutMemberList } from "../install-script.js";
 import { hasOwnUsers } from "../own-users.js";
 import { folderOf, type Host, memberAt, type Plan, revokedUsersOf, urlOf } from "../plan.js";
+import { ignoreRestoresUntil } from "../restore.js";
 import { rotationsFolder } from "../rotation.js";
 import { findingsOf } from "./findings.js";
 import { RemoteHost } from "./remote-host.js";
-import { readRestoreReport, restoredText } from "./restore-report.js";
+import { readRestoreReport, restoredText, withoutProgress } from "./restore-report.js";
 import type { Sessions } from "./sessions.js";
 import type { ClusterStep, HostStep, PreparedRestore, Seen, Wanted } from "./state.js";
 import { isOfCluster } from "./view.js";
@@ -64,9 +65,9 @@ export class Site {
 
   /** `journal`: what the host's journal records. Errors: HostError. */
   async onHost(step: HostStep, journal: string): Promise<void> {
-    const output = await this.remoteOf(step.host).take(step, this.wanted, this.plan.restore, journal);
-    if (step.kind !== "prepare restore") return;
-    const report = readRestoreReport(output, Date.now());
+    const output = this.remoteOf(step.host).take(step, this.wanted, this.plan.restore, journal);
+    if (step.kind !== "prepare restore") return void (await output);
+    const report = readRestoreReport(await output.catch(withoutProgress), Date.now());
     this.prepared = report;
     await this.look();
     this.context.host.out(`${restoredText(report, this.runningRevision())}\n`);
@@ -131,6 +132,7 @@ export class Site {
       origin: restore === undefined ? bootstrap : "restore",
       hasTarget: restore?.source.some((argument) => argument.startsWith("--to-")) === true,
       assumedBackups: restore?.isAssumed && restore.source[0],
+      isCancelling: plan.isCancelling === true,
       isNew: plan.isNew,
       package: digest === undefined ? undefined : { digest, isNamed: flags.changed("package") },
       rotation: plan.rotation,
@@ -182,6 +184,9 @@ export class Site {
         return continueRotation(client, { draft, plan }, { isForced: this.wanted.dropsOldCa === "now" });
       case "note bootstrap":
         return { ...plan, isNew: false };
+      case "note cancellation":
+        if (step.resumes) ignoreRestoresUntil(draft, plan, Date.now());
+        return { ...plan, isCancelling: undefined };
       case "note departures":
         return { ...plan, leaving: [] };
       case "end restore":

@@ -25,6 +25,8 @@ export interface Wanted {
   readonly hasTarget: boolean;
   /** The location to restore from, if the admin has not named it. */
   readonly assumedBackups: string | undefined;
+  /** A restore was cancelled, and its cluster may still run. */
+  readonly isCancelling: boolean;
   /** The directory does not know yet that its cluster exists. */
   readonly isNew: boolean;
   /** `isNamed`: by this run, so that it also replaces a package that was installed by hand. */
@@ -163,6 +165,8 @@ export type ClusterStep =
   | { readonly kind: "add member" | "remove member"; readonly host: Host }
   | { readonly kind: "scale"; readonly size: number }
   | { readonly kind: "replace users" | "adopt apps" | "continue rotation" }
+  /** `resumes`: the earlier cluster is down, and the restored one is known to have stopped. */
+  | { readonly kind: "note cancellation"; readonly resumes: boolean }
   | { readonly kind: "note bootstrap" | "note departures" | "end restore" };
 
 export type Action = HostStep | ClusterStep;

@@ -77,7 +77,9 @@ export function judgeTrial(view: View): Step | undefined {
   const added = before === undefined ? [] : view.findings.filter(({ id }) => !before.includes(id));
   // While it starts, which may take long, the others miss it. That says nothing about the change.
   const isOwnFault = ({ kind, members }: Finding): boolean => kind !== "why" && members.includes(host.name);
-  const fault = added.find(isOwnFault) ?? (state.isReady ? added[0] : undefined);
+  // Once one member encrypts its backups, the others refuse to save theirs until they have the change too.
+  const other = added.find(({ kind }) => kind !== "backups");
+  const fault = added.find(isOwnFault) ?? (state.isReady ? other : undefined);
   const reason = fault?.text ?? outage;
   if (reason === undefined) return { kind: "confirm", host };
   // Another member has failed meanwhile. The quorum is worth more than the earlier files, and no further member restarts without one.

@@ -14,6 +14,8 @@ export interface View extends Omit<Seen, "hosts"> {
   readonly hosts: readonly Reached[];
   /** The leaving hosts that still have the files of their members. */
   readonly former: readonly Reached<Host>[];
+  /** Of the leaving hosts. */
+  readonly silentCount: number;
 }
 
 export function viewOf(wanted: Wanted, seen: Seen): View {
@@ -22,8 +24,15 @@ export function viewOf(wanted: Wanted, seen: Seen): View {
       const state = seen.hosts.get(host.address);
       return state?.kind === "seen" ? [{ host, state }] : [];
     });
-  const former = reached(wanted.leaving).filter((one) => isOwn(wanted, one));
-  return { ...seen, wanted, hosts: reached(wanted.hosts), former };
+  const leaving = reached(wanted.leaving);
+  const former = leaving.filter((one) => isOwn(wanted, one));
+  return {
+    ...seen,
+    wanted,
+    hosts: reached(wanted.hosts),
+    former,
+    silentCount: wanted.leaving.length - leaving.length,
+  };
 }
 
 export function isOfCluster({ history }: Wanted, state: Pick<SeenHost, "history">): boolean {

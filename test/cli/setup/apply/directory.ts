@@ -44,6 +44,9 @@ export class Directory {
   phase: RotationPhase | undefined = undefined;
   generation = "";
   isRestoring = false;
+  isCancelling = false;
+  /** How often the members were told to ignore the backups of a restored cluster. */
+  resumptions = 0;
   hasTarget = false;
   isNew = true;
   revokedUsers: readonly string[] = [];
@@ -65,6 +68,7 @@ export class Directory {
     return new Map([
       ["settings.env", [host.name, host.address, ...this.hosts.map(({ address }) => address)].join(" ")],
       ["members.env", this.setting],
+      ["resumptions.env", `${this.resumptions}`],
       ["data.env", this.dataDir],
       ["server.crt", this.certificate],
       ["peer-ca.crt", phase === "trust" || phase === "present" ? `${ca - 1},${ca}` : `${ca}`],
@@ -88,13 +92,19 @@ export class Directory {
       ...{ hosts, leaving, history, generation, isNew, revokedUsers, dropsOldCa, setAside },
       origin: this.isRestoring ? "restore" : isNew ? "bootstrap" : "none",
       hasTarget: this.hasTarget,
+      isCancelling: this.isCancelling,
       assumedBackups: undefined,
       package: { digest: this.package, isNamed: false },
       rotation: phase && { phase, lacksApps: false },
     };
   }
 
-  take({ kind }: ClusterStep): void {
+  take(step: ClusterStep): void {
+    const { kind } = step;
+    if (kind === "note cancellation") {
+      this.isCancelling = false;
+      this.resumptions += Number(step.resumes);
+    }
     if (kind === "note bootstrap") this.isNew = false;
     if (kind === "note departures") this.leaving = [];
     if (kind === "end restore") this.isRestoring = false;

@@ -82,7 +82,8 @@ class Life {
     const { generation, hosts: before } = directory;
     directory.setHosts(hosts);
     Object.assign(directory, { generation: `restore ${this.next()}`, isRestoring: true });
-    return () => Object.assign(directory, { generation, isRestoring: false }).setHosts(before);
+    return () =>
+      Object.assign(directory, { generation, isRestoring: false, isCancelling: true }).setHosts(before);
   }
 }
 
@@ -145,8 +146,10 @@ function cancelledRestore(isElsewhere: boolean): Day {
     const hasServed = world.machines.some(
       ({ data, isUnserved }) => data === world.clusters.at(-1) && data !== cluster && !isUnserved,
     );
+    const { resumptions } = directory;
     cancel();
     await life.succeeds(hasServed ? life.allHosts : {});
+    ok(!hasServed || directory.resumptions > resumptions, "rule 16: the members still count as replaced");
     ok(life.cluster === cluster, "rule 16: --cancel has not led back");
   };
 }
