@@ -301,7 +301,7 @@ export interface CertificateFaults {
   failedHandshakes: FailedHandshake[];
   /** One of its files has just changed, so those of the other members may be about to change too. */
   isChanging: boolean;
-  newest: NewestHandshakes | undefined;
+  newest?: NewestHandshakes | undefined;
 }
 
 export interface NewestHandshakes {
