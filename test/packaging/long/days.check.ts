@@ -1,6 +1,6 @@
 /**
  * Types the manual's commands for each day of a cluster's life, on hosts with systemd and sshd, while an application writes. If this fails,
- * an operator who follows the manual is stuck, or interrupts the applications.
+ * an operator who follows the manual is stuck, or interrupts the applications. Then it makes an admin's ordinary mistakes.
  *
  * The days share one cluster, and `-t` runs one alone. The bound on a client's wait needs a machine without other load.
  */
@@ -10,6 +10,7 @@ import { rootRefusal } from "../debian-root.js";
 import { Application } from "./application.js";
 import { type Day, days } from "./days.js";
 import { expectNoSecrets, hostState, onEach } from "./inspection.js";
+import { type Mistake, mistakes } from "./mistakes.js";
 import { scriptsOf, setUpCluster } from "./pages.js";
 import { type Parts, Site, useParts } from "./site.js";
 
@@ -25,6 +26,7 @@ let shared: Site | undefined;
 async function startCluster(parts: Parts): Promise<Site> {
   const site = await Site.start(parts, 3);
   shared = site;
+  for (const host of site.members) await host.makeAddressSecondary();
   const startMs = performance.now();
   await setUpCluster(site);
   console.log(`first day: ${secondsSince(startMs)} s`);
@@ -52,6 +54,28 @@ async function expectSettled(site: Site): Promise<void> {
   expect(await onEach(site.members, hostState), "after a second apply").toEqual(before);
 }
 
+/** Ends the application, and judges its longest wait. */
+async function endApplication(site: Site, application: Application, { title, cost }: Day | Mistake) {
+  const { writes, lost, waitMs, waitStartMs, errors } = await application.end();
+  console.log(
+    `${title}: ${writes.length} writes, ${lost.length} lost, ${errors.length} repeated, longest wait ${waitMs} ms`,
+  );
+  if (cost === undefined && waitMs > waitMsMax) {
+    const journals = await site.network.journals(waitStartMs - 1_000, waitStartMs + waitMs);
+    expect
+      .soft(waitMs, `from ${new Date(waitStartMs).toISOString()}\n${errors.join("\n")}\n${journals}\n`)
+      .toBeLessThanOrEqual(waitMsMax);
+  }
+  return { writes, lost };
+}
+
+async function survive(site: Site, mistake: Mistake): Promise<void> {
+  const application = await Application.start(site);
+  await mistake.run(site);
+  expect((await endApplication(site, application, mistake)).lost).toEqual([]);
+  await expectSettled(site);
+}
+
 async function live(site: Site, day: Day): Promise<void> {
   const application = await Application.start(site);
   let [lines, typingMs, firstMs] = [0, 0, 0];
@@ -67,17 +91,8 @@ async function live(site: Site, day: Day): Promise<void> {
     return output;
   };
   await day.run({ site, application, blocks: scriptsOf(...day.section), type });
-  const { writes, lost, waitMs, waitStartMs, errors } = await application.end();
-  console.log(
-    `${day.title}: ${lines} lines in ${Math.round(typingMs / 1_000)} s; ${writes.length} writes, ` +
-      `${lost.length} lost, ${errors.length} repeated, longest wait ${waitMs} ms`,
-  );
-  if (day.cost === undefined && waitMs > waitMsMax) {
-    const journals = await site.network.journals(waitStartMs - 1_000, waitStartMs + waitMs);
-    expect
-      .soft(waitMs, `from ${new Date(waitStartMs).toISOString()}\n${errors.join("\n")}\n${journals}\n`)
-      .toBeLessThanOrEqual(waitMsMax);
-  }
+  console.log(`${day.title}: ${lines} lines in ${Math.round(typingMs / 1_000)} s`);
+  const { writes, lost } = await endApplication(site, application, day);
   expect(lines).toBeLessThanOrEqual(day.linesMax);
   if (day.cost !== "downtime and the newest writes") expect(lost).toEqual([]);
   else {
@@ -91,12 +106,14 @@ async function live(site: Site, day: Day): Promise<void> {
 const firstDay = "the first day, up to an application's write";
 
 const refusal = await rootRefusal();
-if (refusal !== undefined) leaveOut([firstDay, ...days.map(({ title }) => title)], refusal);
+if (refusal !== undefined) leaveOut([firstDay, ...[...days, ...mistakes].map(({ title }) => title)], refusal);
 else {
-  const parts = useParts();
+  const parts = useParts("faketime");
   afterAll(() => shared?.end());
 
   // test/manual/setup-pages.test.ts counts its lines.
   test(firstDay, () => withCluster(parts, expectSettled));
   for (const day of days) test(day.title, () => withCluster(parts, (site) => live(site, day)));
+  for (const mistake of mistakes)
+    test(mistake.title, () => withCluster(parts, (site) => survive(site, mistake)));
 }

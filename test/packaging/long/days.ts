@@ -2,8 +2,8 @@
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { ownVersion } from "../../support/releases.js";
 import type { Application } from "./application.js";
+import { deliverPackage } from "./deliveries.js";
 import type { Host } from "./hosts.js";
 import {
   bucket,
@@ -61,22 +61,13 @@ async function expectRetired(hosts: readonly Host[]): Promise<void> {
   for (const output of await onEach(hosts, state)) expect(output).toMatch(/^inactive\ndisabled\n[1-9]/);
 }
 
-/** Puts the package of this checkout into the admin's home directory, with another version. */
-async function deliverPackage(site: Site, version: string): Promise<void> {
-  await site.admin.run(`(cd; [ -e /unpacked ] || dpkg-deb --raw-extract quorate_*.deb /unpacked
-    sed -i 's/^Version: .*/Version: ${version}/' /unpacked/DEBIAN/control
-    rm quorate_*.deb; dpkg-deb -Znone --build /unpacked .)`);
-}
-
-/** For dpkg, a version with "+" is newer than the one without, and one with "~" older. */
 function packageDay(title: string, suffix: string): Day {
   return {
     title,
     section: systemd("Upgrade, or change a setting"),
     linesMax: 2,
     async run({ site, blocks, type }) {
-      const version = ownVersion.replace("-", "~") + suffix;
-      await deliverPackage(site, version);
+      const version = await deliverPackage(site, suffix);
       await expectRestarts(site, () => type(blocks[0]));
       expect(await onEach(site.members, "dpkg-query --show quorate")).toEqual(
         site.members.map(() => `quorate\t${version}`),
@@ -138,7 +129,10 @@ const replaceHost: Day = {
   linesMax: 2,
   async run({ site, application, blocks, type }) {
     const [old, [added]] = [await pickLeader(site), await site.addHosts(1)];
+    const staying = site.members.filter((host) => host !== old);
+    const processes = await onEach(staying, invocation);
     await type(blocks[0], added!.address);
+    expect(await onEach(staying, invocation)).toEqual(processes);
     site.members = site.members.with(1, added!);
     await expectRetired([old]);
     await application.takeFiles();

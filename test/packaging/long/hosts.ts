@@ -198,6 +198,13 @@ export class Host {
     this.#runc = undefined;
   }
 
+  /** Gives its interface another address first, from which Linux then connects by default. */
+  async makeAddressSecondary(): Promise<void> {
+    const first = this.address.replace(/\d+$/, (last) => String(Number(last) + 128));
+    const additions = [first, this.address].map((address) => `address add ${address}/24 dev eth0`);
+    await ip(this.namespace, "address flush dev eth0", ...additions);
+  }
+
   /** Stops the member as a shutdown does, and boots with the other address. */
   async rebootAt(address: string): Promise<void> {
     await this.run("systemctl stop quorate");

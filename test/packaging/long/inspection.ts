@@ -22,6 +22,38 @@ export const invocation = "systemctl show --value --property=InvocationID quorat
 export const hostState = `${invocation}; dpkg-query --show quorate || true
 find /etc/quorate* /etc/default /etc/systemd/system /usr/lib/quorate/bin -type f -printf '%p %i %T@\\n' | sort`;
 
+/** The command ends with this status and this text, and leaves the hosts as they are. */
+export async function expectNoChange(
+  site: Site,
+  command: string,
+  code: number,
+  text: RegExp,
+  hosts = site.members,
+): Promise<void> {
+  const before = await onEach(hosts, hostState);
+  const ended = await site.admin.type(command);
+  expect(ended, `${command}\n${ended.stdout}`).toMatchObject({ code, stdout: expect.stringMatching(text) });
+  expect(await onEach(hosts, hostState), command).toEqual(before);
+}
+
+const hostContent = `systemctl is-active quorate; dpkg-query --show quorate
+find /etc/quorate /etc/default $(dpkg-query --listfiles quorate | grep -E '^/usr/.*/quorate(.service)?$') \\
+  -printf '%p %M %u %g\\n' -type f -exec sha256sum {} + | sort -u`;
+
+/** The command fails with this text. It has changed one host, which is as before again. */
+export async function expectOneUndo(site: Site, command: string, text: RegExp): Promise<void> {
+  // These reach all hosts before the first restart.
+  const look = (script: string) =>
+    onEach(site.members, `{ ${script}; } | grep -vwE 'history|install|setup.conf|revoked.crl'`);
+  const [before, content] = [await look(hostState), await look(hostContent)];
+  const { code, stdout } = await site.admin.type(command);
+  console.log(`${command}\n${stdout}`);
+  expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringMatching(text) });
+  expect(stdout).toMatch(/has its earlier files and package back$/m);
+  expect((await look(hostState)).filter((mark, at) => mark !== before[at])).toHaveLength(1);
+  expect(await look(hostContent)).toEqual(content);
+}
+
 export async function leaderOf(site: Site): Promise<Host> {
   const status = await site.asRoot("quorate endpoint status -w json");
   // An ID does not fit a number.
@@ -94,7 +126,15 @@ async function whatWorks(site: Site, directory: string): Promise<readonly string
     const peer = site.members.at(index - 1)!;
     const pair = join(site.directory, directory, "hosts", peer.address, "peer");
     const { code } = await peer.runAtAddress(
-      ...["curl", "--noproxy", "*", "--cacert", join(site.directory, "peer-ca.crt")],
+      ...[
+        "curl",
+        "--noproxy",
+        "*",
+        "--interface",
+        peer.address,
+        "--cacert",
+        join(site.directory, "peer-ca.crt"),
+      ],
       ...["--cert", `${pair}.crt`, "--key", `${pair}.key`, `https://${address}:2380/version`],
     );
     if (code === 0) works.add("peer certificate");

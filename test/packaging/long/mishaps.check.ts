@@ -7,11 +7,13 @@ import { lastRelease } from "../../support/releases.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { rootRefusal } from "../debian-root.js";
 import { Application } from "./application.js";
+import { makeBrokenPackage } from "./deliveries.js";
 import {
-  bucket,
   expectBackupsOpenWith,
+  expectNoChange,
   expectNoSecrets,
-  hostState,
+  expectOneUndo,
+  impatient,
   invocation,
   onEach,
   stealDirectory,
@@ -21,14 +23,6 @@ import { type Parts, Site, useParts } from "./site.js";
 
 const firstDay = scriptsOf("operate/systemd.md", "Set it up")[0]!.trim().split("\n");
 const directoryState = "find ~/cluster -type f | sort | xargs sha256sum";
-
-/** The command ends with this status and this text, and leaves the hosts as they are. */
-async function expectNoChange(site: Site, command: string, code: number, text: RegExp, hosts = site.members) {
-  const before = await onEach(hosts, hostState);
-  const ended = await site.admin.type(command);
-  expect(ended, `${command}\n${ended.stdout}`).toMatchObject({ code, stdout: expect.stringMatching(text) });
-  expect(await onEach(hosts, hostState), command).toEqual(before);
-}
 
 async function expectDryRun(site: Site, flags: string): Promise<void> {
   const before = await site.admin.run(directoryState);
@@ -82,15 +76,6 @@ async function failures(parts: Parts): Promise<void> {
   const site = await Site.startForTest(parts, 3);
   await setUpCluster(site);
   const application = await startWriter(site);
-  const before = await onEach(site.members, invocation);
-  const broken = await site.admin.type(
-    "echo ETCD_HEARTBEAT_INTERVAL=soon >>members.env; quorate setup apply --wait 20s",
-  );
-  expect(broken).toMatchObject({ code: 1, stdout: expect.stringContaining("soon") });
-  expect((await onEach(site.members, invocation)).filter((id) => before.includes(id))).toHaveLength(2);
-  await site.admin.run("sed -i /=soon/d members.env; quorate setup apply");
-  await site.expectHealthy();
-
   const [first, second, third] = site.members;
   await second!.powerOff();
   await expectNoChange(site, "quorate setup apply", 1, /10\.0\.0\.2 is unreachable/, [first!, third!]);
@@ -125,30 +110,22 @@ async function restores(parts: Parts): Promise<void> {
   await expectBackupsOpenWith(site, "backup-key.txt");
 
   await Promise.all(old.map((host) => host.powerOn()));
-  const atOld = (command: string) => admin.type(`(source /old-app/client.env; ${command})`);
+  const atOld = (command: string) => admin.type(`(source /old-app/client.env; ${impatient} ${command})`);
   await expect
-    .poll(() => atOld("quorate put app/greeting old"), { interval: 1_000 })
-    .toMatchObject({ code: 0 });
-  expect(await site.asRoot("quorate get app/greeting --print-value-only")).toBe("hello");
-  const verify = (location: string) =>
-    `quorate backup verify '${location}' --backup-identity-file backup-key.txt`;
-  await expect
-    .poll(() => site.asRoot(`${verify(bucket)} || true`), { interval: 2_000 })
-    .toContain("several clusters");
-  await onEach(old, "systemctl disable --now quorate");
+    .poll(() => atOld("quorate put app/greeting old || quorate why"), { interval: 1_000, timeout: 120_000 })
+    .toMatchObject({ stdout: expect.stringContaining("a restored one began to save backups") });
+  expect(await atOld("quorate put app/greeting old")).toMatchObject({ code: 1 });
   await site.asRoot("quorate put app/greeting restored");
-  const [, series] = /'(\S+)'.* restored /.exec(await site.asRoot(`${verify(bucket)} || true`))!;
-  await site.asRoot(verify(series!));
-  const archived = `quorate export app/ --from '${series}' --backup-identity-file backup-key.txt`;
-  await expect.poll(() => site.asRoot(archived), { interval: 2_000 }).toContain('"restored"');
+  await expectBackupsOpenWith(site, "backup-key.txt");
+  await onEach(old, "systemctl disable --now quorate");
 
   await onEach(site.members, "systemctl stop quorate; rm -rf /var/lib/quorate/*");
   await expectNoChange(site, "quorate setup apply", 1, /setup restore.*--bootstrap/);
-  await admin.run(`quorate setup restore --from '${series}'; quorate setup apply`);
+  await admin.run("quorate setup restore; quorate setup apply");
   expect(await site.asRoot("quorate get app/greeting --print-value-only")).toBe("restored");
 
   // Back onto the first hosts, while the present ones run.
-  const refused = `quorate setup restore 10.0.0.1 10.0.0.2 10.0.0.3 --from '${series}'; quorate setup apply`;
+  const refused = "quorate setup restore 10.0.0.1 10.0.0.2 10.0.0.3; quorate setup apply";
   await expectNoChange(site, refused, 1, /--set-aside (?:10[\d.]+,){5}/, [...old, ...site.members]);
   await admin.run("quorate setup apply --set-aside $(seq -s , -f 10.0.0.%g 6)");
   expect(await onEach(site.members, "systemctl is-active quorate || true")).toEqual(
@@ -166,22 +143,20 @@ async function takeover(parts: Parts): Promise<void> {
   const site = await Site.startForTest(parts, 3);
   const oldPackages = join(site.admin.root, "old");
   await buildPackages(await installSources(found.hash, site.network.folder), oldPackages, "deb");
-  for (const host of site.members) {
-    await host.run("install -d -m 700 ~/.ssh; cp ~deploy/.ssh/authorized_keys ~/.ssh");
-  }
-  // As the manual of that release has it.
-  await site.admin.run(`dpkg -i /old/*.deb; ${firstDay[1]}; ${firstDay[2]}
-    for host in 10.0.0.1 10.0.0.2 10.0.0.3; do
-      scp -r /old/*.deb cluster/hosts/$host root@$host:
-      ssh root@$host "dpkg -i quorate_*.deb && rm quorate_*.deb && sh $host/install"
-    done
-    ${firstDay.slice(-2).join("\n")}; cd cluster; source admin.env`);
+  await site.admin.run(`dpkg -i /old/*.deb; ${firstDay[1]}; ${firstDay[2]}; quorate setup apply --package /old/*.deb
+    ${firstDay.slice(-2).join("\n")}; cd cluster; source admin.env
+    # As a release without apply has left it.
+    scp -r hosts/10.0.0.1 10.0.0.1:`);
+  await onEach(site.members, "echo ETCD_LOG_LEVEL=info >>/etc/default/quorate");
   const application = await startWriter(site);
+  const broken = await makeBrokenPackage(site);
+  await site.admin.run("dpkg -i ../quorate_*.deb");
+  await expectOneUndo(site, `quorate setup apply --package ${broken}`, /a broken build/);
   const upgraded = await site.admin.run(scriptsOf("operate/systemd.md", "Upgrade, or change a setting")[0]!);
   expect(upgraded).toMatch(/can be deleted:\n.*10\.0\.0\.1 on 10\.0\.0\.1/s);
   await site.expectHealthy();
   await expectNoChange(site, "quorate setup apply", 0, /./);
-  await onEach(site.members, "rm -r ~/10.0.0.*");
+  await onEach(site.members, "grep -x ETCD_LOG_LEVEL=info /etc/default/quorate; rm -rf ~/10.0.0.*");
   await expectNoSecrets(site);
   const expectUseless = await stealDirectory(site);
   await site.admin.run("quorate setup revoke app; quorate setup rotate; quorate setup apply");
@@ -227,8 +202,8 @@ async function withoutSsh(parts: Parts): Promise<void> {
 
 const checks = {
   "a dry run, missing rights, an unknown host key, a second admin and an old copy change nothing": refusals,
-  "a wrong setting stops one member, and a lost host is rebuilt or replaced": failures,
-  "a failed restore leaves no key, and old hosts that return are a second cluster": restores,
+  "a lost host is rebuilt or replaced": failures,
+  "a failed restore leaves no key, and old hosts that return stop serving": restores,
   "apply takes over the hosts and the directory of the last release": takeover,
   "the folders set up a cluster and rotate its keys without SSH": withoutSsh,
 };
