@@ -26,8 +26,8 @@ export function readTokenConfig(
     };
   if (kind === "") return () => noTokens;
   if (kind !== "jwt") throw new ConfigError(`--auth-token: unknown token type ${JSON.stringify(kind)}`);
-  const tokens = new JwtTokens(jwtOptions(parsePairs(pairs), logger), { clock });
-  return () => tokens;
+  const options = jwtOptions(parsePairs(pairs), logger);
+  return (member) => new JwtTokens(options, { clock, auth: member.access.auth });
 }
 
 function parsePairs(pairs: readonly string[]): ReadonlyMap<string, string> {

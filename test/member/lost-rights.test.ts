@@ -216,11 +216,31 @@ test("a watch with a JWT ends, but not because the deletion has outdated the tok
   await Promise.all([expectDenied(ofGone), expectEvent(ofOther)]);
 });
 
-test("a JWT from before a new password opens no snapshot", async () => {
+test("a JWT ends with its password and with its user, also for the calls of administrators", async () => {
+  const server = await aloneWithJwt();
+  const admin = await enableAuth(server, "second");
+  await admin.auth.userGrantRole("second", "root");
+  const listUsers = async (authorization: string) =>
+    (await postJson(`${server.endpoint}/v3/auth/user/list`, {}, { headers: { authorization } })).body;
+  const [served, refused] = [{ users: ["root", "second"] }, { message: "etcdserver: invalid auth token" }];
+  const [ofRoot, ofSecond] = [await logIn("root", server), await logIn("second", server)];
+
+  await admin.auth.userDelete("second");
+  expect(await listUsers(ofSecond)).toMatchObject(refused);
+  await admin.auth.userGrantRole(await addUser(admin, "second"), "root");
+  expect(await listUsers(ofSecond)).toMatchObject(refused);
+
+  await admin.auth.userChangePassword("root", password);
+  expect(await listUsers(ofRoot)).toMatchObject(served);
+  await admin.auth.userChangePassword("root", "new");
+  expect(await listUsers(ofRoot)).toMatchObject(refused);
+});
+
+test("a JWT from before a change of users opens no snapshot", async () => {
   const server = await aloneWithJwt();
   const admin = await enableAuth(server);
   const headers = { authorization: await logIn("root", server) };
-  await admin.auth.userChangePassword("root", "new");
+  await addUser(admin);
   const lines = jsonLines(await openPost(`${server.endpoint}/v3/maintenance/snapshot`, "{}", { headers }));
   expect((await lines.next()).value).toMatchObject({
     error: { message: "etcdserver: revision of auth store is old" },

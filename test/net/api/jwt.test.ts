@@ -36,11 +36,11 @@ const clock = { now: 1_700_000_000_000, nowMs: () => clock.now };
 
 function tokensWith(algorithm: string, key: KeyObject, ttlMs = 300_000): JwtTokens {
   const options: JwtOptions = { algorithm, method: jwtMethods.get(algorithm)!, key, ttlMs };
-  return new JwtTokens(options, { clock });
+  return new JwtTokens(options, { clock, auth: { revision: 1, user: () => undefined } });
 }
 
-const alice = { name: "alice", authRevision: 12 };
-const identity = { kind: "user", ...alice };
+const alice = { name: "alice", authRevision: 12, passwordHash: new Uint8Array(1) };
+const identity = { kind: "user", name: alice.name, authRevision: alice.authRevision };
 
 test.each([...jwtMethods.keys()])(
   "a token signed with %s is accepted by who has the key, and by nobody else",

@@ -19,7 +19,7 @@ test("a signed token of the primary expires at the standby too, and a simple one
   const key = createSecretKey(Buffer.from("of the primary"));
   const signer = new JwtTokens(
     { algorithm: "HS256", method: jwtMethods.get("HS256")!, key, ttlMs },
-    { clock },
+    { clock, auth: { revision: 3, user: () => undefined } },
   );
   const read = async () => StandbyTokenUserResponse.encode({ name: "app" }).finish();
   const primary = { isReachable: () => true, read } as unknown as Forwarder;
@@ -32,7 +32,10 @@ test("a signed token of the primary expires at the standby too, and a simple one
     { own: noTokens, member, issuer: () => primary, clock, logger: silentLogger },
   );
 
-  const both = [await signer.issue({ name: "app", authRevision: 3 }), "abcdefghijklmnop.7"];
+  const both = [
+    await signer.issue({ name: "app", authRevision: 3, passwordHash: new Uint8Array(1) }),
+    "abcdefghijklmnop.7",
+  ];
   for (const token of both) await tokens.lookUp(token);
   const areValid = () => both.map((token) => tokens.identify(token) !== undefined);
   nowMs = ttlMs - 1;

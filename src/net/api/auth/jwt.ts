@@ -1,9 +1,13 @@
 /**
  * Signed tokens (RFC 7519). The claims name the user and the auth revision of the login, so a member needs only the key to
  * check them. Supported are the methods of RFC 7518 with RSA, elliptic curves and shared secrets, and EdDSA of RFC 8037.
+ *
+ * Calls of administrators accept an old auth revision, because each of them raises it. So a third claim, `login`, ends a token with its
+ * password or its user. etcd ignores that claim.
  */
 import {
   constants,
+  createHash,
   createHmac,
   createPublicKey,
   type KeyObject,
@@ -14,10 +18,11 @@ import {
 } from "node:crypto";
 import { promisify } from "node:util";
 import { limits } from "../../../base/limits.js";
+import type { AuthStore } from "../../../core/auth/auth-store.js";
 import type { Identity } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import type { Tokens } from "./tokens.js";
+import type { LoggedIn, Tokens } from "./tokens.js";
 
 type Family = "rsa" | "rsaPss" | "ec" | "ed25519" | "secret";
 
@@ -53,10 +58,17 @@ export interface JwtOptions {
 }
 
 interface Checked {
-  readonly identity: Identity;
+  readonly identity: Extract<Identity, { readonly kind: "user" }>;
+  /** `loginOf` the password that it was issued for. Undefined in the tokens of other issuers. */
+  readonly login: unknown;
   /** The token counts in this time, in seconds since 1970. */
   readonly notBefore: number;
   readonly expires: number;
+}
+
+export interface JwtDeps {
+  readonly clock: Pick<Clock, "nowMs">;
+  readonly auth: Pick<AuthStore, "revision" | "user">;
 }
 
 const signAsync = promisify<string | undefined, Buffer, SignKeyObjectInput, Buffer>(sign);
@@ -69,7 +81,7 @@ export class JwtTokens implements Tokens {
 
   constructor(
     private readonly options: JwtOptions,
-    private readonly deps: { readonly clock: Pick<Clock, "nowMs"> },
+    private readonly deps: JwtDeps,
   ) {
     const { algorithm, key } = options;
     this.header = encode({ alg: algorithm, typ: "JWT" });
@@ -85,15 +97,10 @@ export class JwtTokens implements Tokens {
     return "";
   }
 
-  async issue({
-    name,
-    authRevision,
-  }: {
-    readonly name: string;
-    readonly authRevision: number;
-  }): Promise<string> {
+  async issue({ name, authRevision, passwordHash }: Omit<LoggedIn, "token">): Promise<string> {
     const expires = Math.floor((this.deps.clock.nowMs() + this.options.ttlMs) / 1_000);
-    const signed = `${this.header}.${encode({ exp: expires, revision: authRevision, username: name })}`;
+    const claims = { exp: expires, login: loginOf(passwordHash), revision: authRevision, username: name };
+    const signed = `${this.header}.${encode(claims)}`;
     return `${signed}.${(await this.signatureOf(signed)).toString("base64url")}`;
   }
 
@@ -107,11 +114,20 @@ export class JwtTokens implements Tokens {
       this.checked.set(token, checked);
     }
     const now = this.deps.clock.nowMs() / 1_000;
-    return now >= checked.notBefore && now < checked.expires ? checked.identity : undefined;
+    const isInTime = now >= checked.notBefore && now < checked.expires;
+    return isInTime && !this.hasEnded(checked) ? checked.identity : undefined;
   }
 
   mayComeLater(): boolean {
     return false;
+  }
+
+  /** A member that lags behind the token cannot tell, and catches up first (identification.ts). */
+  private hasEnded({ identity, login }: Checked): boolean {
+    const { auth } = this.deps;
+    if (login === undefined || identity.authRevision >= auth.revision) return false;
+    const user = auth.user(identity.name);
+    return user === undefined || login !== loginOf(user.passwordHash);
   }
 
   private async signatureOf(text: string): Promise<Buffer> {
@@ -139,6 +155,11 @@ export class JwtTokens implements Tokens {
   }
 }
 
+/** A bcrypt hash has a random salt, so this digest helps nobody to guess the password. */
+function loginOf(passwordHash: Uint8Array): string {
+  return createHash("sha256").update(passwordHash).digest().subarray(0, 12).toString("base64url");
+}
+
 /** A check accepts every length of the salt, as etcd does: some libraries use the longest. */
 function signOptions(
   { family }: JwtMethod,
@@ -162,8 +183,8 @@ function checkedClaims(claims: Readonly<Record<string, unknown>> | undefined): C
   if (typeof username !== "string" || typeof revision !== "number" || !(revision >= 1)) return undefined;
   if (typeof nbf !== "number" || typeof exp !== "number" || !Number.isSafeInteger(Math.floor(revision)))
     return undefined;
-  const identity: Identity = { kind: "user", name: username, authRevision: Math.floor(revision) };
-  return { identity, notBefore: nbf, expires: exp };
+  const identity = { kind: "user", name: username, authRevision: Math.floor(revision) } as const;
+  return { identity, login: claims?.login, notBefore: nbf, expires: exp };
 }
 
 function encode(part: object): string {

@@ -275,6 +275,7 @@ function authenticateMethod(deps: AuthDeps): ServiceMethod {
       while (true) {
         // A user that was just added through another member can log in here.
         await member.requests.linearize(caller);
+        const user = member.access.auth.user(name);
         const checkedRevision = await checkPassword({ name, password }, call, deps);
         const body = InternalAuthenticateRequest.encode({
           name,
@@ -285,7 +286,12 @@ function authenticateMethod(deps: AuthDeps): ServiceMethod {
         const { authRevision } = result;
         // The password may have changed before the entry was applied.
         if (authRevision !== checkedRevision) continue;
-        const token = await tokens.issue({ name, token: result.token, authRevision });
+        const token = await tokens.issue({
+          name,
+          token: result.token,
+          authRevision,
+          passwordHash: user!.passwordHash,
+        });
         const fields = { "user-name": name, "token-fingerprint": fingerprintOf(token) };
         logger.debug(logCaller, "authenticated a user", fields);
         return { header: generatedHeader(member), token };

@@ -8,6 +8,8 @@ import type { Member } from "../../../member/contract.js";
 export interface LoggedIn {
   readonly name: string;
   readonly authRevision: Revision;
+  /** The one that the password was checked against. */
+  readonly passwordHash: Uint8Array;
   /** The token that went through the log with the login, so that all members know it; "" if tokens are signed. */
   readonly token: string;
 }
