@@ -62,11 +62,20 @@ function textOf(typed: readonly number[]): string {
  * `isInteractive` is false. Errors: CliFailure if the answers differ or are empty.
  */
 export async function newPassword(host: CliHost, user: string, isInteractive: boolean): Promise<string> {
-  if (!isInteractive) return firstWord(host);
+  if (!isInteractive) return givenPassword(await firstWord(host));
   const password = await askPassword(host, `Password of ${user}: `);
   if (password === "") throw badArguments("empty password");
   const again = await askPassword(host, `Type password of ${user} again for confirmation: `);
   if (password !== again) throw badArguments("given passwords are different");
+  return password;
+}
+
+/** For a new password from a script. Anybody could log in with the empty one, which an unset variable gives. Errors: CliFailure. */
+export function givenPassword(password: string): string {
+  if (password === "")
+    throw badArguments(
+      "empty password. Give one, or add a user who has only a certificate with --no-password",
+    );
   return password;
 }
 

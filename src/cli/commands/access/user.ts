@@ -2,7 +2,7 @@
 
 import { type FlagSpec, type FlagValues, secretFlag, switchFlag } from "../../../base/go/flags.js";
 import type { NewUserOptions } from "../../../client/index.js";
-import { newPassword, splitUser } from "../../ask-password.js";
+import { givenPassword, newPassword, splitUser } from "../../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments } from "../../failure.js";
 import type { CliHost } from "../../host.js";
@@ -39,7 +39,7 @@ async function readNewUser(
   if (fromFlag !== "") return { user: argument, options: { password: fromFlag } };
   const both = splitUser(argument);
   if (both?.user === "") throw badArguments("empty user name is not allowed");
-  if (both !== undefined) return { user: both.user, options: { password: both.password } };
+  if (both !== undefined) return { user: both.user, options: { password: givenPassword(both.password) } };
   const password = await newPassword(host, argument, flags.bool("interactive"));
   return { user: argument, options: { password } };
 }

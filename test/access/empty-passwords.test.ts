@@ -1,0 +1,23 @@
+/** If these fail, anybody logs in as a user whose password got lost on its way to the cluster. */
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startServer } from "../../src/embedded/testing.js";
+import { run } from "../support/fakes/fake-host.js";
+
+let server: Awaited<ReturnType<typeof startServer>>;
+
+beforeAll(async () => {
+  server = await startServer({ bcryptCost: 4 });
+  await server.client().auth.userAdd("root", { password: "pw" });
+});
+afterAll(() => server.stop());
+
+test.each([
+  ["user add bob:", ""],
+  ["user add bob --interactive=false", ""],
+  ["user add bob --interactive=false", " \n"],
+  ["user passwd root --interactive=false", "\n"],
+])("%s refuses the empty password, with the input %j", async (line, stdin) => {
+  const outcome = await run([...line.split(" "), `--endpoints=${server.endpoint}`], { stdin });
+  expect(outcome).toMatchObject({ exitCode: 128, error: expect.stringContaining("--no-password") });
+  expect((await server.client().auth.userList()).users).toEqual(["root"]);
+});
