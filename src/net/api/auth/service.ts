@@ -149,6 +149,11 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
       adds: always,
       prepare: async (request, call) => {
         if (request.options?.noPassword) return { ...request, password: "", hashedPassword: "" };
+        // etcd drops a hash that comes alone, and gives the user the empty password.
+        if (request.password === "" && request.hashedPassword !== "") {
+          if (!isBase64(request.hashedPassword)) throw noPasswordHash();
+          return request;
+        }
         return { ...request, password: "", hashedPassword: await hashed(request.password, call) };
       },
       answer: onlyHeader,
