@@ -158,7 +158,7 @@ function PasswordForm({ user, onChanged, onClose }: UserProps & FormProps) {
       }}
       onClose={onClose}
     >
-      <p>Programs with the old password are refused at their next login.</p>
+      <p>Programs with the old password lose their access at once.</p>
       <PasswordField value={password} onChange={setPassword} />
     </Question>
   );
