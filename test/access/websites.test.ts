@@ -94,6 +94,8 @@ test.each<[string, Headers, number]>([
     421,
   ],
   ["Node's fetch", { host: "store.example", "accept-language": "*", "sec-fetch-mode": "cors" }, 200],
+  ["a rebound name that blanks its language", { ...browser, host: rebound.host, "accept-language": "" }, 421],
+  ["PowerShell", { host: "store.example", "user-agent": "Mozilla/5.0 (Linux) PowerShell/7.4.0" }, 200],
   ["Prometheus", { host: "store.example", "user-agent": "Prometheus/3.0.0" }, 200],
   ["a browser's address bar", { ...browser, "sec-fetch-site": "none" }, 200],
 ])("a page of each port for %s", async (_, headers, status) => {

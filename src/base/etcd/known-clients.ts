@@ -19,13 +19,13 @@ const quorate = (call: ClientCall) => call.way === "grpc" && call.metadata("user
 const quorateStream = (call: ClientCall) => quorate(call) && call.metadata("hasleader") === "true";
 const grpcLibrary = (call: ClientCall) => call.metadata("user-agent")?.includes("grpc-") === true;
 const grpcWebProxy = (call: ClientCall) => call.metadata("x-grpc-web") !== undefined;
-/**
- * One of these is left even if the user or a page has changed the browser's name. Node's fetch names a language too, but also a mode,
- * which a browser sends only together with the site.
- */
+/** A page can blank this header, but not remove it. Node's fetch has it too, but also a mode, which a browser sends only with the site. */
+const namesLanguage = (call: ClientCall) =>
+  call.metadata("accept-language") !== undefined && call.metadata("sec-fetch-mode") === undefined;
+/** One of these is left even if the user has changed the browser's name. */
 const browser = (call: ClientCall) =>
   call.metadata("user-agent")?.includes("Mozilla/") === true ||
-  (call.metadata("accept-language") !== undefined && call.metadata("sec-fetch-mode") === undefined) ||
+  namesLanguage(call) ||
   call.metadata("sec-fetch-site") !== undefined;
 
 const traits = {
@@ -57,6 +57,8 @@ const traits = {
   passesOriginOn: [grpcLibrary, grpcWebProxy],
   /** It sends the requests of any website, and shows its certificate for them. */
   runsPages: [browser],
+  /** Its GET without TLS may be a page's. The user agent does not tell, because PowerShell and many monitors call themselves Mozilla. */
+  fetchesForPages: [namesLanguage],
 } as const;
 
 export function clientHas(call: ClientCall, trait: keyof typeof traits): boolean {

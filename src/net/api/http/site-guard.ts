@@ -98,7 +98,10 @@ export function isLoadedByOtherSite(request: HttpRequest): boolean {
 function isExempt(request: HttpRequest, { corsOrigins, hasPages, isValidToken }: Sites): boolean {
   if (hasPages || (corsOrigins.length > 0 && !corsOrigins.includes("*"))) return false;
   const token = request.headers.authorization ?? protocolToken(request.headers);
-  return (asksForWebSocket(request) && !isBrowser(request)) || (token !== undefined && isValidToken(token));
+  return (
+    (asksForWebSocket(request) && !senderHas(request, "runsPages")) ||
+    (token !== undefined && isValidToken(token))
+  );
 }
 
 /** True if a page may have sent the request to an `http` URL. */
@@ -106,7 +109,7 @@ function mayBeRebound(request: HttpRequest): boolean {
   if (isEncrypted(request) || isBehindTlsProxy(request)) return false;
   // A browser names the origin with the other methods. Libraries for WebSockets name one too.
   if (request.method !== "GET" && request.method !== "HEAD") return request.headers.origin !== undefined;
-  return isBrowser(request);
+  return senderHas(request, asksForWebSocket(request) ? "runsPages" : "fetchesForPages");
 }
 
 /**
@@ -133,8 +136,8 @@ function asksForWebSocket({ headers }: HttpRequest): boolean {
   return headers["sec-websocket-key"] !== undefined;
 }
 
-function isBrowser({ headers }: HttpRequest): boolean {
-  return clientHas({ way: "json", metadata: (name) => headers[name]?.toString() }, "runsPages");
+function senderHas({ headers }: HttpRequest, trait: "runsPages" | "fetchesForPages"): boolean {
+  return clientHas({ way: "json", metadata: (name) => headers[name]?.toString() }, trait);
 }
 
 export function isSameOrigin(request: HttpRequest, origin: string): boolean {
