@@ -50,10 +50,10 @@ function isAnswered(url: string, pem: Pem): Promise<boolean> {
 }
 
 test("only the certificate that was issued with --json logs a JSON call in, and each logs a gRPC call in", async () => {
-  const [root, plain] = [pemOf(cluster.root), await cluster.addApp("shop")];
+  const [root, plain] = [pemOf(cluster.root), await cluster.addApp("shop", "/service/")];
   const before = pemOf(plain);
   const { command } = await advised(
-    await putByJson(before, "shop/a"),
+    await putByJson(before, "/service/a"),
     'a certificate of "quorate setup app NAME --json"',
   );
   await cluster.setup(...command.slice(2).map((word) => (word === "NAME" ? "shop" : word)));
@@ -64,10 +64,10 @@ test("only the certificate that was issued with --json logs a JSON call in, and 
     [before, "user name is empty"],
     [marked, "served"],
   ] as const) {
-    expect(await putByJson(pem, "shop/a")).toContain(heard);
-    await clientOf(pem).kv.put("shop/a", "1");
+    expect(await putByJson(pem, "/service/a")).toContain(heard);
+    await clientOf(pem).kv.put("/service/a", "1");
   }
-  expect(await putByJson(marked, "other")).toContain("permission denied");
+  expect(await putByJson(marked, "shop/a")).toContain("permission denied");
 });
 
 test("a removed host reaches neither port once it is revoked, which needs no restart and never hits a member", async () => {

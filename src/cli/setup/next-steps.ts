@@ -72,7 +72,6 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
       (service === undefined ? "" : `, and the service ${service} with its DNS records`)
     );
   });
-  const isForJson = plan.jsonApps.includes(name);
   const write = shell`. ${folder.replace(/^-/, "./-")}/client.env && quorate put -- ${key} hello`.replace(
     / -- (?!'?-)/,
     " ",
@@ -85,6 +84,16 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     (prefixes.some(serviceOf)
       ? ""
       : "To let it register a service, repeat the command with --prefix=SERVICE/ added, in lower case and without dots.\n") +
+    folderSteps(draft, plan, name) +
+    section("Try it:", [
+      plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${write}` : `(${write})`,
+    ])
+  );
+}
+
+export function folderSteps(draft: Draft, plan: Plan, name: string): string {
+  const [folder, isForJson] = [draft.pathOf(`apps/${name}`), plan.jsonApps.includes(name)];
+  return (
     section(
       `Give the application the folder ${folder}. It connects without a password, by gRPC${isForJson ? " or JSON" : ""}:`,
       [
@@ -96,10 +105,7 @@ export function appSteps(draft: Draft, plan: Plan, name: string, prefixes: reado
     ) +
     (isForJson
       ? "Give this certificate to no HTTP proxy, whose clients would all act as this user.\n"
-      : "If it calls by JSON, as Patroni and curl do, repeat the command with --json added.\n") +
-    section("Try it:", [
-      plan.isCompose ? shell`docker compose run --rm --entrypoint sh setup -c ${write}` : `(${write})`,
-    ])
+      : "If it calls by JSON, as Patroni and curl do, repeat the command with --json added.\n")
   );
 }
 

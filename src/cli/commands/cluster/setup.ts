@@ -11,7 +11,7 @@ import { addHosts, replaceHost } from "../../setup/change-hosts.js";
 import { inDirectory, readPlan, save } from "../../setup/directory.js";
 import type { Draft } from "../../setup/draft.js";
 import { addApp, addBackups, addFolders, addSecrets } from "../../setup/layout.js";
-import { appSteps, clusterSteps, renewalSteps } from "../../setup/next-steps.js";
+import { appSteps, clusterSteps, folderSteps, renewalSteps } from "../../setup/next-steps.js";
 import { requireOwnUsers } from "../../setup/own-users.js";
 import {
   bucketOf,
@@ -139,7 +139,8 @@ const appCommand: Subcommand = {
   use: "app [options] <name>",
   summary: "Creates the role, the user and the certificate of an application",
   description: `Creates a role and a user that may read and write the keys with a prefix, writes the user's certificate to apps/<name>, and
-prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records. To add --json later, repeat the command.
+prints how to connect. A prefix such as shop/ also permits the service shop, with its DNS records. For an existing
+application, --json without --prefix changes only the certificate.
 
 It calls the cluster of the directory as root, and waits up to a minute for it, or as long as --command-timeout says.`,
   examples: `  quorate setup app shop
@@ -162,19 +163,20 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       const hadCertificate = hasHadCertificate(draft, plan, name);
       if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
       addApp(draft, plan, name);
+      let keepsRole = flags.bool("json") && app.isKnown && !flags.changed("prefix");
       const isGranted = await asRoot(context, { draft, plan }, async (client) => {
         const users = await usersOf(client.auth, plan, name);
         if (users.length === 0) await requireOwnUsers(client, "set the application up there first");
+        keepsRole &&= users.length > 0;
         // Somebody has deleted the user, and a new one of that name would give the old key its rights back.
         if (hadCertificate && users.length === 0) plan = revoke(draft, plan, name);
         await replaceUsers(client, plan);
-        return grantRights(client.auth, { ...app, user: userOf(plan, name) });
+        return !keepsRole && grantRights(client.auth, { ...app, user: userOf(plan, name) });
       });
       draft.set(planFile, planText({ ...plan, isNew: false }));
       const isWritten = (await save(draft, context)).length > 0;
-      host.out(
-        `${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${appSteps(draft, plan, name, prefixes)}`,
-      );
+      const steps = keepsRole ? folderSteps(draft, plan, name) : appSteps(draft, plan, name, prefixes);
+      host.out(`${isGranted || isWritten ? `Set up ${name}` : "Nothing has changed"}.\n${steps}`);
     }),
 };
 
