@@ -2,7 +2,7 @@
  * What each certificate of `quorate setup` gets at running members. If this fails, an HTTP proxy lends the name in its certificate, Patroni
  * loses its login, or a former host still reaches the members.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -94,6 +94,10 @@ test("a removed host reaches neither port once it is revoked, which needs no res
   await cluster.members.get(host)!.kill();
   // The leader calls the cluster unhealthy for some seconds after its start.
   await expect.poll(() => root.cluster.memberRemove(ID)).toBeDefined();
+  const ownSettings = join(cluster.directory, "members.env");
+  writeFileSync(ownSettings, "ETCD_PEER_CRL_FILE=/etc/pki/own.crl\n");
+  await expect(cluster.setup("remove-host", "--revoke", host)).rejects.toThrow("ETCD_PEER_CRL_FILE");
+  writeFileSync(ownSettings, "");
   await cluster.setup("remove-host", "--revoke", host);
   await expect.poll(reached).toEqual([false, false]);
   await root.kv.put("a", "1");

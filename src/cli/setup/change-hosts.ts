@@ -16,7 +16,7 @@ import { applySteps, departureSteps, removalSteps } from "./later-steps.js";
 import { addFolders } from "./layout.js";
 import { newHostSteps, sizeSteps } from "./next-steps.js";
 import { checkPlan, folderOf, type Host, hostText, memberAt, type Plan, parseHost, urlOf } from "./plan.js";
-import { noteHost } from "./revocations.js";
+import { noteHost, unreadRevocations } from "./revocations.js";
 import { settingIn } from "./settings.js";
 
 /** A cluster takes one learner at a time. `apply` adds the others, and so does this command when it is repeated. */
@@ -199,6 +199,14 @@ export async function revokeHosts(
   const next = { ...plan, leaving: plan.leaving.filter((host) => !named.includes(host)) };
   // The plan will no longer lead to their folders.
   for (const host of named) noteHost(draft, host);
+  addFolders(draft, next, "none");
+  for (const host of next.hosts) {
+    const texts = ["settings.env", "members.env"].map(
+      (name) => draft.read(`${folderOf(host)}/${name}`).bytes,
+    );
+    const objection = unreadRevocations(draft, settingIn(texts.join("\n"), "ETCD_PEER_CRL_FILE"));
+    if (objection !== undefined) throw new CliFailure(ExitCode.Error, objection);
+  }
   await saveHosts(context, draft, next, { keepsLeaving: true });
   context.host.out(departureSteps(draft, next));
 }

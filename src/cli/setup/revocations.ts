@@ -12,7 +12,7 @@ import { CliFailure, ExitCode } from "../failure.js";
 import { cas, certificateOf, type Leaf, named, newKey, revocationListOf, signerOf } from "./certificates.js";
 import type { Draft } from "./draft.js";
 import { folderOf, type Host, type Plan } from "./plan.js";
-import { revocationFile } from "./settings.js";
+import { installedFolder, revocationFile } from "./settings.js";
 
 /** Has a file for each folder that `hosts` has had, with a line "SERIAL ISSUER" for each certificate. */
 const hostRecords = "host-serials";
@@ -71,6 +71,20 @@ export function revokeFormerHosts(draft: Draft, plan: Plan): void {
   assert(
     [...revoked.keys(), ...[...due.values()].flat().map(numberOf)].every((serial) => after.has(serial)),
     "members read every revocation",
+  );
+}
+
+/** A member reads only one file. `peerList` is its ETCD_PEER_CRL_FILE. Returns a sentence if it would admit a former host. */
+export function unreadRevocations(draft: Draft, peerList: string | undefined): string | undefined {
+  const installed = `${installedFolder}/${revocationFile}`;
+  if (peerList === installed) return undefined;
+  const revoked = revokedIn(draft);
+  const lines = draft.filesIn(hostRecords).flatMap((record) => linesOf(draft, `${hostRecords}/${record}`));
+  const serials = lines.flatMap((line) => recordLine.exec(line)?.[1] ?? []);
+  if (!serials.some((serial) => revoked.has(numberOf(serial)))) return undefined;
+  return (
+    `ETCD_PEER_CRL_FILE does not name ${installed}, so former hosts could still pose as members. ` +
+    `Append your own list to ${draft.pathOf(revocationFile)}, in PEM, and remove your setting`
   );
 }
 

@@ -3,6 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { hashSync } from "bcrypt";
 import { beforeEach, expect, test } from "vitest";
+import { HostSettings } from "../../../src/cli/setup/apply/host-settings.js";
 import { readPlan } from "../../../src/cli/setup/directory.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { addFolders } from "../../../src/cli/setup/layout.js";
@@ -24,6 +25,13 @@ async function noteDepartures(): Promise<void> {
   const draft = new Draft(directory);
   addFolders(draft, { ...readPlan(draft), leaving: [] }, "none");
   await draft.commit();
+}
+
+/** What `apply` objects to on a host with this /etc/default/quorate, and these installed settings. */
+function faultsWith(own: string, installed = read("hosts/fd00::2/settings.env")): readonly string[] {
+  const draft = new Draft(directory);
+  const report = `text default ${btoa(own)}\ntext settings.env ${btoa(installed)}`;
+  return new HostSettings(report, draft, readPlan(draft).hosts[0]!).faults;
 }
 
 test("a root password that a member would refuse is refused, and so is the hash that 0.7.0 has made of an empty one", async () => {
@@ -78,6 +86,25 @@ test("all certificates of a host are revoked once it has left, also without the 
   rmSync(at("host-serials"), { recursive: true });
   await succeeds("renew");
   expect(areRevoked([old[0]!, ...pairsIn("hosts/10.0.0.1")])).toEqual([true, false, false]);
+});
+
+test("apply refuses an operator's own list for peers once it would admit a former host", async () => {
+  const own = "ETCD_PEER_CRL_FILE=/etc/pki/own.crl";
+  await succeeds("cluster", ...hosts);
+  await succeeds("remove-host", "m1");
+  expect(faultsWith(own)).toEqual([]);
+  await noteDepartures();
+  expect(faultsWith(own)).toEqual([expect.stringContaining("Append your own list")]);
+  expect(faultsWith("ETCD_NAME=b")).toEqual([]);
+});
+
+test("apply does not overwrite a list that the operator has put on a host of 0.7.0", async () => {
+  await succeeds("cluster", ...hosts);
+  const [own, old] = ["ETCD_CLIENT_CRL_FILE=/etc/quorate/revoked.crl", "ETCD_NAME=m1"];
+  expect(faultsWith(own, old)).toEqual([expect.stringContaining("would overwrite your list")]);
+  expect([faultsWith(own), faultsWith(own.replace("revoked", "own"), old)]).toEqual([[], []]);
+  appendFileSync(at("hosts/10.0.0.1/members.env"), own);
+  expect(faultsWith("ETCD_NAME=m1", old)).toHaveLength(1);
 });
 
 test("a host that leaves during a rotation loses its certificates of the old CAs", async () => {

@@ -3,7 +3,8 @@ import { posix } from "node:path";
 import type { Draft } from "../draft.js";
 import { readEnvFile, wordsIn } from "../env-file.js";
 import { folderOf, type Host } from "../plan.js";
-import { installedFolder } from "../settings.js";
+import { unreadRevocations } from "../revocations.js";
+import { installedFolder, revocationFile } from "../settings.js";
 import { stagedFolder } from "./agent.js";
 import { textsIn } from "./host-report.js";
 import type { Inputs } from "./session.js";
@@ -42,7 +43,12 @@ export class HostSettings {
     this.present = new Map([...unit, ...installed, ...own.variables]);
     this.next = new Map([...unit, ...wanted.flat(), ...own.variables]);
     this.own = own.variables;
-    this.faults = own.faults.map((fault) => `${defaultsFile}: ${fault}`);
+    this.faults = own.faults
+      .map((fault) => `${defaultsFile}: ${fault}`)
+      .concat(unreadRevocations(draft, this.next.get("ETCD_PEER_CRL_FILE")) ?? [])
+      .concat(
+        overwrittenLists(draft, texts.get("settings.env"), [...wanted.slice(1).flat(), ...own.variables]),
+      );
     this.overridden = [...new Map(wanted.slice(1).flat())]
       .filter(([name, value]) => (own.variables.get(name) ?? value) !== value)
       .map(([name]) => name);
@@ -65,6 +71,20 @@ export class HostSettings {
     const path = `${folderOf(this.host)}/${name}`;
     return this.draft.has(path) ? this.draft.read(path).bytes.toString() : undefined;
   }
+}
+
+/** Up to 0.7.0, a host had no revocation file of `setup` until its settings named one. The operator's own may have that path. */
+function overwrittenLists(
+  draft: Draft,
+  installedSettings: string | undefined,
+  own: readonly (readonly [string, string])[],
+): readonly string[] {
+  const path = `${installedFolder}/${revocationFile}`;
+  if (installedSettings === undefined || installedSettings.includes(path)) return [];
+  const remedy = `Append it to ${draft.pathOf(revocationFile)}, in PEM, and remove your setting`;
+  return own.flatMap(([name, value]) =>
+    value === path ? `setup would overwrite your list ${path}, which ${name} names. ${remedy}` : [],
+  );
 }
 
 export function dataDirOf(environment: Environment): string {
