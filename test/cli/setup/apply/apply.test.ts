@@ -80,7 +80,7 @@ const ofMinutesAgo = (minutes: number) => ({ revision: 7, time: new Date(Date.no
 
 test.for([
   ["saves backups to /own, not to /planned", "ETCD_BACKUP_DIR=/own", logOf(ofMinutesAgo(0)), []],
-  ["the backups end 90 minutes ago", "", logOf(ofMinutesAgo(90)), []],
+  ["minutes ago, so later writes", "", logOf(ofMinutesAgo(90)), []],
   [
     "Warning: the log ends early",
     "",
