@@ -17,6 +17,7 @@ import type { Seen, SeenCluster, Step, Wanted } from "./state.js";
 import { installation, judgeTrial, reload } from "./trial.js";
 import {
   changedFiles,
+  findingAt,
   getsDataBack,
   hasOwnData,
   isForeign,
@@ -138,6 +139,14 @@ function converge(view: View): Step | undefined {
 }
 
 function guardedRestart(view: View, one: Reached): Step {
+  // "undo" leaves a host's own settings as they are, so each run would take a bad one to a further member.
+  const [lockout] = view.hosts.flatMap((other) =>
+    isOutdated(view.wanted, other) ? [] : (findingAt(view, "client", other.host) ?? []),
+  );
+  if (lockout !== undefined && findingAt(view, "client", one.host) === undefined) {
+    const advice = `Look at its /etc/default/quorate; until it serves, ${one.host.name} is not restarted`;
+    return { kind: "wait", reason: `${lockout.text}. ${advice}`, isBrief: true };
+  }
   return mayRestart(view, one.host) ? installation(view, "restart", one) : noQuorum(one.host, "restarted");
 }
 

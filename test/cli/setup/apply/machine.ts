@@ -13,6 +13,9 @@ export interface Cluster {
   leader?: Machine | undefined;
 }
 
+/** No folder has it. */
+export const ownFile = "/etc/default/quorate";
+
 type Files = ReadonlyMap<string, string>;
 /** An interruption can come between any two. */
 export type Parts = readonly (() => void)[];
@@ -61,7 +64,8 @@ export class Machine {
   }
 
   get admitsClients(): boolean {
-    return this.setting !== "deaf" && this.files.get("server.crt") === "usual";
+    const settings = [this.setting, this.process?.files.get(ownFile)];
+    return !settings.includes("deaf") && this.files.get("server.crt") === "usual";
   }
 
   get isRestartDue(): boolean {

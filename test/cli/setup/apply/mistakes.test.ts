@@ -9,7 +9,7 @@ import { Dice } from "../../../support/dice.js";
 import { runs } from "../../../support/vitest/runs.js";
 import { Admin, type Outcome } from "./admin.js";
 import { badCertificates, badSettings, Directory, type Flags, hostAt } from "./directory.js";
-import type { Cluster, Machine } from "./machine.js";
+import { type Cluster, type Machine, ownFile } from "./machine.js";
 import { planted } from "./planted.js";
 import { World } from "./world.js";
 
@@ -194,6 +194,18 @@ const days: Readonly<Record<string, Day>> = {
     directory.dataDir = right;
     await life.succeeds();
   },
+  async "a bad setting in each host's own file, and a second run"(life) {
+    const { admin, machines } = life;
+    for (const { files } of machines) files.set(ownFile, "deaf");
+    await admin.apply({});
+    await life.apply();
+    ok(
+      machines.filter(({ admitsClients }) => !admitsClients).length === 1,
+      "rule 15: a mistake has reached a second member",
+    );
+    for (const { files } of machines) files.set(ownFile, "usual");
+    await life.succeeds();
+  },
   async "another host fails during a change"(life) {
     const { admin, directory, machines, dice } = life;
     directory.setting = `setting ${life.next()}`;
@@ -261,8 +273,9 @@ test.for([
   ["rule 3", "trial.ts", "state.isReady && !mayRestart(view, host)", "false"],
   ["rule 15", "next-step.ts", "isDown ||", ""],
   ["rule 15", "next-step.ts", "next !== undefined && mayRestart(view, next.host)", "false"],
+  ["rule 15", "next-step.ts", "lockout !== undefined", "false"],
   ["rule 14", "next-step.ts", "failing === undefined", "true"],
-  ["rule 16", "restore-steps.ts", "revision < earlierRevision", "false"],
+  ["backups: stale: rule", "restore-steps.ts", "revision < earlierRevision", "false"],
   ["only for the list", "view.ts", "&& keepsSettings", "&& false"],
 ] as const)("a mistake against %s is found in %s: %s", async ([rule, file, right, wrong]) => {
   await expect(liveAll(await planted(file, right, wrong), 200)).rejects.toThrow(rule);
