@@ -9,7 +9,7 @@ import type { SeenHost, Trial } from "./state.js";
 const printedLengthMax = 400;
 
 export interface HostReport {
-  readonly state: Omit<SeenHost, "objection" | "notes" | "ownBackups">;
+  readonly state: Omit<SeenHost, "leavesData" | "objection" | "notes" | "ownBackups">;
   /** Where its present settings keep them. */
   readonly hasPresentData: boolean;
   /** Of its running member, or 0. */
@@ -73,7 +73,6 @@ function stateIn(report: string, clusterId: string): HostReport["state"] {
     settings: digestOf(withoutMemberList(texts.get("settings.env") ?? "")),
     package: program === undefined ? "none" : installed === program ? { digest } : "by hand",
     hasData: (value("data") ?? value("new-data")) !== undefined,
-    leavesData: value("data") !== undefined && value("new-data") === undefined,
     isUnserved: value("unserved") !== undefined,
     setAside: valuesIn(report, "set-aside").map((name) => name.slice(generationName("").length)),
     trial: trialIn(texts.get("trial")),

@@ -73,7 +73,7 @@ function objections({ hosts }: View): string | undefined {
   return lines.join("\n") || undefined;
 }
 
-/** A serving cluster rebuilds its members in a new data directory, one at a time. Any other would start empty there. */
+/** A serving cluster rebuilds its members in a new data directory, one at a time. Any other would start empty there, or with old data. */
 function lostSightOfData(view: View): string | undefined {
   const { wanted, hosts } = view;
   const unknown = hosts.find(({ state }) => state.isReady && !state.hasData);
@@ -82,8 +82,8 @@ function lostSightOfData(view: View): string | undefined {
   const moving = hosts.filter((one) => one.state.leavesData && hasOwnData(wanted, one));
   if (moving.length === 0 || (readyCountOf(view) > 0 && voterCountOf(view) > 2)) return undefined;
   return (
-    `with the new settings, ${addressesOf(moving).join(", ")} would start without the data, and no other member could bring them. ` +
-    "Take the new ETCD_DATA_DIR or ETCD_WAL_DIR back, or stop the member and move its data there"
+    `with the new settings, ${addressesOf(moving).join(", ")} would start without the data in use, and no other member could bring them. ` +
+    "Take the change of ETCD_DATA_DIR or ETCD_WAL_DIR back, or stop the member and move its data there, leaving no copy behind"
   );
 }
 

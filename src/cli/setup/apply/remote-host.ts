@@ -110,8 +110,8 @@ export class RemoteHost {
     if (isWanted && this.forecast?.key !== key) this.forecast = { key, ...(await this.check(wanted, state)) };
     const { objection = "", notes = [] } = this.forecast ?? {};
     const ownBackups = settings.own.get("ETCD_BACKUP_DIR");
-    // A member that is being rebuilt can move its data between the agent's two looks.
-    const leavesData = state.leavesData && logDirOf(settings.present) !== logDirOf(settings.next);
+    // Whatever the new place has may be from before an earlier move.
+    const leavesData = this.report.hasPresentData && logDirOf(settings.present) !== logDirOf(settings.next);
     return { ...state, leavesData, objection, notes, ownBackups: ownBackups && escapeControls(ownBackups) };
   }
 

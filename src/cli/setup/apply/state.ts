@@ -54,7 +54,7 @@ export interface SeenHost extends Folder {
   readonly package: "none" | "by hand" | { readonly digest: string };
   /** Where its present settings keep them, or where the new ones do. */
   readonly hasData: boolean;
-  /** It has data, and would not find any with the new settings. */
+  /** It has data, and the new settings name another place for them. */
   readonly leavesData: boolean;
   /** Its data come from a restore, and no member has started on them. */
   readonly isUnserved: boolean;

@@ -75,6 +75,18 @@ test("a dry run has the host check the new files with its own settings, and repo
   expect(args).toBe("--enable-pprof\0--name=a\0");
 });
 
+test("a stopped member does not return to the data that an earlier move has left behind", async () => {
+  await succeeds("cluster", "10.0.0.1");
+  const lines = read("history").trim().split("\n");
+  const own = `history ${lines[0]} ${lines.at(-1)}\ntext settings.env ${btoa("ETCD_NAME=m1")}\nprogram 1`;
+  const run = async (observe: string) => {
+    fakeHost({ settings: `text members.env ${btoa("ETCD_DATA_DIR=/srv/quorate")}`, observe });
+    return setup(["apply", "--dry-run"]);
+  };
+  expect((await run(`${own}\ndata yes\nnew-data yes`)).text).toContain("would start without the data in use");
+  expect((await run(`${own}\nnew-data yes`)).exitCode).toBe(0);
+});
+
 const logOf = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join("\n");
 const ofMinutesAgo = (minutes: number) => ({ revision: 7, time: new Date(Date.now() - 60_000 * minutes) });
 

@@ -168,7 +168,7 @@ export class World {
       generation: files.get("generation") ?? "",
       package: machine.package === undefined ? "none" : { digest: machine.package },
       hasData: (data ?? later) !== undefined,
-      leavesData: data !== undefined && later === undefined,
+      leavesData: data !== undefined && files.get("data.env") !== directory.dataDir,
       setAside: machine.setAside.flatMap(({ generation }) => generation ?? []),
       objection: isInvalid ? "invalid" : "",
       trial: machine.trial,
