@@ -15,6 +15,9 @@ const folderFiles = ["settings.env", "bucket.env", "members.env"];
 const defaultsFile = "/etc/default/quorate";
 /** systemd creates it before each start. */
 const stateDirectory = "/var/lib/quorate";
+const forcingFault =
+  "with ETCD_FORCE_NEW_CLUSTER or its flag, the first member to start after a power failure would drop the others, and the writes that it lacks. " +
+  'Remove it; if the quorum is lost, "quorate why" prints the command that forces one member';
 
 export class HostSettings {
   readonly present: Environment;
@@ -45,6 +48,7 @@ export class HostSettings {
     this.own = own.variables;
     this.faults = own.faults
       .map((fault) => `${defaultsFile}: ${fault}`)
+      .concat(isForcing(this.next) ? forcingFault : [])
       .concat(unreadRevocations(draft, this.next.get("ETCD_PEER_CRL_FILE")) ?? [])
       .concat(
         overwrittenLists(draft, texts.get("settings.env"), [...wanted.slice(1).flat(), ...own.variables]),
@@ -71,6 +75,12 @@ export class HostSettings {
     const path = `${folderOf(this.host)}/${name}`;
     return this.draft.has(path) ? this.draft.read(path).bytes.toString() : undefined;
   }
+}
+
+/** Beside other members the flag has no effect, so no trial shows it. */
+function isForcing(environment: Environment): boolean {
+  const isInFlags = /-force-new-cluster(?!=[0f])/i.test(environment.get("DAEMON_ARGS") ?? "");
+  return isInFlags || /^[1t]/i.test(environment.get("ETCD_FORCE_NEW_CLUSTER") ?? "");
 }
 
 /** Up to 0.7.0, a host had no revocation file of `setup` until its settings named one. The operator's own may have that path. */

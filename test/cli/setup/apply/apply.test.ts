@@ -75,6 +75,18 @@ test("a dry run has the host check the new files with its own settings, and repo
   expect(args).toBe("--enable-pprof\0--name=a\0");
 });
 
+test.for([
+  ["ETCD_FORCE_NEW_CLUSTER=true", true],
+  ['DAEMON_ARGS="--force-new-cluster"', true],
+  ['ETCD_FORCE_NEW_CLUSTER=false\nDAEMON_ARGS="--force-new-cluster=false"', false],
+] as const)("apply installs no setting that forces a new cluster: %s", async ([line, isRefused]) => {
+  await succeeds("cluster", "10.0.0.1");
+  writeFileSync(at("members.env"), line);
+  fakeHost({});
+  const { exitCode, text } = await setup(["apply", "--dry-run"]);
+  expect([exitCode, text.includes("power failure")]).toEqual([Number(isRefused), isRefused]);
+});
+
 test("a stopped member does not return to the data that an earlier move has left behind", async () => {
   await succeeds("cluster", "10.0.0.1");
   const lines = read("history").trim().split("\n");
