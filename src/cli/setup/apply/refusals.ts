@@ -79,6 +79,8 @@ function lostSightOfData(view: View): string | undefined {
   const unknown = hosts.find(({ state }) => state.isReady && !state.hasData);
   if (unknown !== undefined)
     return `${unknown.host.address} serves from an unknown data directory; name it as ETCD_DATA_DIR in /etc/default/quorate`;
+  // The member on trial has no vote while it is rebuilt, and no other one is touched until then.
+  if (hosts.some(({ state }) => state.trial !== undefined)) return undefined;
   const moving = hosts.filter((one) => one.state.leavesData && hasOwnData(wanted, one));
   if (moving.length === 0 || (readyCountOf(view) > 0 && voterCountOf(view) > 2)) return undefined;
   return (

@@ -76,6 +76,8 @@ export class World {
         const machine = this.at(member.host);
         if (!machine.isListening || !connects(machine, leader)) continue;
         if (machine.data === cluster && machine.process!.ticksToReady <= 0) member.isLearner = false;
+        // A member that has lost its data is rebuilt as a learner.
+        if (machine.data === undefined) member.isLearner = true;
         machine.data ??= cluster;
       }
     }
