@@ -45,14 +45,21 @@ export function rootSecretIn(name: string, content: Buffer): RootSecret {
   const hash = line.slice(colon + 1).trim();
   if (bcryptHash.test(hash)) return { hash };
   if (bcryptStart.test(line)) throw invalid("the bcrypt hash is malformed");
-  // Only the name tells the output of `htpasswd -d` and `-p` from a password.
-  const mistake =
-    user === rootName || looksLikeHash(hash)
-      ? invalid(`the line looks like a hash or an entry of htpasswd, but only bcrypt is supported; ${advice}`)
-      : undefined;
+  const reason = mistakeIn(line, { user, hash });
+  const mistake = reason === undefined ? undefined : invalid(`${reason}; ${advice}`);
   if (Buffer.byteLength(line) > limits.passwordBytesMax)
     throw mistake ?? invalid(`the password is longer than ${limits.passwordBytesMax} bytes`);
   return { password: line, ...(mistake && { mistake }) };
+}
+
+/** Why `line` is probably not meant as a password. */
+function mistakeIn(line: string, { user, hash }: Record<"user" | "hash", string>): string | undefined {
+  if (/^#(?:\s|$)/.test(line.trimStart()))
+    return 'the line looks like a comment, because it begins with a lone "#"';
+  // Only the name tells the output of `htpasswd -d` and `-p` from a password.
+  if (user === rootName || looksLikeHash(hash))
+    return "the line looks like a hash or an entry of htpasswd, but only bcrypt is supported";
+  return undefined;
 }
 
 /** `$scheme$salt$digest` with at least the 22 characters of MD5, also quoted or with doubled `$`; and `{SCHEME}digest` of RFC 2307. */

@@ -39,6 +39,7 @@ test("a root password that a member would refuse is refused, and so is the hash 
   for (const [content, reason] of [
     ["\n", "root-password: the file is empty. Write root's password there"],
     ["# a note\nsecret\n", "more than one line"],
+    ["# kept in the vault\n", "looks like a comment"],
     ["root:abJnggxhB/yWI\n", "only bcrypt is supported"],
     ["x".repeat(73), "longer than 72 bytes"],
   ] as const) {

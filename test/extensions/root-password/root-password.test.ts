@@ -100,7 +100,11 @@ describe("the file", () => {
     expect(mistake?.message).not.toContain(line.slice(-10));
   });
 
-  test.each(["root", "rqXexS6ZhobKA", "a:b", "$ecret$1$", "$6$dollars", "{ABC}d"])(
+  test.each(["# kept in the vault", "#", " #\tnote"])("is a mistake with the comment %j", (line) => {
+    expect(readRootSecret(saved(`${line}\n`)).mistake?.message).toContain("looks like a comment");
+  });
+
+  test.each(["#secret", "a # b", "root", "rqXexS6ZhobKA", "a:b", "$ecret$1$", "$6$dollars", "{ABC}d"])(
     "may have the password %s",
     (password) => {
       expect(readRootSecret(saved(password))).toEqual({ password });
