@@ -265,7 +265,13 @@ export class Applier {
       default: {
         // etcd names a token after the entry before, and a cluster without etcd members after this one.
         const tokenIndex = this.deps.membership.hasEtcd ? index - 1 : index;
-        const result = applyAuthRequest(this.deps.auth, { ...entry, field, ...this.options, tokenIndex });
+        const result = applyAuthRequest(this.deps.auth, {
+          ...entry,
+          field,
+          ...this.options,
+          index,
+          tokenIndex,
+        });
         if (result === undefined) throw storeError("NotCapable");
         // A role can have thousands of permissions, which each change sorts and stores. So it is a step by itself.
         this.deps.store.counts.keysTouched += limits.applyStepKeys;

@@ -32,6 +32,7 @@ export interface AuthEntry {
   readonly body: Uint8Array;
   readonly identity: Identity;
   readonly isFromEtcd: boolean;
+  readonly index: Index;
   /** Index of the log in the token of a user that logs in. */
   readonly tokenIndex: Index;
   readonly hashPassword: AppliedFlags["hashPassword"];
@@ -127,7 +128,7 @@ function hashOf(
 type Change = (auth: AuthStore, body: Uint8Array, entry: AuthEntry) => void;
 
 const changes = {
-  [RequestField.AuthEnable]: (auth) => auth.enable(),
+  [RequestField.AuthEnable]: (auth, _body, { index }) => auth.enable(index),
   [RequestField.AuthDisable]: (auth) => auth.disable(),
   [RequestField.AuthUserAdd]: (auth, body, entry) => {
     const request = AuthUserAddRequest.decode(body);

@@ -6,7 +6,7 @@
  * (access.ts).
  */
 import { assert } from "../../base/assert.js";
-import type { Revision } from "../../base/brand.js";
+import type { Index, Revision } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { isPermissionRange, type KeySpan } from "../../base/collections/key-interval.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
@@ -60,6 +60,8 @@ export interface AuthStoreDeps {
 export class AuthStore {
   /** Replaced by each change that may take a right from somebody, and when authentication is switched or the records are replaced. */
   epoch!: symbol;
+  /** Of the entry that has last enabled authentication, in the log that it was first written to. 0 if none has since `reload`. */
+  enabledIndex!: Index;
   private isEnabled!: boolean;
   /** The `epoch` in which authentication was last enabled. */
   private enabledEpoch: symbol | undefined;
@@ -82,6 +84,7 @@ export class AuthStore {
     const { records, sessions } = this.deps;
     this.forgetGrants();
     this.epoch = Symbol();
+    this.enabledIndex = 0;
     this.isEnabled = records.getState(authRecords.enabled) !== undefined;
     this.currentRevision = decodeRevision(records.getState(authRecords.revision));
     this.roles = new StoredTable(authRecords.roles, roleCodec, records);
@@ -160,7 +163,7 @@ export class AuthStore {
   }
 
   /** Errors: RootUserNotExist, RootRoleNotExist. */
-  enable(): void {
+  enable(index: Index = 0): void {
     if (this.isEnabled) return;
     const root = this.users.get(rootName);
     if (root === undefined) throw storeError("RootUserNotExist");
@@ -168,6 +171,7 @@ export class AuthStore {
     this.isEnabled = true;
     this.epoch = Symbol();
     this.enabledEpoch = this.epoch;
+    this.enabledIndex = index;
     this.deps.records.setState(authRecords.enabled, emptyBytes);
   }
 

@@ -105,6 +105,8 @@ export interface ServerStreamService<Request, Response>
   readonly recheck: "never" | "request";
   /** As in etcd, a caller without permission gets an empty stream and no error. */
   readonly emptyIfDenied?: true;
+  /** Sent unchecked when the call loses its right, before it ends. They must have nothing that was written after that change. */
+  readonly lastResponses?: (request: Request) => readonly Response[];
   handle(
     request: Request,
     caller: Caller,
@@ -352,6 +354,9 @@ function serveStream(
       throw error;
     }
     method.check?.(request);
+    right.beforeLoss = () => {
+      for (const response of method.lastResponses?.(request) ?? []) sink.write(response);
+    };
     await method.handle(request, caller, call, guarded(sink, right), renewing(right));
   };
   return {

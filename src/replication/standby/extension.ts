@@ -24,7 +24,7 @@ import { DirectorySource } from "./directory-source.js";
 import { Fence, type SiteState } from "./fence.js";
 import { type FollowedBackups, type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
-import { heedingPrimaryAuth } from "./primary-auth.js";
+import { heedingPrimaryAuth, lockedOutText } from "./primary-auth.js";
 import { forwardingOf } from "./primary-link.js";
 import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
 import { Probe } from "./probe.js";
@@ -129,10 +129,11 @@ export function standbyInstance(
     },
     join: (context) => {
       const joined = partsOn(context);
-      const { roles, status, switchover, conditions, source } = joined;
+      const { roles, status, switchover, conditions, source, risks } = joined;
       routingPolicy.follow(context.member, roles);
       roles.start(tasksOf(joined));
       context.member.gate.closeWhile(() => routingPolicy.emptyReason);
+      context.member.gate.closeWhile(() => (risks.isLockedOut ? lockedOutText : undefined));
       return {
         refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
         close: async () => {

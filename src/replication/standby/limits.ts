@@ -4,6 +4,8 @@ const kib = 1024;
 export const standbyLimits = {
   /** Bytes of entries in one message: below a millisecond of encoding, and small against what may wait to be committed. */
   entryBytes: 256 * kib,
+  /** Messages that end a stream after `auth enable`. They are encoded in one step, and wait for no flow control. */
+  lastMessagesMax: 8,
   /** Bytes of revisions in one entry of the standby's log. All are applied in one step. */
   partBytes: 256 * kib,
   /** Records in one entry, such as leases, for the same reason. */

@@ -60,6 +60,10 @@ export function encodeEntries({ entries, revision, clientUrls, awaitedRevision }
 export class LogReader {
   /** The last entry that was sent, or left out because it does not concern the store. */
   index: Index;
+  /** `index` as of the last message that the call has accepted. */
+  private writtenIndex: Index;
+  /** `AuthStore.enabledIndex` at the start. A former standby has one from another log. */
+  private readonly firstEnabledIndex: Index;
   private toldAwaited: Revision = 0;
   private sentUrls: readonly string[] = [];
 
@@ -74,6 +78,8 @@ export class LogReader {
     },
   ) {
     this.index = Number(request.index);
+    this.writtenIndex = this.index;
+    this.firstEnabledIndex = deps.member.access.auth.enabledIndex;
   }
 
   /** Entries that the standby lacks. */
@@ -100,11 +106,32 @@ export class LogReader {
       do {
         const entries = this.next(applied, startedMs);
         const sent = { entries, revision, clientUrls: this.newUrls(), awaitedRevision };
-        if (!sink.write(sent)) await sink.drained();
+        const hasRoom = sink.write(sent);
+        this.writtenIndex = this.index;
+        if (!hasRoom) await sink.drained();
       } while (this.index < applied);
       await pause(clock, gatherMs);
       await conditions.until(hasNews, { limitMs: idleMs - gatherMs });
     }
+  }
+
+  /**
+   * The last messages for a standby that has lost its right by `auth enable`: the log up to that entry, without which it would stay open to
+   * everybody. Until then, anybody could read all of them.
+   */
+  throughAuthEnable(): readonly SentEntries[] {
+    const { member } = this.deps;
+    const { auth, standby } = member.access;
+    const last = Math.min(auth.enabledIndex, member.log.applied);
+    if (auth.enabledIndex === this.firstEnabledIndex || standby.follows || !this.isOnTimeline) return [];
+    if (last <= this.writtenIndex || member.log.appliedEntries(this.writtenIndex, last, 0) === undefined)
+      return [];
+    this.index = this.writtenIndex;
+    const { revision } = member.header();
+    const messages: SentEntries[] = [];
+    while (this.index < last && messages.length < standbyLimits.lastMessagesMax)
+      messages.push({ entries: this.next(last, 0), revision, clientUrls: [], awaitedRevision: 0 });
+    return messages;
   }
 
   /** The standby needs them before the last member that it knows is replaced. */

@@ -120,6 +120,8 @@ export class Primary {
       limited: false,
       decode: generatedCodec(requestType, responseType).decode,
       encode: encodeEntries,
+      lastResponses: (request) =>
+        [...this.readers].find((reader) => reader.request === request)?.throughAuthEnable() ?? [],
       handle: async (request, _caller, call, sink) => {
         const { member, clock, conditions } = this.deps;
         const { endpoints, isPractice = false } = request;

@@ -123,6 +123,21 @@ export class Risks {
     return "error" in (this.outcomes.get(url) ?? {});
   }
 
+  /** True if this is a standby whose working primary has newer users than it, and refuses the login that would bring them. */
+  get isLockedOut(): boolean {
+    const { auth, standby } = this.deps.member.access;
+    if (!standby.follows || this.logins.size === 0) return false;
+    // `auth enable` does not raise the revision.
+    const newerRevision = auth.enabled ? auth.revision + 1 : Math.max(1, auth.revision);
+    return standby.others.some((url) => {
+      const [login, outcome] = [this.logins.get(url), this.outcomes.get(url)];
+      if (login === undefined || login.error === "" || login.authRevision < newerRevision) return false;
+      // A primary that is down, without a quorum or demoted must not stop a failover.
+      if (outcome === undefined || !("status" in outcome) || !this.isRelated(outcome)) return false;
+      return outcome.status.role === "active" && outcome.status.memberRole !== "fenced";
+    });
+  }
+
   /** False where a login has failed, and for an unrelated cluster, which must not get the password. */
   mayLogIn(answer: Answer): boolean {
     return this.isRelated(answer) && (this.logins.get(answer.url)?.error ?? "") === "";

@@ -51,6 +51,8 @@ export interface CallRightDeps {
 export class CallRight implements Disposable {
   /** The handler of a row with `recheck: "watches"` sets this before it admits a request. */
   watches: Watches | undefined;
+  /** Sends the `lastResponses` of a stream that has lost its right. */
+  beforeLoss: (() => void) | undefined;
   private login: Login | undefined;
   /** The gate's `authEpoch` at which the right was last known to hold. */
   private epoch: number;
@@ -176,6 +178,7 @@ export class CallRight implements Disposable {
     if (mayResume && this.watches !== undefined) yield* this.watches.prepareEnd();
     this.state = "over";
     this.loss = mayResume ? loginEnded : error;
+    this.beforeLoss?.();
     this.call.abort(this.loss);
   }
 
