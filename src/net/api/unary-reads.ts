@@ -17,6 +17,7 @@ export const unaryReads: ReadonlySet<MethodPath> = new Set([
   "/etcdserverpb.Maintenance/Status",
   "/grpc.health.v1.Health/Check",
   "/grpc.health.v1.Health/List",
+  "/quorate.v1.Backups/BackupCheck",
   "/quorate.v1.Keys/KeyList",
   "/quorate.v1.Limits/LimitList",
   "/quorate.v1.Load/MemberLoad",
