@@ -20,7 +20,9 @@ export function planText(wanted: Wanted, seen: Seen): string {
     ...hosts.map((host) => line(host, needsOf(wanted, seen, host))),
     ...leaving.map((host) => line(host, departureOf(wanted, seen, host))),
     ...(isEmpty && wanted.origin.endsWith("bootstrap") ? ["cluster: create a new, empty one"] : []),
-    ...seen.findings.filter(({ kind }) => kind !== "why").map(({ text }) => `problem: ${text}`),
+    ...seen.findings
+      .filter(({ kind }) => kind !== "why" && kind !== "writes")
+      .map(({ text }) => `problem: ${text}`),
     ...(rotation === undefined
       ? []
       : [

@@ -1,6 +1,6 @@
 /** Tries what users of the cluster would try. Every connection is new, because an open one outlives the files with which it was made. */
 import { escapeControls } from "../../../base/text/printed-text.js";
-import { GrpcCode, isClientError, type QuorateClient } from "../../../client/index.js";
+import { compare, GrpcCode, isClientError, put, type QuorateClient } from "../../../client/index.js";
 import { isTlsFailure } from "../../../diagnosis/certificate-problems.js";
 import { type ClusterView, type MemberView, shownName } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader } from "../../../diagnosis/load-cluster.js";
@@ -9,6 +9,9 @@ import { isApart } from "../../../diagnosis/trouble-problems.js";
 import { failureText } from "../../failure.js";
 import { type Host, urlOf } from "../plan.js";
 import type { Finding } from "./state.js";
+
+/** As for etcd's `endpoint health`. */
+const probeKey = "health";
 
 export interface Targets {
   readonly ready: readonly Host[];
@@ -54,9 +57,10 @@ async function tryMember(host: Host, connect: FindingDeps["connect"]): Promise<r
     // For its report, a member reloads its certificates, and opens new connections to its peers with them.
     const { certificates } = await connect(endpoints).load.member();
     const client = connect(endpoints);
-    await client.kv.get("health", { serializable: true });
-    const problem = await backupProblemOf(client);
+    await client.kv.get(probeKey, { serializable: true });
+    const [refusal, problem] = await Promise.all([writeRefusalOf(client), backupProblemOf(client)]);
     return [
+      ...(refusal === "" ? [] : [finding("writes", [name], `${name} refuses a write: ${refusal}`)]),
       ...(certificates?.faults?.newest?.failed ?? []).map(({ peer, reason }) =>
         finding("peer", [name, peer], `a new connection from ${name} to ${peer} fails: ${reason}`),
       ),
@@ -65,6 +69,17 @@ async function tryMember(host: Host, connect: FindingDeps["connect"]): Promise<r
   } catch (error) {
     return [finding("client", [name], `${name} does not serve a new client: ${failureText(error)}`)];
   }
+}
+
+/** The write goes through the log, and changes nothing. */
+async function writeRefusalOf({ kv }: QuorateClient): Promise<string> {
+  const never = compare(probeKey, "mod", "<", 0);
+  return kv
+    .txn()
+    .if(never)
+    .then(put(probeKey, ""))
+    .commit()
+    .then(() => "", failureText);
 }
 
 async function backupProblemOf({ maintenance }: QuorateClient): Promise<string> {
