@@ -138,6 +138,7 @@ do_observe() {
   fi
   systemctl show --property=ActiveState,SubState,Job,UnitFileState quorate | tr '=' ' '
   as_member timeout 3 sh -c '[ "$(sh -c "$0")" = "$(cat "$1")" ]' "$fingerprint_command" "$started" >/dev/null 2>&1 || echo "due yes"
+  grep -asz ^ETCD_INITIAL_CLUSTER= "/proc/$(systemctl show --value --property=MainPID quorate)/environ" | tr '=\0' ' \n'
   echo "text ready $(get '/readyz?exclude=takes_writes' | head -c 4000 | base64 -w 0)"
   get /metrics | grep -aE '^(etcd_server_is_leader|etcd_debugging_mvcc_current_revision) ' || true
   # After the probe, because a member that is ready by then has its data.

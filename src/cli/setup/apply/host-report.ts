@@ -83,6 +83,7 @@ function stateIn(report: string, clusterId: string): HostReport["state"] {
       value("ActiveState") !== "inactive" &&
       value("SubState") !== "start-pre" &&
       value("due") !== undefined,
+    initialUrls: value("ETCD_INITIAL_CLUSTER")?.match(/https?:[^,]+/g) ?? undefined,
     isListening: isRunning && probe !== "",
     isReady: isRunning && /^HTTP\/1\.\d 200 /.test(probe),
     isLeader: value("etcd_server_is_leader") === "1",

@@ -24,6 +24,7 @@ import {
   isInService,
   isOfCluster,
   isOutdated,
+  isOutside,
   isOwn,
   isReady,
   keepsQuorum,
@@ -130,6 +131,12 @@ function converge(view: View): Step | undefined {
       : "";
     return { kind: "wait", reason: `${late.host.name} is not ready: ${late.state.reason}${advice}` };
   }
+  // Adding it would undo a `member remove`.
+  const outsider = hosts.find((one) => isOutside(view, one));
+  if (outsider !== undefined) {
+    const reason = `${outsider.host.name} is no member. If it shall stay out, use "quorate setup remove-host". It says: ${outsider.state.reason}`;
+    return resize(view) ?? { kind: "wait", reason };
+  }
   const [next] = outdated;
   if (cluster.kind === "seen")
     return remove(view, cluster) ?? (next && guardedRestart(view, next)) ?? add(view, cluster);
@@ -186,10 +193,16 @@ function add({ hosts }: View, { members }: SeenCluster): Step | undefined {
   return missing && { kind: "add member", host: missing.host };
 }
 
-/** All hosts that answer agree with the directory. */
-function finish({ wanted, hosts, cluster, findings }: View): Step {
-  const { rotation, leaving, origin } = wanted;
+function resize({ wanted, cluster }: View): Step | undefined {
   const size = wanted.hosts.length;
+  const differs = cluster.kind === "seen" && size % 2 === 1 && (cluster.size ?? size) !== size;
+  return differs ? { kind: "scale", size } : undefined;
+}
+
+/** All hosts that answer agree with the directory. */
+function finish(view: View): Step {
+  const { wanted, hosts, cluster, findings } = view;
+  const { rotation, leaving, origin } = wanted;
   // This revokes their certificates, which must not wait for a host that is down.
   const hasLeft = (host: Host): boolean =>
     cluster.kind === "seen" && memberAt(cluster.members, host) === undefined;
@@ -202,8 +215,8 @@ function finish({ wanted, hosts, cluster, findings }: View): Step {
       reason: `the hosts that answer are done, but ${absent.address} is unreachable. ${remedy}`,
     };
   }
-  if (cluster.kind === "seen" && size % 2 === 1 && (cluster.size ?? size) !== size)
-    return { kind: "scale", size };
+  const resizing = resize(view);
+  if (resizing !== undefined) return resizing;
   if (leaving.length > 0) return { kind: "wait", reason: "the new members get their votes" };
   if (origin === "restore") return { kind: "end restore" };
   if (rotation?.lacksApps) return { kind: "adopt apps" };

@@ -72,6 +72,8 @@ export interface SeenHost extends Folder {
   readonly isRunning: boolean;
   /** The member has started with other files or another program than the host has now. */
   readonly isRestartDue: boolean;
+  /** The peer URLs in the --initial-cluster with which its member has started; undefined while none runs. */
+  readonly initialUrls: readonly string[] | undefined;
   /** Its port for probes answers. */
   readonly isListening: boolean;
   /** It votes, has a quorum, and has caught up. */
@@ -105,8 +107,8 @@ export interface SeenCluster {
 
 /** Something that does not work, as new connections to the members have shown. */
 export interface Finding {
-  /** "why": any other problem that `quorate why` reports. */
-  readonly kind: "client" | "peer" | "backups" | "why";
+  /** "writes" is usual at a standby. "why": any other problem that `quorate why` reports. */
+  readonly kind: "client" | "writes" | "peer" | "backups" | "why";
   /** The names of the members that it is about; none for "why". */
   readonly members: readonly string[];
   /** One line, which stays the same while the problem lasts. */

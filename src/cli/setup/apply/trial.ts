@@ -11,6 +11,7 @@ import {
   changedFiles,
   hasOwnData,
   isOutdated,
+  isOutside,
   mayRestart,
   needsPackage,
   outageOf,
@@ -43,7 +44,7 @@ export function reload(view: View, one: Reached, files: readonly string[]): Step
 }
 
 function trialOf(view: View, one: Reached): Trial | undefined {
-  if (readyCountOf(view) === 0 || !hasOwnData(view.wanted, one)) return undefined;
+  if (readyCountOf(view) === 0 || !hasOwnData(view.wanted, one) || isOutside(view, one)) return undefined;
   return { before: outageOf(view, one) === undefined ? view.findings.map(({ id }) => id) : undefined };
 }
 

@@ -1,7 +1,7 @@
 /** The directory beside the hosts that answer, and the questions that all decisions ask of them. */
 import { quorumOf } from "../../../base/quorum.js";
 import { needsRestart } from "../install-script.js";
-import type { Host } from "../plan.js";
+import { type Host, memberAt, urlOf } from "../plan.js";
 import type { Finding, Seen, SeenHost, Wanted, WantedHost } from "./state.js";
 
 export interface Reached<Of extends Host = WantedHost> {
@@ -79,15 +79,32 @@ export function needsPackage(wanted: Wanted, { package: installed }: Pick<SeenHo
   return installed === "none" || wanted.package.isNamed;
 }
 
+/** A leader refuses members that would be a quorum without those of its own --initial-cluster. A smaller difference needs no restart. */
+function lacksQuorumInList({ hosts }: Wanted, { initialUrls }: SeenHost): boolean {
+  const unlisted = hosts.filter((host) => initialUrls?.includes(urlOf(host, "peer")) === false);
+  return unlisted.length >= quorumOf(hosts.length);
+}
+
 export function isOutdated(wanted: Wanted, one: Reached): boolean {
   const { state } = one;
   return (
-    state.isRestartDue || !state.isEnabled || needsPackage(wanted, state) || restartFiles(one).length > 0
+    state.isRestartDue ||
+    lacksQuorumInList(wanted, state) ||
+    !state.isEnabled ||
+    needsPackage(wanted, state) ||
+    restartFiles(one).length > 0
   );
 }
 
 export function isReady({ state }: Reached<Host>): boolean {
   return state.isReady;
+}
+
+/** True if it has data, but is no longer a member. The cluster admits it again, unless an operator has removed it. */
+export function isOutside({ wanted, cluster }: View, one: Reached): boolean {
+  return (
+    cluster.kind === "seen" && hasOwnData(wanted, one) && memberAt(cluster.members, one.host) === undefined
+  );
 }
 
 export function isInService({ isRunning, isEnabled }: SeenHost): boolean {

@@ -56,6 +56,11 @@ export class Machine {
     return this.process?.files.get("members.env");
   }
 
+  /** The addresses in the list of members with which it has started. */
+  get initialAddresses(): readonly string[] | undefined {
+    return this.process?.files.get("settings.env")?.split(" ").slice(2);
+  }
+
   /** It listens at the address of its settings. */
   get isListening(): boolean {
     return (

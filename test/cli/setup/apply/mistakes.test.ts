@@ -141,10 +141,11 @@ function cancelledRestore(isElsewhere: boolean): Day {
   return async (life) => {
     const { cluster, directory, world } = life;
     const cancel = life.planRestore(isElsewhere ? directory.hosts.map(() => hostAt(life.next())) : undefined);
+    const earlier = [...world.clusters];
     await life.admin.apply(life.allHosts, life.dice.below(45));
     if (!directory.isRestoring) return life.succeeds();
     const hasServed = world.machines.some(
-      ({ data, isUnserved }) => data === world.clusters.at(-1) && data !== cluster && !isUnserved,
+      ({ data, isUnserved }) => data !== undefined && !earlier.includes(data) && !isUnserved,
     );
     const { resumptions } = directory;
     cancel();
@@ -152,6 +153,21 @@ function cancelledRestore(isElsewhere: boolean): Day {
     ok(!hasServed || directory.resumptions > resumptions, "rule 16: the members still count as replaced");
     ok(life.cluster === cluster, "rule 16: --cancel has not led back");
   };
+}
+
+async function replacement(life: Life): Promise<void> {
+  const hosts = [...life.directory.hosts.slice(1), hostAt(life.next())];
+  const listsQuorum = ({ initialAddresses }: Machine): boolean =>
+    hosts.filter(({ address }) => initialAddresses!.includes(address)).length > hosts.length / 2;
+  const kept = life.machines.slice(1).filter(listsQuorum);
+  const processes = kept.map(({ process }) => process);
+  life.directory.setHosts(hosts);
+  await life.succeeds();
+  ok(
+    kept.every(({ process }, at) => process === processes[at]),
+    "a member restarted only for the list of members",
+  );
+  ok(life.machines.every(listsQuorum), "a leader would refuse the members by its old list");
 }
 
 const named = (names: readonly string[], title: string, day: (name: string) => Day) =>
@@ -162,14 +178,10 @@ const days: Readonly<Record<string, Day>> = {
   renewal: change((life) => ({ renewals: life.next() })),
   upgrade: change((life) => ({ package: `package ${life.next()}` })),
   "new data directory": change((life) => ({ dataDir: `directory ${life.next()}` })),
-  async replacement(life) {
-    const kept = life.machines.slice(1).map(({ process }) => process);
-    life.directory.setHosts([...life.directory.hosts.slice(1), hostAt(life.next())]);
-    await life.succeeds();
-    ok(
-      kept.every((process, at) => process === life.machines[at]!.process),
-      "a member restarted only for the list of members",
-    );
+  replacement,
+  async "two replacements"(life) {
+    await replacement(life);
+    await replacement(life);
   },
   async restore(life) {
     life.planRestore();
@@ -215,6 +227,18 @@ const days: Readonly<Record<string, Day>> = {
     other.condition = "off";
     await admin.apply({});
     other.condition = "up";
+    await life.succeeds();
+  },
+  async "a member was removed by hand"(life) {
+    const { cluster, directory } = life;
+    const removed = cluster.members.pop()!;
+    directory.setting = `setting ${life.next()}`;
+    await life.apply();
+    ok(
+      !cluster.members.some(({ host }) => host.name === removed.host.name),
+      "a removed member was added again",
+    );
+    cluster.members.push(removed);
     await life.succeeds();
   },
   async "swapped SSH names"(life) {
@@ -276,6 +300,8 @@ test.for([
   ["rule 15", "next-step.ts", "lockout !== undefined", "false"],
   ["rule 14", "next-step.ts", "failing === undefined", "true"],
   ["backups: stale: rule", "restore-steps.ts", "revision < earlierRevision", "false"],
+  ["added again", "next-step.ts", "outsider !== undefined", "false"],
+  ["by its old list", "view.ts", "unlisted.length >= quorumOf(hosts.length)", "false"],
   ["only for the list", "view.ts", "&& keepsSettings", "&& false"],
 ] as const)("a mistake against %s is found in %s: %s", async ([rule, file, right, wrong]) => {
   await expect(liveAll(await planted(file, right, wrong), 200)).rejects.toThrow(rule);

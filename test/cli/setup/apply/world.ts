@@ -86,12 +86,8 @@ export class World {
 
   /** As without backups: initial members that are all empty create a cluster. */
   private bootstrap(): void {
-    for (const { process } of this.machines) {
-      const initial = process?.files
-        .get("settings.env")
-        ?.split(" ")
-        .slice(2)
-        .map((address) => this.at({ address }));
+    for (const { initialAddresses } of this.machines) {
+      const initial = initialAddresses?.map((address) => this.at({ address }));
       if (initial?.every(({ isListening, data }) => isListening && data === undefined))
         this.found("bootstrap", initial);
     }
@@ -174,6 +170,7 @@ export class World {
       setAside: machine.setAside.flatMap(({ generation }) => generation ?? []),
       objection: isInvalid ? "invalid" : "",
       trial: machine.trial,
+      initialUrls: machine.initialAddresses?.map((address) => urlOf({ ...host, address }, "peer")),
       isRunning: machine.process !== undefined,
       isReady: this.isReady(machine),
       isLeader: data?.leader === machine,
