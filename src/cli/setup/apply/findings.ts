@@ -145,5 +145,12 @@ function withoutNoise(member: MemberView): MemberView {
   const { status } = member;
   const isNoise = (kind = ""): boolean => ["overload", "degraded", "backup"].includes(kind);
   const troubles = status?.troubles.filter(({ kind }) => !isNoise(kind?.$case)) ?? [];
-  return { ...member, clocks: undefined, certificates: undefined, status: status && { ...status, troubles } };
+  // These appear some time after `apply` itself has changed the members, and last until it has set the size.
+  const membership = status?.membership && { ...status.membership, problems: [] };
+  return {
+    ...member,
+    clocks: undefined,
+    certificates: undefined,
+    status: status && { ...status, troubles, membership },
+  };
 }
