@@ -119,7 +119,7 @@ async function bundleBackupThread() {
   const names = await build({
     ...common,
     ...compact,
-    entryPoints: ["src/server/process/backup-worker.ts"],
+    entryPoints: ["src/extensions/backups/storage/thread/backup-worker.ts"],
     outdir,
     format: "esm",
     splitting: true,

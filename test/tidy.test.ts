@@ -15,6 +15,7 @@ const layers = [
   "memory",
   "loop",
   "gen",
+  "tls",
   "http2",
   "core",
   "member",
@@ -23,7 +24,6 @@ const layers = [
   "client",
   "diagnosis",
   "server",
-  "replication",
   "extensions",
   "embedded",
   "cli",
@@ -37,6 +37,7 @@ const beyondLoopPort = "src/loop/(?!(?:port|client|fair-queue|figures)\\.js)";
 /** Folders that must also not see some of those above them. */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/base/": ["src/gen/", "src/base/runtime/"],
+  "src/tls/": ["src/gen/"],
   "src/http2/": ["src/gen/"],
   "src/core/": [beyondMemoryPort, beyondLoopPort],
   "src/member/": [beyondMemoryPort, beyondLoopPort],
@@ -49,19 +50,24 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/extensions/reboots/rules/": ["src/(?!base/|extensions/reboots/)"],
   "src/extensions/proxy/": ["src/(?:core|member|storage)/"],
   "src/client/": ["src/(?:core|member|storage|net)/"],
+  "src/server/": ["src/diagnosis/"],
   "src/net/api/": ["src/net/(?!api/)"],
   "src/net/peer/": ["src/net/(?!peer/)"],
   "src/net/etcd-peer/": ["src/net/api/"],
 };
 
-/** A member runs without these. */
-const optionalLayers = ["replication", "extensions"];
-
 /** Extensions are optional: beside the commands, only these lists know them. */
 const knowExtensions = ["src/server/extensions.ts", "src/server/programs.ts"];
 
-/** Only these folders may import `base/runtime`. */
-const runtimeUsers = ["src/base/runtime/", "src/memory/", "src/server/", "src/http2/", "src/cli/"];
+/** Only these may import `base/runtime`. */
+const runtimeUsers = [
+  "src/base/runtime/",
+  "src/memory/",
+  "src/server/",
+  "src/http2/",
+  "src/cli/",
+  "src/extensions/backups/storage/thread/backup-worker.ts",
+];
 
 /** Node.js and V8 do not document these. They stand in `runtime` alone, so that a new version of Node.js breaks one layer. */
 const undocumented: readonly (readonly [what: string, pattern: RegExp])[] = [
@@ -86,6 +92,7 @@ const steadyFolders = [
   "src/storage/",
   "src/net/",
   "src/client/",
+  "src/extensions/backups/storage/",
 ];
 
 /** Only these rename files or directories, each for its reason. All others write with `storage/replace-file.ts`. */
@@ -161,7 +168,7 @@ describe("layers", () => {
         .flatMap(([, patterns]) => patterns.map((pattern) => new RegExp(`^${pattern}`)));
       for (const imported of importsOf(file)) {
         const isBelow = layers.indexOf(layerOf(imported)) > layers.indexOf(layerOf(file));
-        const isExtension = optionalLayers.includes(layerOf(imported)) && knowExtensions.includes(file);
+        const isExtension = layerOf(imported) === "extensions" && knowExtensions.includes(file);
         if ((isBelow && !isExtension) || hidden.some((pattern) => pattern.test(imported)))
           broken.push(`${file} imports ${imported}`);
       }
@@ -188,31 +195,36 @@ describe("layers", () => {
     expect(broken).toEqual([]);
   });
 
-  test("only the files on the list know an extension by name, and no extension knows another", () => {
-    const extensionOf = (file: string): string | undefined =>
-      /^src\/(?:replication|extensions\/[^/]+)/.exec(file)?.[0];
+  test("only the files on the list know an extension by name, and only the standby knows another", () => {
+    const extensionOf = (file: string): string | undefined => /^src\/extensions\/([^/]+)/.exec(file)?.[1];
+    // A standby can follow its primary's backups.
+    const known = (file: string) => [
+      undefined,
+      extensionOf(file),
+      extensionOf(file) === "standby" ? "backups" : undefined,
+    ];
     const knowing = sources.filter(
       (file) =>
         layers.indexOf(layerOf(file)) <= layers.indexOf("extensions") &&
-        importsOf(file).some((imported) => ![undefined, extensionOf(file)].includes(extensionOf(imported))),
+        importsOf(file).some((imported) => !known(file).includes(extensionOf(imported))),
     );
     expect(knowing).toEqual(knowExtensions);
   });
 
-  test("the layers below replication know it by one interface, and few of their files name the standby", () => {
+  test("the store knows timelines by one interface, and few of their files name the standby", () => {
     const below = sources.filter((file) =>
-      /^src\/(?:core\/(?!replication\/)|member\/|storage\/|net\/)/.test(file),
+      /^src\/(?:core\/(?!timelines\/)|member\/|storage\/|net\/)/.test(file),
     );
     const knowRoles = below.filter((file) =>
       importsOf(file).some((imported) =>
-        /^src\/core\/replication\/(?:state|role|role-changes)\.js$/.test(imported),
+        /^src\/core\/timelines\/(?:state|role|role-changes)\.js$/.test(imported),
       ),
     );
-    // One builds the state, and one passes it on to src/replication. All others have core/replication/contract.ts.
+    // One builds the state, and one passes it on to the standby. All others have core/timelines/contract.ts.
     expect(knowRoles).toEqual(["src/core/member/replicated-state.ts", "src/member/contract.ts"]);
     expect(below.filter((file) => /\.standby\b/.test(code(file)))).toEqual([
       "src/core/member/replicated-state.ts",
-      "src/member/local-access.ts",
+      "src/member/access/local-access.ts",
     ]);
     // The others have it in a comment, or in the name of a log entry, a bucket or a status, which is stored or sent.
     expect(below.filter((file) => /standby/i.test(read(file))).length).toBeLessThanOrEqual(21);
@@ -311,11 +323,11 @@ describe("layers", () => {
 });
 
 /**
- * A bound that load, a client or an operator can reach stands in `base/limits.ts`, with its reason. `http2`, the client, replication and the extensions
+ * A bound that load, a client or an operator can reach stands in `base/limits.ts`, with its reason. `http2`, the client and the extensions
  * work without a member, so they have a `limits.ts` each. Any other constant is a detail of its own layer.
  */
 describe("limits", () => {
-  const ownLimits = /^src\/(?:http2|client|(?:replication|extensions)\/[^/]+)\//;
+  const ownLimits = /^src\/(?:http2|client|extensions\/[^/]+)\//;
   const identifiers = new Map(
     sources.map((file) => [file, new Set(code(file).match(/\w+/g) ?? [])] as const),
   );

@@ -3,11 +3,11 @@
  * was called.
  */
 import { isatty } from "node:tty";
-import { certificateWarningCode } from "../base/certificates/tls-error.js";
 import { fileErrorText } from "../base/file-error.js";
 import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../base/text/argument-bytes.js";
 import { nameProcess } from "../base/text/shown-arguments.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
+import { certificateWarningCode } from "../tls/tls-error.js";
 import { warnOfChanged } from "./changed-words.js";
 import { rootCommand } from "./commands/index.js";
 import { execute } from "./execute.js";

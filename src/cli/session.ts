@@ -191,7 +191,7 @@ export async function readTls(flags: FlagValues): Promise<TlsOptions | undefined
 async function readTlsFiles(
   ...paths: readonly [cert: string, key: string, cacert: string]
 ): Promise<TlsOptions> {
-  const { loadPem, readCertificates, readKeyPair } = await import("../base/certificates/pem.js");
+  const { loadPem, readCertificates, readKeyPair } = await import("../tls/pem.js");
   try {
     const [cert, key, ca] = paths.map((path) => (path === "" ? undefined : loadPem(path)));
     if (cert !== undefined && key !== undefined) readKeyPair(cert, key);

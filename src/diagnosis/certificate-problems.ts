@@ -41,11 +41,6 @@ export function expiringProblems(members: readonly Reporting[]): readonly Proble
   ];
 }
 
-/** Only a running program can fail a TLS handshake in these ways. */
-export function isTlsFailure(reason: string): boolean {
-  return /\b(x509:|tls:|remote error:|certificate\b)/.test(reason);
-}
-
 function unusableProblems(member: Reporting): readonly Problem[] {
   return (member.certificates?.faults?.unusable ?? []).map(({ reason, effect }) => ({
     text: `${shownName(member)} cannot use a certificate file: ${reason}`,

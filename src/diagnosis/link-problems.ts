@@ -2,7 +2,8 @@
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
 import { shell } from "../base/text/printed-text.js";
-import { isTlsFailure, renewalAdvice } from "./certificate-problems.js";
+import { isTlsFailure } from "../tls/tls-error.js";
+import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 

@@ -173,7 +173,7 @@ export interface HeldBlocks {
   list: Uint8Array;
 }
 
-/** A member of a standby lacks the store to which all members switch (src/member/switch-store.ts). */
+/** A member of a standby lacks the store to which all members switch (src/member/store/switch-store.ts). */
 export interface NextStoreRequest {
   id: string;
   member: bigint;
@@ -351,7 +351,7 @@ export interface MembersResponse {
   backups?:
     | BackupReport
     | undefined;
-  /** See Replication.isSettled in src/core/replication/contract.ts. */
+  /** See Replication.isSettled in src/core/timelines/contract.ts. */
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;

@@ -38,8 +38,8 @@ import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-rpcs.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
-import type { ReplicationState } from "../core/replication/state.js";
-import type { History } from "../core/replication/timelines.js";
+import type { ReplicationState } from "../core/timelines/state.js";
+import type { History } from "../core/timelines/timelines.js";
 import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { SelfManaged } from "./self-managed/contract.js";
 
@@ -340,7 +340,7 @@ export interface Stores {
   offer(id: string): Promise<void>;
 }
 
-/** The timelines of the store (core/replication/timelines.ts). */
+/** The timelines of the store (core/timelines/timelines.ts). */
 export interface Timelines {
   /** As this member has applied it. */
   readonly history: History;

@@ -9,7 +9,7 @@ import type { CoreEvent, Effects } from "../core/member/events.js";
 import type { Clock } from "../core/ports/clock.js";
 import { newsOf } from "./news.js";
 import type { Settings } from "./settings.js";
-import { Ticks } from "./ticks.js";
+import { Ticks } from "./timers/ticks.js";
 
 /** What happens with the effects of a turn, in this order. A part chooses its step when it is made (`Driver.on`). */
 export const turnSteps = [

@@ -20,7 +20,7 @@ import type { PartContext } from "./context.js";
 import type { KeyNames, Keys } from "./contract.js";
 import type { RunningLists } from "./requests/running-lists.js";
 import type { Settings } from "./settings.js";
-import type { StoreKeeper } from "./store-keeper.js";
+import type { StoreKeeper } from "./store/store-keeper.js";
 
 export class LocalKeys implements Keys {
   constructor(

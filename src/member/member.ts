@@ -12,7 +12,6 @@ import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { LoopPort } from "../loop/port.js";
 import type { MemoryPort } from "../memory/port.js";
-import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterIdentity } from "./cluster/cluster-identity.js";
@@ -21,6 +20,7 @@ import type { EarlyElection } from "./cluster/early-election.js";
 import type { LeaderWatch } from "./cluster/leader-watch.js";
 import type { MemberChanges } from "./cluster/member-changes.js";
 import type { MemberLinks } from "./cluster/member-links.js";
+import type { MemberTimelines } from "./cluster/timelines.js";
 import type { MemberPeers } from "./context.js";
 import type {
   Access,
@@ -54,9 +54,9 @@ import type { SelfManagedPart } from "./self-managed/self-management.js";
 import type { DiskIntake } from "./space/disk-intake.js";
 import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Publisher } from "./start/publisher.js";
-import type { StoreKeeper } from "./store-keeper.js";
-import type { StoreSwitch } from "./switch-store.js";
-import type { MemberTimelines } from "./timelines.js";
+import type { ArrivedSnapshots } from "./store/arrived-snapshots.js";
+import type { StoreKeeper } from "./store/store-keeper.js";
+import type { StoreSwitch } from "./store/switch-store.js";
 import type { Compactor } from "./upkeep/compactor.js";
 import type { RaftWarnings } from "./upkeep/raft-warnings.js";
 

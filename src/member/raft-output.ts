@@ -12,9 +12,9 @@ import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
 import { DiskGauge, RecentSamples } from "./health/gauges.js";
-import type { Batch, LogBacklog } from "./log-backlog.js";
 import { News } from "./news.js";
 import type { Settings } from "./settings.js";
+import type { Batch, LogBacklog } from "./store/log-backlog.js";
 
 export interface OutputPorts {
   readonly log: Omit<DurableLog, "close">;

@@ -3,7 +3,7 @@ import { limits } from "../base/limits.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { PartContext } from "./context.js";
 import { News } from "./news.js";
-import type { StoreKeeper } from "./store-keeper.js";
+import type { StoreKeeper } from "./store/store-keeper.js";
 
 export function openWatchHub(
   deps: PartContext<"core" | "driver" | "flush" | "memory"> & { readonly keeper: StoreKeeper },

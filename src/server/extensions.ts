@@ -1,6 +1,7 @@
 /** All extensions. Only this file knows them: without a line here, an extension is not part of the program. */
 
 import { audit } from "../extensions/audit/extension.js";
+import { archives } from "../extensions/backups/extension.js";
 import { dashboard } from "../extensions/dashboard/extension.js";
 import { dns } from "../extensions/dns/extension.js";
 import { failpoints } from "../extensions/failpoints/extension.js";
@@ -10,9 +11,8 @@ import { load } from "../extensions/load/extension.js";
 import { profiles } from "../extensions/profiles/extension.js";
 import { reboots } from "../extensions/reboots/extension.js";
 import { rootPassword } from "../extensions/root-password/extension.js";
+import { standby } from "../extensions/standby/extension.js";
 import { tracing } from "../extensions/tracing/extension.js";
-import { archives } from "../replication/backups/extension.js";
-import { standby } from "../replication/standby/extension.js";
 import type { Extension } from "./extension.js";
 
 /** Of those that wrap methods, the last one sees a call first. */

@@ -1,13 +1,13 @@
 /** Reads --auth-token: `simple`, nothing, or `jwt,sign-method=…,priv-key=…,pub-key=…,ttl=5m`, and the files that it names. */
 import { createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
-import { loadPem, type PemFile, readPrivateKey } from "../base/certificates/pem.js";
 import { parseDurationMs } from "../base/go/values.js";
 import type { Logger } from "../base/logger.js";
 import type { Clock } from "../core/ports/clock.js";
+import type { SharedSessions } from "../member/access/shared-sessions.js";
 import type { Member } from "../member/contract.js";
-import type { SharedSessions } from "../member/shared-sessions.js";
 import { type JwtMethod, type JwtOptions, JwtTokens, jwtMethods } from "../net/api/auth/jwt.js";
 import { noTokens, simpleTokens, type Tokens } from "../net/api/auth/tokens.js";
+import { loadPem, type PemFile, readPrivateKey } from "../tls/pem.js";
 import { ConfigError } from "./flags/config-error.js";
 
 const jwtOptionNames = ["sign-method", "priv-key", "pub-key", "ttl"];

@@ -13,7 +13,7 @@ import { silentLogger } from "../../src/base/logger.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { flagTexts } from "../../src/embedded/flag-texts.js";
 import type { ServerFlags } from "../../src/embedded/testing.js";
-import { standbyLimits } from "../../src/replication/standby/limits.js";
+import { standbyLimits } from "../../src/extensions/standby/limits.js";
 import { type RunningServer, startServer } from "../../src/server/compose.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { loadConfig } from "../../src/server/flags/load-config.js";

@@ -1,7 +1,7 @@
 /** A standby that its primary no longer admits. If this fails, it serves its keys by users and passwords that the primary has withdrawn. */
 import { expect, test } from "vitest";
 import type { TestServer } from "../../src/embedded/testing.js";
-import { caughtUp, lastingSite, server } from "../replication/standby/sites.js";
+import { caughtUp, lastingSite, server } from "../extensions/standby/sites.js";
 import { postJson } from "../support/clients/http-post.js";
 
 const rootWith = (password: string) => ({ auth: { user: "root", password } });

@@ -8,7 +8,7 @@ import {
   server,
   startSites,
   typed,
-} from "../replication/standby/sites.js";
+} from "../extensions/standby/sites.js";
 import { advised, type, whyAt } from "../support/manual/advice.js";
 import { longTest } from "../support/vitest/long-test.js";
 

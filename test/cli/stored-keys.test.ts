@@ -10,15 +10,15 @@ import {
   withStoredKeys,
 } from "../../src/cli/commands/backups/stored-keys.js";
 import type { CliHost } from "../../src/cli/host.js";
+import { Archive } from "../../src/extensions/backups/storage/archive.js";
+import { backupThread } from "../../src/extensions/backups/storage/thread/backup-thread.js";
 import {
   CompactionRequest,
   DeleteRangeRequest,
   LeaseGrantRequest,
   PutRequest,
 } from "../../src/gen/etcdserver.js";
-import { Archive } from "../../src/storage/backups/archive.js";
-import { backupThread } from "../../src/storage/backups/thread/backup-thread.js";
-import { BucketCluster, tempPath } from "../replication/backups/bucket-cluster.js";
+import { BucketCluster, tempPath } from "../extensions/backups/bucket-cluster.js";
 import { makeAgeKey } from "../support/certificates/age-keys.js";
 import { ArchivedMember } from "../support/fakes/archived-member.js";
 import { MemoryBucket } from "../support/network/memory-bucket.js";

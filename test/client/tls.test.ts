@@ -9,10 +9,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { readSystemCas } from "../../src/base/certificates/trusted-cas.js";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
 import type { ConnectOptions, QuorateClient } from "../../src/client/index.js";
 import { PutResponse, RangeResponse } from "../../src/gen/etcdserver.js";
+import { readSystemCas } from "../../src/tls/trusted-cas.js";
 import { type Authority, type KeyPair, makeAuthority } from "../support/certificates/certificates.js";
 import { type FakeServer, startFakeServer } from "./fake-server.js";
 
@@ -135,7 +135,7 @@ describe("without authorities of its own, the client trusts", () => {
 
 test("the authorities are read once for all endpoints with TLS, and not for others", async () => {
   const trustedCas = vi.fn(() => [new X509Certificate(authority.ca)]);
-  vi.doMock("../../src/base/certificates/trusted-cas.js", () => ({ trustedCas }));
+  vi.doMock("../../src/tls/trusted-cas.js", () => ({ trustedCas }));
   try {
     const { endpoint } = await serve(server);
     await open([endpoint, `http://${endpoint}`]);
@@ -144,7 +144,7 @@ test("the authorities are read once for all endpoints with TLS, and not for othe
     expect((await client.kv.get("k")).count).toBe(1n);
     expect(trustedCas).toHaveBeenCalledTimes(1);
   } finally {
-    vi.doUnmock("../../src/base/certificates/trusted-cas.js");
+    vi.doUnmock("../../src/tls/trusted-cas.js");
   }
 });
 

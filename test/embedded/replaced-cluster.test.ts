@@ -3,10 +3,10 @@ import { readdir } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
 import type { QuorateServer, ServerOptions } from "../../src/embedded/server.js";
-import { Catalog } from "../../src/replication/backups/catalog.js";
-import { hasSnapshot } from "../../src/replication/backups/series.js";
-import { directoryArchive } from "../../src/storage/backups/open-archive.js";
-import { tempPath } from "../replication/backups/bucket-cluster.js";
+import { Catalog } from "../../src/extensions/backups/catalog.js";
+import { hasSnapshot } from "../../src/extensions/backups/series.js";
+import { directoryArchive } from "../../src/extensions/backups/storage/open-archive.js";
+import { tempPath } from "../extensions/backups/bucket-cluster.js";
 import { advised, whyAt } from "../support/manual/advice.js";
 import { planEmbedded } from "../support/processes/embedded-plan.js";
 

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, type TestContext, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { parseObjectName } from "../../src/storage/backups/object-names.js";
+import { parseObjectName } from "../../src/extensions/backups/storage/object-names.js";
 import { type AgeKey, makeAgeKey } from "../support/certificates/age-keys.js";
 import { describeInOwnNetwork } from "../support/network/own-network.js";
 import { s3Error, startS3Proxy } from "../support/network/s3-proxy.js";

@@ -4,7 +4,7 @@ import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
-import { findRestore } from "../../src/replication/backups/restore.js";
+import { findRestore } from "../../src/extensions/backups/restore.js";
 import { makeAgeKey } from "../support/certificates/age-keys.js";
 import { httpGet } from "../support/clients/http-get.js";
 import { freePorts } from "../support/network/ports.js";

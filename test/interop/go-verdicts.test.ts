@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { chainFault } from "../../src/base/certificates/certificate-chain.js";
+import { chainFault } from "../../src/tls/certificate-chain.js";
 import {
   type Built,
   build,

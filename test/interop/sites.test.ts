@@ -4,7 +4,7 @@
  */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GoClientLoad } from "../../cluster-test/workloads/steady-load.js";
-import { startSites, type TwoSites } from "../replication/standby/sites.js";
+import { startSites, type TwoSites } from "../extensions/standby/sites.js";
 import { runToEnd, TestProcess } from "../support/processes/child-process.js";
 import { findProgram } from "../support/processes/server-binary.js";
 import { goTool } from "../support/tools/go-tools.js";

@@ -6,7 +6,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { nameResolutionMs } from "../../src/storage/backups/backup-files.js";
+import { nameResolutionMs } from "../../src/extensions/backups/storage/backup-files.js";
 import { commandsOf, onPlan, type PageCommand } from "../support/manual/page-commands.js";
 import { patienceMs } from "../support/patience.js";
 import { runToEnd, type TestProcess } from "../support/processes/child-process.js";

@@ -13,7 +13,7 @@ import type { RevisionAlive, RevisionStore } from "../../src/core/ports/revision
 import { VirtualClock } from "../../src/embedded/cluster-time.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
-import type { StoreKeeper } from "../../src/member/store-keeper.js";
+import type { StoreKeeper } from "../../src/member/store/store-keeper.js";
 import { Compactor } from "../../src/member/upkeep/compactor.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { freshStore, put } from "../support/fakes/mvcc.js";

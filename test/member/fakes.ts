@@ -4,9 +4,9 @@ import type { PartContext } from "../../src/member/context.js";
 import { type Driver, type TurnListener, type TurnStep, turnSteps } from "../../src/member/driver.js";
 import { RecentSamples } from "../../src/member/health/gauges.js";
 import type { StalledWrites } from "../../src/member/health/stalled-writes.js";
-import type { LogBacklog } from "../../src/member/log-backlog.js";
 import type { MemberParts } from "../../src/member/member.js";
 import { newsOf } from "../../src/member/news.js";
+import type { LogBacklog } from "../../src/member/store/log-backlog.js";
 
 /** Whatever a part may ask for. */
 export type Parts = PartContext &

@@ -6,10 +6,10 @@ import { auditLimits } from "../../src/extensions/audit/limits.js";
 import { dnsLimits } from "../../src/extensions/dns/limits.js";
 import { keyListLimits } from "../../src/extensions/keys/limits.js";
 import { rebootLimits } from "../../src/extensions/reboots/limits.js";
+import { standbyLimits } from "../../src/extensions/standby/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { dataRoomBytes } from "../../src/memory/data-limit.js";
 import { divideMemory, type MemoryShares } from "../../src/memory/shares.js";
-import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { configOf } from "../server/flags/loaded.js";
 import { page, table } from "./markdown.js";
 

@@ -3,7 +3,7 @@
  * each round. At the end, random times are restored from these copies.
  */
 import { type Random, seededRandom } from "../../../src/base/prng.js";
-import { nameResolutionMs } from "../../../src/storage/backups/backup-files.js";
+import { nameResolutionMs } from "../../../src/extensions/backups/storage/backup-files.js";
 import { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
 import type { ServerBinary } from "../../../test/support/processes/server-binary.js";
 import { startBehindRelays } from "../../cluster/relayed-cluster.js";

@@ -1,7 +1,7 @@
 /** The faults of a cluster and of its bucket. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../../src/base/prng.js";
-import { parseObjectName, type Span } from "../../../src/storage/backups/object-names.js";
+import { parseObjectName, type Span } from "../../../src/extensions/backups/storage/object-names.js";
 import type { MemoryBucket } from "../../../test/support/network/memory-bucket.js";
 import { s3Error } from "../../../test/support/network/s3-proxy.js";
 import { patienceMs } from "../../../test/support/patience.js";

@@ -1,6 +1,6 @@
 /** How much history the store has, and where the recent part of it begins. */
 import { Gaps } from "../../../src/core/mvcc/gaps.js";
-import { gapsIn } from "../../../src/core/replication/timelines.js";
+import { gapsIn } from "../../../src/core/timelines/timelines.js";
 import { toBase64 } from "../api/bytes.js";
 import { call } from "../api/gateway.js";
 

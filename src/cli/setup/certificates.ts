@@ -1,15 +1,15 @@
 /** The two CAs of a cluster and the certificates that they sign. `issuance.ts` decides when. */
 import { createPublicKey, generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
 import { assert } from "../../base/assert.js";
-import { jsonLoginUnit } from "../../base/certificates/json-login.js";
-import { readCertificates, readKeyPair, readPrivateKey } from "../../base/certificates/pem.js";
+import { commonNameOf } from "../../http2/tls/certificate-name.js";
+import { jsonLoginUnit } from "../../tls/json-login.js";
+import { readCertificates, readKeyPair, readPrivateKey } from "../../tls/pem.js";
 import {
   type Name,
   type Signer,
   writeCertificate,
   writeRevocationList,
-} from "../../base/certificates/write-certificate.js";
-import { commonNameOf } from "../../http2/tls/certificate-name.js";
+} from "../../tls/write-certificate.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import type { Draft } from "./draft.js";
 

@@ -1,8 +1,9 @@
 /** Takes a rotation to its next phase, once the members confirm the present one over new connections. */
-import { readCertificates } from "../../base/certificates/pem.js";
+
 import { escapeControls } from "../../base/text/printed-text.js";
 import type { QuorateClient } from "../../client/index.js";
 import type { CertificateReport } from "../../gen/quorate.js";
+import { readCertificates } from "../../tls/pem.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { certificateOf } from "./certificates.js";
 import type { Draft } from "./draft.js";

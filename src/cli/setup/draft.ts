@@ -18,9 +18,9 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import type { PemFile } from "../../base/certificates/pem.js";
 import { directoryMode, makeDirectory, renameDurably, syncDirectoryNow } from "../../storage/directory.js";
 import { replaceFileNow } from "../../storage/replace-file.js";
+import type { PemFile } from "../../tls/pem.js";
 import { CliFailure, ExitCode } from "../failure.js";
 
 export interface Owner {

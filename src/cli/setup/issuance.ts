@@ -9,9 +9,9 @@
  */
 import { createPublicKey, type X509Certificate } from "node:crypto";
 import { assert } from "../../base/assert.js";
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
-import { isForJsonLogin } from "../../base/certificates/json-login.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
+import { hasIssued } from "../../tls/certificate-chain.js";
+import { isForJsonLogin } from "../../tls/json-login.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { certificateOf, isOld, type Leaf, newKey, privateKeyOf, signerOf, signLeaf } from "./certificates.js";
 import type { Draft } from "./draft.js";

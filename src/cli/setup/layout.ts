@@ -12,7 +12,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import { writePkcs12 } from "../../base/certificates/pkcs12.js";
+import { writePkcs12 } from "../../tls/pkcs12.js";
 import { addCa, type Ca, cas, certificateOf, type Leaf, privateKeyOf } from "./certificates.js";
 import { addComposeProject, memberUser } from "./compose-project.js";
 import type { Draft } from "./draft.js";

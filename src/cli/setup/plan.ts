@@ -4,8 +4,8 @@
  */
 import { isIP, isIPv6 } from "node:net";
 import { isDnsName } from "../../client/recipes/service-address.js";
+import { parseS3Url } from "../../extensions/backups/storage/s3/s3-url.js";
 import { parseServerUrl } from "../../server/flags/urls.js";
-import { parseS3Url } from "../../storage/backups/s3/s3-url.js";
 import { badArguments } from "../failure.js";
 
 export interface Host {

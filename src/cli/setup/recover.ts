@@ -2,9 +2,10 @@
  * Makes a new directory from the public files of the hosts, and begins a rotation, because the old keys are gone. The admin names the
  * hosts, so no host chooses where keys go. What a host answers is checked, and written again where the admin's shell will read it.
  */
-import { readCertificates } from "../../base/certificates/pem.js";
+
 import { escapeControls } from "../../base/text/printed-text.js";
 import { parseRevocationLists } from "../../server/tls/revocation-list.js";
+import { readCertificates } from "../../tls/pem.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { textsIn } from "./apply/host-report.js";

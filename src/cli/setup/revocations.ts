@@ -5,9 +5,9 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { basename } from "node:path";
 import { assert } from "../../base/assert.js";
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import { parseRevocationLists } from "../../server/tls/revocation-list.js";
+import { hasIssued } from "../../tls/certificate-chain.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { cas, certificateOf, type Leaf, named, newKey, revocationListOf, signerOf } from "./certificates.js";
 import type { Draft } from "./draft.js";

@@ -1,8 +1,8 @@
 /** The root password and the backup key. */
 import { randomBytes } from "node:crypto";
+import { newBackupKey } from "../../extensions/backups/storage/encryption/new-key.js";
 import { type RootSecret, rootSecretIn } from "../../extensions/root-password/password-file.js";
 import { hashAtOnce, loadBcrypt } from "../../server/password-hasher.js";
-import { newBackupKey } from "../../storage/backups/encryption/new-key.js";
 import { CliFailure, ExitCode, failureText } from "../failure.js";
 import type { Draft } from "./draft.js";
 import { recipientsFile } from "./settings.js";

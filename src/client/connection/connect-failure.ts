@@ -1,7 +1,7 @@
 /** Tells from the errors of Node.js, OpenSSL and HTTP/2 why an endpoint takes no connection. */
 import type { X509Certificate } from "node:crypto";
-import { certificateFault, type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import { HandshakeError } from "../../http2/client/client-connect.js";
+import { certificateFault, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
 import type { TlsProblem } from "../errors.js";
 
 export interface ConnectFailure {

@@ -1,11 +1,11 @@
 /** The TLS settings of a client, ready for use. */
 import type { X509Certificate } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { type PemFile, readKeyPair } from "../../base/certificates/pem.js";
-import { certificateWarningCode } from "../../base/certificates/tls-error.js";
-import { type Trust, trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
 import { clientContext } from "../../http2/tls/tls-context.js";
+import { type PemFile, readKeyPair } from "../../tls/pem.js";
+import { certificateWarningCode } from "../../tls/tls-error.js";
+import { type Trust, trustedCas, trustIn } from "../../tls/trusted-cas.js";
 import { GrpcCode, TlsError } from "../errors.js";
 import type { TlsOptions } from "../options.js";
 

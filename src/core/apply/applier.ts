@@ -42,7 +42,7 @@ import {
 } from "../mvcc/requests.js";
 import type { PutResult } from "../mvcc/results.js";
 import type { MvccStore } from "../mvcc/store.js";
-import type { Replication } from "../replication/contract.js";
+import type { Replication } from "../timelines/contract.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
 import type { AppliedFlags } from "./applied-flags.js";
 import { applyAuthRequest } from "./auth-requests.js";

@@ -62,7 +62,7 @@ export const firstOwnField = 20_000;
 /** What etcd does not know. */
 const ownFields = {
   UsageLimitSet: 20_000,
-  /** Of a cluster that follows another one, or has such a standby (core/replication/state.ts). */
+  /** Of a cluster that follows another one, or has such a standby (core/timelines/state.ts). */
   Standby: 20_001,
   /** The same, for what the release of commit c6811559 does not know. */
   Place: 20_002,

@@ -1,6 +1,6 @@
 /**
  * The users that have logged in and were given a simple token. The log begins and ends sessions, so each member knows the same
- * tokens. The time since the last use is counted by each member alone, and not while a stream holds the token (member/shared-sessions.ts).
+ * tokens. The time since the last use is counted by each member alone, and not while a stream holds the token (member/access/shared-sessions.ts).
  *
  * An entry has no time, and a member may apply it long after its token has expired: at its start, when it joins, or after a partition. So a
  * login begins a session only if this member had caught up within the time to live. The login is younger than that, so its token cannot have

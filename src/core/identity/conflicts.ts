@@ -10,7 +10,7 @@ import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Peer } from "../ports/peer-transport.js";
 import type { InitialAddress } from "../ports/self-managed.js";
 import type { EntryId } from "../raft/raft-log.js";
-import { relationOf } from "../replication/identity.js";
+import { relationOf } from "../timelines/identity.js";
 import { answeringMember, hasJoined, sharesUrl } from "./origin.js";
 
 export interface Conflict {

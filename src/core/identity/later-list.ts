@@ -10,7 +10,7 @@ import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
 import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
-import { relationOf } from "../replication/identity.js";
+import { relationOf } from "../timelines/identity.js";
 import { answeringMember, kinshipOf } from "./origin.js";
 
 export type MemberList = Pick<ClusterDirectory, "clusterId" | "members" | "removed" | "origin">;

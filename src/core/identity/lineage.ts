@@ -16,7 +16,7 @@ import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
 import type { EntryId } from "../raft/raft-log.js";
-import { type Origin, relationOf } from "../replication/identity.js";
+import { type Origin, relationOf } from "../timelines/identity.js";
 import { hasJoined, isAwaited, kinshipOf } from "./origin.js";
 import { type CommittedLog, haveDiverged, type TermSpan, TermSpans } from "./term-spans.js";
 import type { StoredWatermarks, Watermark } from "./watermarks.js";

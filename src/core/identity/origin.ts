@@ -2,7 +2,7 @@
 import type { ClusterId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../ports/peer-rpcs.js";
-import { type Origin, relationOf } from "../replication/identity.js";
+import { type Origin, relationOf } from "../timelines/identity.js";
 
 /**
  * "own": the same Raft log. "forced": that log after `--force-new-cluster`, which may have lost writes. "foreign": another cluster, whatever

@@ -12,7 +12,7 @@ import type { LogAppend, SnapshotRecord } from "../ports/durable-log.js";
 import type { ConfChange, ConfChangeV2 } from "../raft/changes/conf-change.js";
 import type { Message } from "../raft/message.js";
 import type { Snapshot } from "../raft/types.js";
-import type { Replacement } from "../replication/contract.js";
+import type { Replacement } from "../timelines/contract.js";
 
 /** Names a waiting linearizable read; the first is 1. */
 export type ReadTicket = number;

@@ -62,7 +62,7 @@ export interface LeaderLeasesDeps {
   readonly reads: ReadTable;
   /** False if checkpoints are switched off, and while an etcd member is there or comes in. */
   readonly mayCheckpoint: () => boolean;
-  /** True while another cluster decides about the leases (core/replication/state.ts). */
+  /** True while another cluster decides about the leases (core/timelines/state.ts). */
   readonly isReadOnly: () => boolean;
   /** True while no lease may end. Keep-alives are confirmed as usual. */
   readonly holdsLeases: () => boolean;

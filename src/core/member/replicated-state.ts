@@ -18,9 +18,9 @@ import type { MvccStore } from "../mvcc/store.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import { decodeConfState, encodeConfState } from "../raft/codec.js";
 import { type ConfState, emptyConfState } from "../raft/types.js";
-import type { Replication } from "../replication/contract.js";
-import { ReplicationState } from "../replication/state.js";
-import { commonPosition } from "../replication/timelines.js";
+import type { Replication } from "../timelines/contract.js";
+import { ReplicationState } from "../timelines/state.js";
+import { commonPosition } from "../timelines/timelines.js";
 
 export const confStateKey = "raft/confState";
 export const revisionKey = "mvcc/revision";

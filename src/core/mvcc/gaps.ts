@@ -1,6 +1,6 @@
 /**
  * Revisions that this store never gives to a write, because clients may have seen them elsewhere: a cluster that was lost had given them
- * to writes that are lost too (core/replication/timelines.ts). So whoever names one of them has seen a lost write.
+ * to writes that are lost too (core/timelines/timelines.ts). So whoever names one of them has seen a lost write.
  *
  * Example: the last revision that survived is 7, and the next timeline begins at 1,000,007. A watch from revision 8 on has seen nothing
  * that is lost, and continues. One from revision 9 on has, and must read everything again.

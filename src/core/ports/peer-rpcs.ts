@@ -1,6 +1,6 @@
 /**
  * What members ask each other, besides Raft's messages. `net/peer/rpc-codecs.ts` has the codec of each RPC. A new
- * RPC needs a row here, its codec, and its answer in `member/peer-answers.ts`.
+ * RPC needs a row here, its codec, and its answer in `member/cluster/peer-answers.ts`.
  */
 
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
@@ -10,8 +10,8 @@ import type { Watermark } from "../identity/watermarks.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { Origin } from "../replication/identity.js";
 import type { JoinAnswer, JoinRequest } from "../self-managed/join.js";
+import type { Origin } from "../timelines/identity.js";
 import type { DiskHeadroom } from "./disk-headroom.js";
 
 export interface PeerRpcs {

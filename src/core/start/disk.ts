@@ -3,7 +3,7 @@ import type { ClusterId, MemberId } from "../../base/brand.js";
 import { hasJoined, kinshipOf } from "../identity/origin.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
-import type { Origin } from "../replication/identity.js";
+import type { Origin } from "../timelines/identity.js";
 
 /** A field is absent if it was not read, or cannot be. */
 export interface Disk {

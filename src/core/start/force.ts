@@ -20,7 +20,7 @@ import { quorumOf } from "../../base/quorum.js";
 import { answeringMember, kinshipOf } from "../identity/origin.js";
 import { votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
-import type { Origin } from "../replication/identity.js";
+import type { Origin } from "../timelines/identity.js";
 import { type Reason, reason } from "./reasons.js";
 import { clustersIn, type Heard, type Hearing, isSelf, membersIn, namesOf, waitingOf } from "./waiting.js";
 

@@ -12,7 +12,7 @@ import { memberChangeOf } from "../../core/self-managed/leader-steps.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { CallContext } from "../../http2/rpc.js";
-import { formatId } from "../../member/ids.js";
+import { formatId } from "../../member/cluster/ids.js";
 import type { Refused } from "../../net/api/auth/caller-check.js";
 import type { CallRow } from "../../net/api/call-row.js";
 import { toRpcStatus } from "../../net/api/error-table.js";

@@ -1,7 +1,6 @@
 /** The checked configuration of `etcd grpc-proxy`. */
 
 import type { X509Certificate } from "node:crypto";
-import { loadPem, readCertificates } from "../../base/certificates/pem.js";
 import { FlagValues } from "../../base/go/flags.js";
 import { limits } from "../../base/limits.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
@@ -10,6 +9,7 @@ import { noTls } from "../../server/flags/no-tls.js";
 import { isExposed } from "../../server/flags/open-ports.js";
 import { tlsPolicy } from "../../server/flags/tls-policy.js";
 import { parseEndpointUrl, parseServerUrl, usesTls } from "../../server/flags/urls.js";
+import { loadPem, readCertificates } from "../../tls/pem.js";
 import { endpointsOf } from "./endpoints.js";
 
 export type ProxyConfig = Readonly<ReturnType<typeof buildProxyConfig>>;

@@ -12,9 +12,9 @@ import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protobuf/protowi
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { GeneratedMessage } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { type KeyFieldKind, keyFieldsOf } from "../../net/api/json/key-fields.js";
 import { messagesOf } from "../../net/api/json/messages.js";
 import type { Translation } from "./forward.js";
+import { type KeyFieldKind, keyFieldsOf } from "./key-fields.js";
 
 /** Returns what a field has on the other side of the proxy. Undefined: it is left out. */
 type Change = (kind: KeyFieldKind, value: Uint8Array) => Uint8Array | undefined;

@@ -9,8 +9,8 @@
  */
 
 import { StoreError } from "../../base/etcd/errors.js";
-import { formatId } from "../../member/ids.js";
-import { repeat } from "../../member/repeat.js";
+import { formatId } from "../../member/cluster/ids.js";
+import { repeat } from "../../member/timers/repeat.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockCaller } from "./fleet-lock.js";
 import { fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";

@@ -9,7 +9,7 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { rootName } from "../../core/auth/auth-store.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest } from "../../gen/etcdserver.js";
-import { pause } from "../../member/pause.js";
+import { pause } from "../../member/timers/pause.js";
 import { bcryptHash } from "../../net/api/auth/passwords.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import { passwordHasher } from "../../server/password-hasher.js";

@@ -1,13 +1,9 @@
 /** The way to a connection that can take calls: TCP, TLS, and the SETTINGS with which the server begins. */
 import { connect as connectNet, type Socket } from "node:net";
 import { onAbort } from "../../base/async/on-abort.js";
-import {
-  closedAfterHandshake,
-  type TlsSocketError,
-  tlsErrorText,
-} from "../../base/certificates/tls-error.js";
 import { whenConnected } from "../../base/dial.js";
 import { sharedReads } from "../../base/runtime/shared-reads.js";
+import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
 import { fairTimeout } from "../fair-timer.js";
 import { frameHeaderBytes } from "../frames/protocol.js";
 import { RpcStatus, StatusCode } from "../rpc.js";

@@ -4,9 +4,9 @@
  */
 import type { Socket } from "node:net";
 import { onAbort } from "../../base/async/on-abort.js";
-import type { TlsSocketError } from "../../base/certificates/tls-error.js";
 import { dial, type LookUp } from "../../base/dial.js";
 import type { BufferPool } from "../../memory/port.js";
+import type { TlsSocketError } from "../../tls/tls-error.js";
 import { Connection } from "../connection/connection.js";
 import type { ConnectionOwner } from "../connection/connection-contract.js";
 import type { AcrossCuts } from "../connection/keepalive.js";

@@ -6,8 +6,8 @@ import {
   type ChainFault,
   secondVerdict,
   sentChain,
-} from "../../base/certificates/certificate-chain.js";
-import { chainError } from "../../base/certificates/tls-error.js";
+} from "../../tls/certificate-chain.js";
+import { chainError } from "../../tls/tls-error.js";
 
 /**
  * Node.js 20 leaks the intermediate certificates each time that the whole chain is read, and whoever is refused tries again and again. So

@@ -3,8 +3,6 @@
 import { constants, X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
-import { readCertificates } from "../../base/certificates/pem.js";
-import { type TlsSocketError, tlsErrorText } from "../../base/certificates/tls-error.js";
 import type { LogFields } from "../../base/logger.js";
 import {
   emitTlsErrors,
@@ -13,6 +11,8 @@ import {
   requestedServerName,
 } from "../../base/runtime/tls-server.js";
 import { processLoop } from "../../loop/process-loop.js";
+import { readCertificates } from "../../tls/pem.js";
+import { type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
 import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { formatRemoteAddress } from "../server/remote-address.js";

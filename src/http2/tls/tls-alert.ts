@@ -5,7 +5,7 @@
  * An answer in HTTP/2 is no substitute. It must begin with SETTINGS, after which gRPC's clients take the endpoint for a working one.
  */
 import { type CipherGCMTypes, createCipheriv, createHmac } from "node:crypto";
-import { certificateFault, type TlsSocketError } from "../../base/certificates/tls-error.js";
+import { certificateFault, type TlsSocketError } from "../../tls/tls-error.js";
 
 /** RFC 8446, section 6. */
 const Alert = {

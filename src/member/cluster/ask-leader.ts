@@ -4,7 +4,7 @@ import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Deadline } from "../../core/admission/verdict.js";
 import type { PartContext } from "../context.js";
-import { pause } from "../pause.js";
+import { pause } from "../timers/pause.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
 /** Pause before a leader that did not answer is asked again; etcd waits as long. */

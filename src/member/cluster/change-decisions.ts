@@ -28,13 +28,13 @@ import {
 import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-rpcs.js";
 import { type ConfChange, ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
-import { memberIdOf } from "../ids.js";
-import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
-import type { StoreKeeper } from "../store-keeper.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
+import { pause } from "../timers/pause.js";
 import { endAlarm } from "../upkeep/alarm-request.js";
 import type { ClusterControl } from "./cluster-control.js";
+import { memberIdOf } from "./ids.js";
 
 type Repair = Extract<MemberChange, { readonly kind: "repair" }>;
 /** One change of raft's configuration. */

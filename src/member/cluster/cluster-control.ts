@@ -7,10 +7,10 @@ import type { Caller } from "../../core/auth/caller.js";
 import { type JoiningMember, joiningMembers } from "../../core/membership/joining-members.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
-import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Cluster } from "../contract.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import { askOthers } from "./ask-others.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
 /** A successor needs two syncs and two round trips. One that takes longer than this and the round trips is probably dead or cut off. */

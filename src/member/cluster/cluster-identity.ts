@@ -38,9 +38,9 @@ import type { Peer } from "../../core/ports/peer-transport.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import type { PartContext } from "../context.js";
 import type { IdentityChecks } from "../contract.js";
-import { formatId } from "../ids.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings, Timers } from "../settings.js";
+import { formatId } from "./ids.js";
 import { findLaterCluster } from "./later-cluster.js";
 
 const caller = "member/identity";

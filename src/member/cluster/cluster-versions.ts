@@ -15,11 +15,11 @@ import {
 } from "../../core/membership/cluster-version.js";
 import type { Membership } from "../../core/membership/membership.js";
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../gen/membership.js";
-import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Versions } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import { askOthers } from "./ask-others.js";
 
 const caller = "member/cluster-versions";
 /** As in etcd. */

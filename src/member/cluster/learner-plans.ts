@@ -12,9 +12,9 @@ import type { LearnerPlan } from "../../core/membership/member-record.js";
 import { checkReplace } from "../../core/membership/strict-checks.js";
 import { ConfChangeTransition, ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
-import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import { pause } from "../timers/pause.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 
 export const planIntervalMs = 1_000;

@@ -16,8 +16,8 @@ import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-cha
 import { entryConfChange } from "../../core/raft/codec.js";
 import type { PartContext } from "../context.js";
 import { News } from "../news.js";
-import { repeat } from "../repeat.js";
 import type { Settings, Timers } from "../settings.js";
+import { repeat } from "../timers/repeat.js";
 import type { ClusterIdentity } from "./cluster-identity.js";
 
 interface MemberLinksDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "clock" | "fail"> {

@@ -12,8 +12,8 @@ import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
 import type { PartContext } from "../context.js";
-import { type RepeatedTask, repeat } from "../repeat.js";
 import type { Settings, Timers } from "../settings.js";
+import { type RepeatedTask, repeat } from "../timers/repeat.js";
 import type { ClusterIdentity } from "./cluster-identity.js";
 
 interface RolledBackDeps extends PartContext<"core" | "peers" | "clock" | "fail"> {

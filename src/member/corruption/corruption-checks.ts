@@ -16,13 +16,13 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
-import { askOthers } from "../ask-others.js";
+import { askOthers } from "../cluster/ask-others.js";
+import { formatId } from "../cluster/ids.js";
 import type { PartContext } from "../context.js";
-import { formatId } from "../ids.js";
-import { pause } from "../pause.js";
-import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import { pause } from "../timers/pause.js";
+import { repeat } from "../timers/repeat.js";
 import { endAlarm, raiseAlarm } from "../upkeep/alarm-request.js";
 import type { Hashes } from "./hash.js";
 

@@ -14,7 +14,7 @@ import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
 import type { PartContext } from "../context.js";
 import type { Asker } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
-import type { StoreKeeper } from "../store-keeper.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
 
 /**
  * Makes the hashes. A pass over millions of keys takes a while, and clients repeat a call that takes long. So passes run one after the

@@ -16,8 +16,8 @@ import { hasAuthority } from "../../core/start/own-urls.js";
 import type { ClusterIdentity } from "../cluster/cluster-identity.js";
 import type { PartContext } from "../context.js";
 import type { Cluster, Reachability } from "../contract.js";
-import { repeat } from "../repeat.js";
 import type { Settings } from "../settings.js";
+import { repeat } from "../timers/repeat.js";
 
 const caller = "member/health";
 /** Two DNS caches in a row, such as CoreDNS and a node's own, each keep an old address for 30 s. A link that needs longer is broken. */

@@ -7,7 +7,7 @@ import { noMember } from "../../core/raft/message.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 import type { QuorumSpace } from "../space/quorum-space.js";
-import type { StoreKeeper } from "../store-keeper.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
 
 const caller = "member/health";
 

@@ -1,7 +1,7 @@
 /** Holds a put, or a transaction that adds data, while the writes under way may need all free disk space. Other writes pass it. */
 import { RequestField } from "../../core/apply/raft-request.js";
 import { EntryType } from "../../core/raft/types.js";
-import { addsData } from "../../core/replication/adds-data.js";
+import { addsData } from "../../core/timelines/adds-data.js";
 import type { QuorumSpace } from "../space/quorum-space.js";
 import type { Proposal } from "./proposal.js";
 

@@ -6,7 +6,7 @@ import { readPeerUrls } from "../../core/membership/change.js";
 import { type Blocker, flagsBlocker } from "../../core/self-managed/blockers.js";
 import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
 import { joinStep } from "../../core/self-managed/leader-steps.js";
-import { formatId } from "../ids.js";
+import { formatId } from "../cluster/ids.js";
 import {
   failureReason,
   type ManagedLog,

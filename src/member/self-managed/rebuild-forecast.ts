@@ -10,7 +10,7 @@ import type { AnswerOf } from "../../core/ports/peer-rpcs.js";
 import { type Blocker, withoutAuto } from "../../core/self-managed/blockers.js";
 import { joinStep } from "../../core/self-managed/leader-steps.js";
 import { isAutomatic } from "../../core/self-managed/size.js";
-import { askOthers } from "../ask-others.js";
+import { askOthers } from "../cluster/ask-others.js";
 import type { Joins } from "./joins.js";
 import {
   failureReason,

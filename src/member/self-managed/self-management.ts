@@ -17,10 +17,10 @@ import {
   sizeRefusal,
 } from "../../core/self-managed/size.js";
 import type { MembershipProblem, MembershipReport, SharedFlags } from "../../gen/trouble.js";
-import { askOthers } from "../ask-others.js";
+import { askOthers } from "../cluster/ask-others.js";
 import { planIntervalMs } from "../cluster/learner-plans.js";
-import { repeat } from "../repeat.js";
 import { canBeAlone } from "../start/lone-log.js";
+import { repeat } from "../timers/repeat.js";
 import type { SelfManaged } from "./contract.js";
 import { Joins } from "./joins.js";
 import { LeaderUpkeep } from "./leader-upkeep.js";

@@ -1,5 +1,5 @@
 /** This member's --cluster-size-file, and the size on which the files of the voters agree. */
-import { askOthers } from "../ask-others.js";
+import { askOthers } from "../cluster/ask-others.js";
 import type { SelfManagedDeps, SelfManagedOptions } from "./managed-log.js";
 
 export class SizeFile {

@@ -5,7 +5,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { dataBytes } from "../../core/raft/entry-page.js";
 import type { AppendMessage } from "../../core/raft/message.js";
-import { addsData } from "../../core/replication/adds-data.js";
+import { addsData } from "../../core/timelines/adds-data.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";

@@ -11,7 +11,7 @@ import type { MemberId } from "../../base/brand.js";
 import { quorumOf } from "../../base/quorum.js";
 import { copiesWritten } from "../../core/ports/disk-headroom.js";
 import type { SpaceReport } from "../../core/ports/peer-rpcs.js";
-import { askOthers } from "../ask-others.js";
+import { askOthers } from "../cluster/ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Settings, Timers } from "../settings.js";
 

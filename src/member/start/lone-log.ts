@@ -19,9 +19,9 @@ import {
 import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
-import { forcedTimelineEntries } from "../../core/replication/forced-timeline.js";
-import { isRoleEntry } from "../../core/replication/store-entries.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
+import { forcedTimelineEntries } from "../../core/timelines/forced-timeline.js";
+import { isRoleEntry } from "../../core/timelines/store-entries.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;

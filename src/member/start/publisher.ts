@@ -10,9 +10,9 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { Membership } from "../../core/membership/membership.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
 import type { PartContext } from "../context.js";
-import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
+import { pause } from "../timers/pause.js";
 
 const caller = "member/publisher";
 /** Pause after a failure. A member with too many requests refuses the next one at once. */

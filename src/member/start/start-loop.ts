@@ -25,9 +25,9 @@ import {
   type PeerAddress,
   type WaitingProcess,
 } from "../../core/start/waiting.js";
-import { agreedClusterId, formatId } from "../ids.js";
-import { pause } from "../pause.js";
+import { agreedClusterId, formatId } from "../cluster/ids.js";
 import type { MemberIdentity } from "../settings.js";
+import { pause } from "../timers/pause.js";
 import type { InitialMember } from "./bootstrap.js";
 import { surveyIntervalMs } from "./survey.js";
 

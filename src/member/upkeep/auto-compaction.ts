@@ -10,9 +10,9 @@ import type { Retention, Sight } from "../../core/member/retention.js";
 import { KeepPeriod, KeepRevisions } from "../../core/member/retention.js";
 import { CompactionRequest } from "../../gen/etcdserver.js";
 import type { PartContext } from "../context.js";
-import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { AutoCompaction } from "../settings.js";
+import { repeat } from "../timers/repeat.js";
 
 const caller = "member/auto-compaction";
 

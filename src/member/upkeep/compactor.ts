@@ -15,8 +15,8 @@ import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
 import type { HeldRevisions } from "../../core/mvcc/range/held-revisions.js";
 import type { PartContext } from "../context.js";
 import { News } from "../news.js";
-import { pause } from "../pause.js";
-import type { StoreKeeper } from "../store-keeper.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
+import { pause } from "../timers/pause.js";
 
 const caller = "member/compactor";
 /** How often a compaction looks whether the answers that it waits for are done, or have stalled. */

@@ -16,7 +16,7 @@ import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 import type { DiskIntake } from "../space/disk-intake.js";
 import type { QuorumSpace } from "../space/quorum-space.js";
-import type { StoreKeeper } from "../store-keeper.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
 import type { Compactor } from "./compactor.js";
 
 export class LocalUpkeep implements Upkeep {

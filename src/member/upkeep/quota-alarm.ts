@@ -12,9 +12,9 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { PartContext } from "../context.js";
 import type { LocalKeys } from "../local-keys.js";
-import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
+import { repeat } from "../timers/repeat.js";
 import { endAlarm, raiseAlarm } from "./alarm-request.js";
 
 const caller = "member/quota-alarm";

@@ -4,8 +4,8 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { noMember } from "../../core/raft/message.js";
+import { formatId } from "../cluster/ids.js";
 import type { PartContext } from "../context.js";
-import { formatId } from "../ids.js";
 import { News } from "../news.js";
 import type { Settings } from "../settings.js";
 

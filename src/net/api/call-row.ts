@@ -15,7 +15,7 @@ export interface CallRow<Request> {
   readonly needs: Needs<Request>;
   /**
    * The keys that a request names; undefined: requests name none. Permissions, limits, the audit log and the busiest prefixes know them
-   * from here. A test compares it with `keyFields` (json/key-fields.ts), which the proxy reads.
+   * from here. A test compares it with `keyFields` of the proxy.
    */
   readonly keys?: (request: Request) => NamedKeys;
   /** Router and proxy read this before they send a call again. */

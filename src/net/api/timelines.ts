@@ -1,5 +1,5 @@
 /** The service quorate.v1.Timelines: tells a client whether what it has seen is still part of the store's history. */
-import { isNamed, type Location, locate, positionOf } from "../../core/replication/timelines.js";
+import { isNamed, type Location, locate, positionOf } from "../../core/timelines/timelines.js";
 import { TimelinesDefinition, TimelineVerdict } from "../../gen/timeline.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";

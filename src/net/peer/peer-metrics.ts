@@ -2,7 +2,7 @@
 
 import type { MemberId } from "../../base/brand.js";
 import type { Counter, Gauge, Histogram, MetricRegistry } from "../../base/etcd/metrics.js";
-import { formatId } from "../../member/ids.js";
+import { formatId } from "../../member/cluster/ids.js";
 
 export class PeerMetrics {
   constructor(

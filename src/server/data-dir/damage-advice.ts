@@ -9,7 +9,7 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { ConfChangeType, toConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import { entryConfChange } from "../../core/raft/codec.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
-import { formatId } from "../../member/ids.js";
+import { formatId } from "../../member/cluster/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { decodeIdentity } from "../../member/start/log-identity.js";
 import { readWal } from "../../storage/wal/open.js";

@@ -1,4 +1,4 @@
-/** The files of diverged writes (member/diverged-writes.ts): `<data-dir>/given-up/<name>.jsonl`. Nothing removes them. */
+/** The files of diverged writes (member/store/diverged-writes.ts): `<data-dir>/given-up/<name>.jsonl`. Nothing removes them. */
 import { join } from "node:path";
 import type { MemberPorts } from "../../member/ports.js";
 import { makeSubdirectory } from "../../storage/directory.js";

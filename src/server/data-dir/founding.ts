@@ -4,7 +4,7 @@ import type { Logger } from "../../base/logger.js";
 import { shell } from "../../base/text/printed-text.js";
 import { isVersionAbove, shortVersion } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import { formatId } from "../../member/ids.js";
+import { formatId } from "../../member/cluster/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";

@@ -12,7 +12,7 @@ import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
-import { decodeReplicationRecord, replicationKey } from "../../core/replication/record.js";
+import { decodeReplicationRecord, replicationKey } from "../../core/timelines/record.js";
 import { processLoop } from "../../loop/process-loop.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";

@@ -12,7 +12,7 @@ import type {
   SnapshotReceiver,
 } from "../../core/ports/snapshot-store.js";
 import type { RunningMember } from "../../member/member.js";
-import { pause } from "../../member/pause.js";
+import { pause } from "../../member/timers/pause.js";
 import { receiveEtcdSnapshot } from "../../storage/etcd/receive-etcd-snapshot.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";

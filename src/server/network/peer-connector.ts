@@ -3,12 +3,6 @@
 import type { X509Certificate } from "node:crypto";
 import { Agent, type AgentOptions, type ClientRequestArgs, request as requestHttp } from "node:http";
 import { connect, type Socket } from "node:net";
-import {
-  closedAfterHandshake,
-  type TlsSocketError,
-  tlsErrorText,
-} from "../../base/certificates/tls-error.js";
-import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import { dial, whenConnected } from "../../base/dial.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
@@ -17,6 +11,8 @@ import { fairTimeout } from "../../http2/fair-timer.js";
 import { secureSocket } from "../../http2/tls/client-tls.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../net/peer/lane.js";
+import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
+import { trustedCas } from "../../tls/trusted-cas.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { certifiedName, parseServerUrl, type ServerUrl, socketAddress, usesTls } from "../flags/urls.js";
 import type { Host } from "../host.js";

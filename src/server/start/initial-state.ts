@@ -3,9 +3,9 @@
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { firstUnusedRevision } from "../../core/replication/first-revision.js";
 import { ReasonError, reason } from "../../core/start/reasons.js";
 import { emptyState } from "../../core/start/waiting.js";
+import { firstUnusedRevision } from "../../core/timelines/first-revision.js";
 import type { StartPorts } from "../../member/start/start-loop.js";
 import { idsAside } from "../data-dir/set-aside.js";
 import { usualWalDir } from "../flags/data-dir-flag.js";

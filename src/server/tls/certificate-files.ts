@@ -1,6 +1,6 @@
 /** The kinds of certificate files, and what a part of a member tells certificate-inventory.ts of those that it uses. */
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { type PemFile, readCertificates, readKeyPair } from "../../base/certificates/pem.js";
+import { type PemFile, readCertificates, readKeyPair } from "../../tls/pem.js";
 import { type FileFailure, WatchedFiles, watchTogether } from "./file-watch.js";
 
 /** Files that do not fit together are reported after this time, ms. A renewal copies them one after the other. */

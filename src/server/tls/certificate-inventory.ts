@@ -6,13 +6,13 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { oneAtATime } from "../../base/async/one-at-a-time.js";
-import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
 import type { CertificateReport, ClientCertificate, IssuerClients } from "../../gen/quorate.js";
 import { formatRemoteAddress } from "../../http2/server/remote-address.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { hostOf } from "../../loop/client.js";
+import { sentChain } from "../../tls/certificate-chain.js";
 import {
   type CertificateFile,
   type CertificateSource,

@@ -8,9 +8,9 @@
 
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { sentChain } from "../../base/certificates/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
+import { sentChain } from "../../tls/certificate-chain.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { checkAddress, type Resolver } from "./address-check.js";
 import { type FileState, failureOf } from "./certificate-files.js";

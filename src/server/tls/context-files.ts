@@ -1,11 +1,11 @@
 /** The secure context of a listener or a dialer. Its key pair and its CA bundle each take effect by themselves. */
 import type { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions } from "node:tls";
-import { tlsErrorText } from "../../base/certificates/tls-error.js";
-import { type Trust, trustedCas, trustIn } from "../../base/certificates/trusted-cas.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
 import { clientContext } from "../../http2/tls/tls-context.js";
+import { tlsErrorText } from "../../tls/tls-error.js";
+import { type Trust, trustedCas, trustIn } from "../../tls/trusted-cas.js";
 import {
   type CertificateSource,
   type FileState,

@@ -9,7 +9,7 @@
  * | a CA beside its successor in a bundle       | only if a certificate that outlives it needs it   |
  */
 import type { X509Certificate } from "node:crypto";
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
+import { hasIssued } from "../../tls/certificate-chain.js";
 import type { CertificateFile } from "./certificate-files.js";
 
 const dayMs = 24 * 3_600_000;

@@ -3,7 +3,7 @@ import { type BigIntStats, statSync } from "node:fs";
 import { lstat, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { readOrElse } from "../../base/async/one-at-a-time.js";
-import { loadPem, loadPemInPool, type PemFile } from "../../base/certificates/pem.js";
+import { loadPem, loadPemInPool, type PemFile } from "../../tls/pem.js";
 
 /** Why the files on disk cannot be used. */
 export interface FileFailure {

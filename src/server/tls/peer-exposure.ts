@@ -1,8 +1,8 @@
 /** Finds out whether the peer port admits the callers that the client port only admits as clients. There, they have the rights of a member. */
 import type { X509Certificate } from "node:crypto";
-import { hasIssued } from "../../base/certificates/certificate-chain.js";
-import { trustedCas } from "../../base/certificates/trusted-cas.js";
 import type { Logger } from "../../base/logger.js";
+import { hasIssued } from "../../tls/certificate-chain.js";
+import { trustedCas } from "../../tls/trusted-cas.js";
 import type { ServerConfig, TlsConfig } from "../flags/server-config.js";
 import { isUnix, usesTls } from "../flags/urls.js";
 import { watchBundle } from "./certificate-files.js";

@@ -6,13 +6,12 @@
  * Nothing happens unless somebody asks for a report.
  */
 import { readOrElse } from "../../base/async/one-at-a-time.js";
-import { closedAfterHandshake } from "../../base/certificates/tls-error.js";
 import { limits } from "../../base/limits.js";
-import { isTlsFailure } from "../../diagnosis/certificate-problems.js";
+import { formatId } from "../../member/cluster/ids.js";
 import type { Member } from "../../member/contract.js";
-import { formatId } from "../../member/ids.js";
 import { answerTo, type OpenRequest } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
+import { closedAfterHandshake, isTlsFailure } from "../../tls/tls-error.js";
 import { parseServerUrl, usesTls } from "../flags/urls.js";
 import { renewalMsMax } from "./certificate-files.js";
 

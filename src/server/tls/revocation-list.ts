@@ -4,8 +4,8 @@
  * use the same numbers, so a CA that has a list in the file is judged by that list alone.
  */
 import type { X509Certificate } from "node:crypto";
-import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../base/certificates/der.js";
-import { pemBlocks } from "../../base/certificates/pem.js";
+import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../tls/der.js";
+import { pemBlocks } from "../../tls/pem.js";
 
 /** CAs are named as `nameKey` gives them. */
 export interface RevokedSerials {

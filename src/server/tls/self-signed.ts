@@ -1,6 +1,6 @@
 /** Creates a self-signed certificate for `--auto-tls`. Subject, key type, usages and extensions are the same as in etcd's. */
 import { generateKeyPairSync } from "node:crypto";
-import { type Name, writeCertificate } from "../../base/certificates/write-certificate.js";
+import { type Name, writeCertificate } from "../../tls/write-certificate.js";
 
 export interface SelfSigned {
   /** Both in PEM. */

@@ -2,12 +2,12 @@
 
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
-import { type ChainFault, chainFault } from "../../base/certificates/certificate-chain.js";
-import { chainError } from "../../base/certificates/tls-error.js";
 import { goList } from "../../base/go/format.js";
 import type { Logger } from "../../base/logger.js";
 import type { TlsListenOptions } from "../../http2/server/server-contract.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../../http2/tls/client-tls.js";
+import { type ChainFault, chainFault } from "../../tls/certificate-chain.js";
+import { chainError } from "../../tls/tls-error.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";

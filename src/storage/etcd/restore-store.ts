@@ -21,8 +21,8 @@ import {
   decodeReplicationRecord,
   encodeReplicationRecord,
   replicationKey,
-} from "../../core/replication/record.js";
-import { branch, newTimeline, reachedTimelines } from "../../core/replication/timelines.js";
+} from "../../core/timelines/record.js";
+import { branch, newTimeline, reachedTimelines } from "../../core/timelines/timelines.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";

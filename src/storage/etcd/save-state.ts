@@ -28,7 +28,7 @@ import {
 import { removedPrefix } from "../../core/membership/removed-members.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
-import { replicationKey } from "../../core/replication/record.js";
+import { replicationKey } from "../../core/timelines/record.js";
 import { Role as RoleRecord, User as UserRecord } from "../../gen/auth.js";
 import { AlarmMember, AlarmType } from "../../gen/etcdserver.js";
 import {

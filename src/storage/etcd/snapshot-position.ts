@@ -2,12 +2,8 @@
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
-import {
-  decodeReplicationRecord,
-  isResyncing,
-  type ReplicationRecord,
-} from "../../core/replication/record.js";
-import type { History } from "../../core/replication/timelines.js";
+import { decodeReplicationRecord, isResyncing, type ReplicationRecord } from "../../core/timelines/record.js";
+import type { History } from "../../core/timelines/timelines.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { decodeUint64, metaKeys } from "./etcd-schema.js";
 import { SnapshotError } from "./snapshot-error.js";

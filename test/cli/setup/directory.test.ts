@@ -15,9 +15,9 @@ import { join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
-import { writeCertificate } from "../../../src/base/certificates/write-certificate.js";
 import { keysOf } from "../../../src/cli/setup/app-rights.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
+import { writeCertificate } from "../../../src/tls/write-certificate.js";
 import { freePorts } from "../../support/network/ports.js";
 import { contentsOf, daysAgo } from "./files.js";
 import {

@@ -4,13 +4,13 @@ import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { identityToRecipient } from "age-encryption";
 import { beforeEach, expect, test } from "vitest";
-import { readKeyPair } from "../../../src/base/certificates/pem.js";
 import { readPlan } from "../../../src/cli/setup/directory.js";
 import { Draft } from "../../../src/cli/setup/draft.js";
 import { addFolders } from "../../../src/cli/setup/layout.js";
 import { folderOf } from "../../../src/cli/setup/plan.js";
 import { recoverFrom } from "../../../src/cli/setup/recover.js";
 import { beginRotation } from "../../../src/cli/setup/rotation.js";
+import { readKeyPair } from "../../../src/tls/pem.js";
 import { contentsOf, daysAgo } from "./files.js";
 import {
   at,

@@ -1,7 +1,7 @@
 /** If these fail, a watch skips the events of a restored store in silence, or fails although nothing is lost. */
 import { expect, onTestFinished, test } from "vitest";
 import { connect, GrpcCode, type QuorateClient, type Watcher } from "../../../src/client/index.js";
-import { caughtUp, clientOf, startSites } from "../../replication/standby/sites.js";
+import { caughtUp, clientOf, startSites } from "../../extensions/standby/sites.js";
 import { startProxy } from "../breaking-proxy.js";
 import { startRestorableServer } from "../restorable-server.js";
 

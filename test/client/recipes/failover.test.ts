@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { compare, put } from "../../../src/client/index.js";
 import { Mutex, openSession } from "../../../src/client/recipes/index.js";
-import { caughtUp, clientOf, startSites } from "../../replication/standby/sites.js";
+import { caughtUp, clientOf, startSites } from "../../extensions/standby/sites.js";
 
 test("after a failover, comparisons with the last write are arithmetic, and its lock is released", async () => {
   const { first, standby } = await startSites();

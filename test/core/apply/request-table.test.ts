@@ -6,7 +6,7 @@ import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-re
 import { changesStore, requestTable } from "../../../src/core/apply/request-table.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { EntryType } from "../../../src/core/raft/types.js";
-import { storeEntryKind } from "../../../src/core/replication/store-entries.js";
+import { storeEntryKind } from "../../../src/core/timelines/store-entries.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../../src/gen/etcdserver.js";
 
 const alarm = { action: AlarmRequest_AlarmAction.ACTIVATE, memberID: 7n, alarm: AlarmType.NOSPACE };

@@ -19,7 +19,7 @@ import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import { Membership } from "../../../src/core/membership/membership.js";
-import { ReplicationState } from "../../../src/core/replication/state.js";
+import { ReplicationState } from "../../../src/core/timelines/state.js";
 import {
   AlarmRequest,
   type AlarmRequest_AlarmAction,

@@ -1,16 +1,16 @@
 /** A segment of the archived log of a continuous backup. Its snapshots are bbolt files. */
 
 import { crc32c } from "../../../src/base/crc32c.js";
-import { newTimeline } from "../../../src/core/replication/timelines.js";
-import { memoryFile } from "../../../src/storage/backups/backup-disk.js";
+import { newTimeline } from "../../../src/core/timelines/timelines.js";
+import { memoryFile } from "../../../src/extensions/backups/storage/backup-disk.js";
 import {
   encodeBatch,
   encodeSegmentStart,
   fileHeadBytes,
   idOf,
   recordHeadBytes,
-} from "../../../src/storage/backups/segment-format.js";
-import { SegmentReader, TruncatedSegment } from "../../../src/storage/backups/segment-reader.js";
+} from "../../../src/extensions/backups/storage/segment-format.js";
+import { SegmentReader, TruncatedSegment } from "../../../src/extensions/backups/storage/segment-reader.js";
 import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
 import { entry } from "../samples.js";
 import type { FuzzTarget } from "../target.js";

@@ -1,7 +1,8 @@
 /** Certificates and revocation lists. */
-import { parseCertificate } from "../../../src/base/certificates/certificate-fields.js";
-import { DerError, DerTag, encodeDer } from "../../../src/base/certificates/der.js";
+
 import { parseRevocationLists } from "../../../src/server/tls/revocation-list.js";
+import { parseCertificate } from "../../../src/tls/certificate-fields.js";
+import { DerError, DerTag, encodeDer } from "../../../src/tls/der.js";
 import { dnsName, ext, extension, loopback, uriName } from "../../support/certificates/built-certificates.js";
 import { choose, chosenSeed, type FuzzTarget } from "../target.js";
 

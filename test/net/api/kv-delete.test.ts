@@ -6,7 +6,7 @@ import { tombstoneBytes } from "../../../src/core/mvcc/key-value.js";
 import type { DeleteRangeRequest } from "../../../src/core/mvcc/requests.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import type { Member } from "../../../src/member/contract.js";
-import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store-keeper.js";
+import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store/store-keeper.js";
 import { deleteIfFits, deletesIn } from "../../../src/net/api/kv/kv-delete.js";
 import { ReservedHeadroom } from "../../../src/storage/disk-headroom.js";
 import type { ReserveDisk } from "../../../src/storage/disk-space.js";

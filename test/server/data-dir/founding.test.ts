@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import { clusterIdOf, memberIdOf } from "../../../src/member/ids.js";
+import { clusterIdOf, memberIdOf } from "../../../src/member/cluster/ids.js";
 import { checkSameMember, checkVersion } from "../../../src/server/data-dir/founding.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
 

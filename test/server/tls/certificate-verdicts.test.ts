@@ -10,8 +10,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { chainFault } from "../../../src/base/certificates/certificate-chain.js";
-import { chainError } from "../../../src/base/certificates/tls-error.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { connectOptions, prepareTls } from "../../../src/client/connection/tls-settings.js";
 import { isValidForHost } from "../../../src/http2/tls/certificate-name.js";
@@ -21,6 +19,8 @@ import type { TlsConfig } from "../../../src/server/flags/server-config.js";
 import { isAllowed } from "../../../src/server/tls/certificate-rules.js";
 import { namesInHostsFile } from "../../../src/server/tls/hosts-file.js";
 import { dialTls, listenTls } from "../../../src/server/tls/tls.js";
+import { chainFault } from "../../../src/tls/certificate-chain.js";
+import { chainError } from "../../../src/tls/tls-error.js";
 import {
   type Built,
   build,

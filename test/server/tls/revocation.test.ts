@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer } from "node:tls";
 import { afterAll, describe, expect, test } from "vitest";
-import { DerTag, encodeDer, sequence } from "../../../src/base/certificates/der.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { singleRequest } from "../../../src/http2/tls/client-tls.js";
 import { noTls } from "../../../src/server/flags/no-tls.js";
 import { Revocations } from "../../../src/server/tls/revocations.js";
 import { type DialTls, dialTls } from "../../../src/server/tls/tls.js";
+import { DerTag, encodeDer, sequence } from "../../../src/tls/der.js";
 import {
   type Built,
   build,

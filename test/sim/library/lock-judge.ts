@@ -4,7 +4,7 @@ import { checkHolds } from "../../../cluster-test/workloads/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import { type QuorateClient, WatchCanceledError, type Watcher } from "../../../src/client/index.js";
 import { Gaps } from "../../../src/core/mvcc/gaps.js";
-import { gapsIn } from "../../../src/core/replication/timelines.js";
+import { gapsIn } from "../../../src/core/timelines/timelines.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
 import { burstName, LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
 

@@ -10,7 +10,7 @@ export const plantedLifecycleBugs = {
   /** Equal cluster IDs count as the same data, so a repair erases the survivor. */
   "trusted-cluster-id": [
     ignoredSurvivor,
-    beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
+    beginning("core/timelines/identity.ts", "byDirectories", 'return "same"'),
     beginning(
       "core/start/next-step.ts",
       "nextStep",
@@ -29,12 +29,12 @@ export const plantedLifecycleBugs = {
   "old-volume-not-rebuilt": [beginning("member/cluster/rolled-back.ts", "askForRepair", "return")],
   /** The standby of a directory follows whichever cluster has written there last. */
   "standby-follows-any": [
-    beginning("replication/standby/followed-series.ts", "nextSeries", "return all.at(-1)"),
+    beginning("extensions/standby/followed-series.ts", "nextSeries", "return all.at(-1)"),
   ],
   /** Retention counts the backups of other clusters as its own. */
-  "prunes-any": [beginning("replication/backups/cluster-backups.ts", "isContinued", "return true")],
+  "prunes-any": [beginning("extensions/backups/cluster-backups.ts", "isContinued", "return true")],
   /** A restore takes the newest backups without a question. */
-  "restores-any": [beginning("replication/backups/choose-series.ts", "chooseSeries", "return all.at(-1)")],
+  "restores-any": [beginning("extensions/backups/choose-series.ts", "chooseSeries", "return all.at(-1)")],
   /** Empty members bootstrap although a listed peer answers for a cluster with another ID. */
   "second-cluster": [
     ignoredSurvivor,

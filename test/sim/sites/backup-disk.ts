@@ -2,11 +2,11 @@
 
 import { basename } from "node:path";
 import { concatBytes } from "../../../src/base/bytes.js";
-import { Archive } from "../../../src/storage/backups/archive.js";
-import { type BackupDisk, memoryFile } from "../../../src/storage/backups/backup-disk.js";
-import type { ObjectCodec } from "../../../src/storage/backups/object-codec.js";
-import { isListed } from "../../../src/storage/backups/object-store.js";
-import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
+import { Archive } from "../../../src/extensions/backups/storage/archive.js";
+import { type BackupDisk, memoryFile } from "../../../src/extensions/backups/storage/backup-disk.js";
+import type { ObjectCodec } from "../../../src/extensions/backups/storage/object-codec.js";
+import { isListed } from "../../../src/extensions/backups/storage/object-store.js";
+import { directoryArchive } from "../../../src/extensions/backups/storage/open-archive.js";
 import { unfinishedEnding } from "../../../src/storage/replace-file.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
 

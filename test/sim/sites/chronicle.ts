@@ -5,7 +5,7 @@
  *
  * Each write leaves a mark, a key that nobody changes or deletes. So a look at all marks shows which writes are there.
  */
-import type { Position } from "../../../src/core/replication/timelines.js";
+import type { Position } from "../../../src/core/timelines/timelines.js";
 import type { StandbyPromoteResponse, StoreHistory } from "../../../src/gen/quorate.js";
 import { startMs } from "./cluster.js";
 import type { Findings } from "./findings.js";

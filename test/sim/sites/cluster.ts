@@ -6,9 +6,9 @@ import { type LogFields, silentLogger } from "../../../src/base/logger.js";
 import { QuorateClient } from "../../../src/client/client.js";
 import type { MemberBackups } from "../../../src/core/ports/backups.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
+import { openBackups } from "../../../src/extensions/backups/open-backups.js";
 import type { SavedMember } from "../../../src/member/ports.js";
 import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
-import { openBackups } from "../../../src/replication/backups/open-backups.js";
 import { Dice } from "../../support/dice.js";
 import { neverReplaced } from "../../support/fakes/never-replaced.js";
 import type { Coverage } from "../checks/coverage.js";
@@ -245,5 +245,5 @@ export class SimulatedCluster {
   }
 }
 
-/** In 2027, because revisions after a promotion count the time (core/replication/first-revision.ts). */
+/** In 2027, because revisions after a promotion count the time (core/timelines/first-revision.ts). */
 export const startMs = 1_800_000_000_000;

@@ -2,7 +2,7 @@
  * Judges the fence (docs/recover/fencing.md) from beside each site, as its clients and its monitoring see it. During a check the members
  * suffer no faults, and the link does not change.
  */
-import { startOf } from "../../../src/core/replication/timelines.js";
+import { startOf } from "../../../src/core/timelines/timelines.js";
 import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import type { ProgramDeps } from "./clients.js";
 import type { Commands } from "./commands.js";

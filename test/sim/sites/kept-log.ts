@@ -1,6 +1,6 @@
 /** What a standby keeps of the log of the primary during a full resync. It does not survive a crash. */
 import { copyBytes } from "../../../src/base/bytes.js";
-import type { KeptLog } from "../../../src/replication/standby/ports.js";
+import type { KeptLog } from "../../../src/extensions/standby/ports.js";
 
 export class SimulatedKeptLog implements KeptLog {
   private readonly kept: Uint8Array[] = [];

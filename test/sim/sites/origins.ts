@@ -2,7 +2,7 @@
  * To which timeline each write belongs. A client cannot know it, because an answer may come late, when its cluster has begun another
  * timeline already. So the members are watched: a write belongs to the timeline that their store names when they apply it.
  */
-import { newTimeline } from "../../../src/core/replication/timelines.js";
+import { newTimeline } from "../../../src/core/timelines/timelines.js";
 import type { StoreHistory } from "../../../src/gen/quorate.js";
 
 /** Keys with this prefix are the marks that writes leave, one for each (chronicle.ts). */

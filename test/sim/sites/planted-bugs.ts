@@ -3,10 +3,10 @@
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
 import { revisionKey } from "../../../src/core/member/replicated-state.js";
+import { writeStep } from "../../../src/extensions/standby/steps.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
 import { News } from "../../../src/member/news.js";
 import { noBackups } from "../../../src/member/ports.js";
-import { writeStep } from "../../../src/replication/standby/steps.js";
 import { replaceMembers } from "../../support/planted/replace-method.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import { fenceBugs } from "./planted-fence-bugs.js";

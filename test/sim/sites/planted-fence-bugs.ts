@@ -1,10 +1,10 @@
 /** Known mistakes of the fence. They change code that all members share, for one run. */
 
-import { Fence, replaces, type SiteState } from "../../../src/replication/standby/fence.js";
-import { standbyLimits } from "../../../src/replication/standby/limits.js";
-import { Probe } from "../../../src/replication/standby/probe.js";
-import { Replicator } from "../../../src/replication/standby/replicator.js";
-import { Risks } from "../../../src/replication/standby/risks.js";
+import { Fence, replaces, type SiteState } from "../../../src/extensions/standby/fence.js";
+import { standbyLimits } from "../../../src/extensions/standby/limits.js";
+import { Probe } from "../../../src/extensions/standby/probe.js";
+import { Replicator } from "../../../src/extensions/standby/replicator.js";
+import { Risks } from "../../../src/extensions/standby/risks.js";
 import { type Methods, replaceMethod, replaceValue } from "../../support/planted/replace-method.js";
 
 const hourMs = 3_600_000;

@@ -1,6 +1,6 @@
 /** Builds certificates field by field, also malformed ones. It starts no process, so hundreds of them take milliseconds. */
 import { generateKeyPairSync, type KeyPairKeyObjectResult, sign, X509Certificate } from "node:crypto";
-import { encodeDer as der, objectId, sequence, DerTag as Tag } from "../../../src/base/certificates/der.js";
+import { encodeDer as der, objectId, sequence, DerTag as Tag } from "../../../src/tls/der.js";
 
 const hex = (text: string): Buffer => Buffer.from(text, "hex");
 const yes = der(Tag.Boolean, hex("ff"));

@@ -1,5 +1,5 @@
 /** Revocation lists for the certificates of built-certificates.ts. */
-import { DerTag, encodeDer, objectId, sequence } from "../../../src/base/certificates/der.js";
+import { DerTag, encodeDer, objectId, sequence } from "../../../src/tls/der.js";
 
 export const attribute = (id: string, text: string | Buffer, tag: number = DerTag.Utf8String): Buffer =>
   encodeDer(DerTag.Set, sequence(objectId(id), encodeDer(tag, Buffer.from(text))));

@@ -1,5 +1,5 @@
 /** Chains and host names with the verdict of Go's crypto/x509. test/interop/go-verdicts.test.ts checks that Go agrees. */
-import type { ChainFault } from "../../../src/base/certificates/certificate-chain.js";
+import type { ChainFault } from "../../../src/tls/certificate-chain.js";
 import {
   type Built,
   build,

@@ -9,7 +9,7 @@ import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
-import { ReplicationState } from "../../../src/core/replication/state.js";
+import { ReplicationState } from "../../../src/core/timelines/state.js";
 import type { Access, Member } from "../../../src/member/contract.js";
 import { Identification } from "../../../src/net/api/auth/identification.js";
 import { simpleTokens } from "../../../src/net/api/auth/tokens.js";

@@ -1,4 +1,4 @@
-import type { BackupsDeps } from "../../../src/replication/backups/ports.js";
+import type { BackupsDeps } from "../../../src/extensions/backups/ports.js";
 
 /** For backups of a cluster that no restored one replaces. */
 export const neverReplaced: BackupsDeps["replacement"] = {

@@ -5,7 +5,7 @@ import { afterAll, expect } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { isOverwrittenSoon } from "../../../src/base/runtime/shared-reads.js";
 import { clientLimits } from "../../../src/client/limits.js";
-import { standbyLimits } from "../../../src/replication/standby/limits.js";
+import { standbyLimits } from "../../../src/extensions/standby/limits.js";
 import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
 import { testMemory } from "../fakes/test-memory.js";
 import { killLeftProcesses } from "../processes/child-process.js";

@@ -1,11 +1,11 @@
 /** `backup`: shows and checks continuous backups. It needs no running member. */
 
 import { durationFlag, textFlag } from "../../../base/go/flags.js";
-import { listRestorable, type SeriesRanges } from "../../../replication/backups/restorable-ranges.js";
-import { findRestore } from "../../../replication/backups/restore.js";
-import type { RestorePoint, RoughInterval } from "../../../replication/backups/rough-times.js";
-import { isDatedAhead } from "../../../storage/backups/backup-files.js";
-import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
+import { listRestorable, type SeriesRanges } from "../../../extensions/backups/restorable-ranges.js";
+import { findRestore } from "../../../extensions/backups/restore.js";
+import type { RestorePoint, RoughInterval } from "../../../extensions/backups/rough-times.js";
+import { isDatedAhead } from "../../../extensions/backups/storage/backup-files.js";
+import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import { loggerOf } from "../../global-flags.js";

@@ -2,7 +2,7 @@
 
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
 import { parseTime } from "../../../base/text/parse-time.js";
-import type { RestoreTarget } from "../../../replication/backups/find-state.js";
+import type { RestoreTarget } from "../../../extensions/backups/find-state.js";
 import { badArguments } from "../../failure.js";
 
 /** An idle cluster also writes to its archive, about every minute. The rest is for outages and for copies that lag. */

@@ -7,9 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileErrorText } from "../../../base/file-error.js";
 import { ignoresHangup } from "../../../base/runtime/signals.js";
-import { isRestoreFailure } from "../../../replication/backups/restore.js";
+import { isRestoreFailure } from "../../../extensions/backups/restore.js";
+import { BucketError } from "../../../extensions/backups/storage/s3/bucket-error.js";
 import type { RestoreFlags } from "../../../server/data-dir/restore-member.js";
-import { BucketError } from "../../../storage/backups/s3/bucket-error.js";
 import { isDiskFull } from "../../../storage/write-with-reserve.js";
 import { CliFailure, ExitCode } from "../../failure.js";
 

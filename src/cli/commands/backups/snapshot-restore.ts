@@ -2,16 +2,16 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
-import { formatId } from "../../../member/ids.js";
-import { findRestore, isBackupLocation, isRestoreFailure } from "../../../replication/backups/restore.js";
+import { findRestore, isBackupLocation, isRestoreFailure } from "../../../extensions/backups/restore.js";
+import { isUrl } from "../../../extensions/backups/storage/object-store.js";
+import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
+import { formatId } from "../../../member/cluster/ids.js";
 import {
   type RestoredCluster,
   type RestoreFlags,
   restoreMember,
 } from "../../../server/data-dir/restore-member.js";
 import { dataDirOf, separateWalDirOf } from "../../../server/flags/data-dir-flag.js";
-import { isUrl } from "../../../storage/backups/object-store.js";
-import { backupThread } from "../../../storage/backups/thread/backup-thread.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import { log, loggerOf } from "../../global-flags.js";

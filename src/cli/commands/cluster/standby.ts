@@ -1,6 +1,6 @@
 /** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../../base/go/flags.js";
-import { writesAfter } from "../../../core/replication/timelines.js";
+import { writesAfter } from "../../../core/timelines/timelines.js";
 import type { StandbyStatusResponse } from "../../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../../failure.js";

@@ -1,7 +1,5 @@
 /** `top`: shows how the cluster does, as the first screen of the dashboard. */
 
-import { readCertificates } from "../../../base/certificates/pem.js";
-import { chainError } from "../../../base/certificates/tls-error.js";
 import { durationFlag, switchFlag } from "../../../base/go/flags.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
@@ -11,6 +9,8 @@ import type { Problem } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js";
 import { automaticChanges } from "../../../diagnosis/membership.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
+import { readCertificates } from "../../../tls/pem.js";
+import { chainError } from "../../../tls/tls-error.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";

@@ -1,11 +1,11 @@
 /** Tries what users of the cluster would try. Every connection is new, because an open one outlives the files with which it was made. */
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { compare, GrpcCode, isClientError, put, type QuorateClient } from "../../../client/index.js";
-import { isTlsFailure } from "../../../diagnosis/certificate-problems.js";
 import { type ClusterView, type MemberView, shownName } from "../../../diagnosis/cluster-view.js";
 import { ClusterReader } from "../../../diagnosis/load-cluster.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import { isApart } from "../../../diagnosis/trouble-problems.js";
+import { isTlsFailure } from "../../../tls/tls-error.js";
 import { failureText } from "../../failure.js";
 import { type Host, urlOf } from "../plan.js";
 import type { Finding } from "./state.js";

@@ -1,6 +1,7 @@
 /** Reads what the agent reports. A host may be broken or taken over, so nothing of it becomes a path or a command, or is printed as it is. */
-import { readCertificates } from "../../../base/certificates/pem.js";
+
 import { escapeControls } from "../../../base/text/printed-text.js";
+import { readCertificates } from "../../../tls/pem.js";
 import { clusterIdOf, digestOf, generationFile, historyFile } from "../history.js";
 import { withoutMemberList } from "../install-script.js";
 import { settingIn } from "../settings.js";

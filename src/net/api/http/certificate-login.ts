@@ -7,12 +7,12 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { isForJsonLogin } from "../../../base/certificates/json-login.js";
 import { LoggedReasons } from "../../../base/logged-reasons.js";
 import type { Logger } from "../../../base/logger.js";
 import { rootName } from "../../../core/auth/auth-store.js";
 import type { IgnoredName } from "../../../http2/rpc.js";
 import type { HttpRequest } from "../../../http2/server/server-contract.js";
+import { isForJsonLogin } from "../../../tls/json-login.js";
 
 /** The certificates that log in. */
 export type CertificateLogin = "all" | "marked";

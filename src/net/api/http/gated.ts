@@ -1,4 +1,4 @@
-/** Puts the HTTP endpoints of extensions behind the member's gate (member/client-gate.ts). */
+/** Puts the HTTP endpoints of extensions behind the member's gate (member/access/client-gate.ts). */
 import { StoreError } from "../../../base/etcd/errors.js";
 import { ownServer } from "../../../core/auth/caller.js";
 import { respond } from "../../../http2/http/respond.js";

@@ -8,8 +8,8 @@ import { etcdVersion, quorateVersion } from "../../../base/etcd/version.js";
 import { shortVersion } from "../../../core/membership/cluster-version.js";
 import { respond } from "../../../http2/http/respond.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server/server-contract.js";
+import { formatId } from "../../../member/cluster/ids.js";
 import type { Member } from "../../../member/contract.js";
-import { formatId } from "../../../member/ids.js";
 import { refreshProcessMetrics } from "./process-metrics.js";
 
 const compress = promisify<string, Buffer>(gzip);

@@ -5,7 +5,7 @@ import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
-import { pause } from "../../../member/pause.js";
+import { pause } from "../../../member/timers/pause.js";
 import { refused, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
 import type { Forwarding } from "./forwarder.js";

@@ -5,7 +5,7 @@ import type { Logger } from "../../../base/logger.js";
 import type { ClusterDirectory } from "../../../core/ports/peer-rpcs.js";
 import type { Disk } from "../../../core/start/disk.js";
 import type { HeardMember, Round } from "../../../core/start/next-step.js";
-import { formatId } from "../../../member/ids.js";
+import { formatId } from "../../../member/cluster/ids.js";
 import { type MemberIdentity, stretched } from "../../../member/settings.js";
 import type { InitialMember } from "../../../member/start/bootstrap.js";
 import { describeByHttp } from "../../../net/etcd-peer/etcd-rpcs.js";

@@ -5,7 +5,7 @@
 
 import { goList } from "../../../base/go/format.js";
 import { splitOnce } from "../../../base/go/values.js";
-import { clusterIdOf, memberIdOf } from "../../../member/ids.js";
+import { clusterIdOf, memberIdOf } from "../../../member/cluster/ids.js";
 import type { InitialMember } from "../../../member/start/bootstrap.js";
 import { ConfigError } from "../../flags/config-error.js";
 import type { ServerConfig } from "../../flags/server-config.js";

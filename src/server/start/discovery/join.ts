@@ -2,7 +2,7 @@
 
 import type { MemberRecord } from "../../../core/membership/member-record.js";
 import type { ClusterDirectory } from "../../../core/ports/peer-rpcs.js";
-import { formatId } from "../../../member/ids.js";
+import { formatId } from "../../../member/cluster/ids.js";
 import { loggedUrls } from "../../flags/urls.js";
 import type { ResolveHost } from "./host-resolver.js";
 import { differenceOf, type InitialCluster, missingNameText, sortedTexts } from "./initial-cluster.js";

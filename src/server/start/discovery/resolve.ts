@@ -1,6 +1,6 @@
 /** Finds and checks the initial members of a cluster, from flags, DNS or a discovery service. */
 import type { Logger } from "../../../base/logger.js";
-import { memberIdOf } from "../../../member/ids.js";
+import { memberIdOf } from "../../../member/cluster/ids.js";
 import { ConfigError } from "../../flags/config-error.js";
 import type { DiscoveryConfig, ServerConfig } from "../../flags/server-config.js";
 import { urlTexts } from "../../flags/urls.js";

@@ -11,7 +11,7 @@ import { backoffMs } from "../../../base/backoff.js";
 import type { MemberId } from "../../../base/brand.js";
 import type { Logger } from "../../../base/logger.js";
 import { pause } from "../../../base/timers.js";
-import { formatId } from "../../../member/ids.js";
+import { formatId } from "../../../member/cluster/ids.js";
 import { ConfigError } from "../../flags/config-error.js";
 import type { DiscoveryService, StoredPair } from "./discovery-service.js";
 

@@ -1,0 +1,93 @@
+/**
+ * Writes the backups of a directory without encryption. Their segments grow, ten times a second: with an object for each write, a week
+ * would have six million files, which all who follow or copy the directory list again and again.
+ */
+import { concatBytes } from "../../../base/bytes.js";
+import type { Clock } from "../../../core/ports/clock.js";
+import { unfinishedEnding } from "../../../storage/replace-file.js";
+import type { Archive } from "./archive.js";
+import type { ArchiveWriter, LogChunk, LogWriter, Pace, Written } from "./archive-writer.js";
+import type { BackupDisk, GrowingFile } from "./backup-disk.js";
+import { backupName, segmentName, snapshotEnding } from "./backup-files.js";
+import { type EntryId, encodeSegmentStart } from "./segment-format.js";
+
+type Stopwatch = Pick<Clock, "monotonicMs">;
+
+/** A disk that has failed is mostly full, and stays so for a while. */
+const pace: Pace = { writeMs: 0, writeBytes: 0, idleMs: 10_000, listMs: 0, retryMs: 600_000 };
+const syncMs = 10_000;
+/** A file that has reached this size takes no more, so that it can be copied elsewhere. */
+const segmentBytes = 64 * 1024 * 1024;
+
+export function fileWriter(archive: Archive, disk: BackupDisk, clock: Stopwatch): ArchiveWriter {
+  return {
+    pace,
+    async reserve(member, savedMs) {
+      const name = backupName(member, savedMs);
+      const unfinished = archive.pathOf(name + snapshotEnding + unfinishedEnding);
+      try {
+        await disk.createExclusively(unfinished);
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code === "EEXIST") return undefined;
+        throw error;
+      }
+      if (!(await archive.backups(savedMs)).some((files) => files.name === name)) return name;
+      await disk.remove(unfinished);
+      return undefined;
+    },
+    async saveSnapshot(backup, content, { sizeBytes }) {
+      await archive.store.put(backup + snapshotEnding, content, sizeBytes);
+      return archive.pathOf(backup + snapshotEnding);
+    },
+    async openLog(backup, head, writer) {
+      const create = async (previous: EntryId): Promise<GrowingFile> => {
+        const file = await disk.create(archive.pathOf(segmentName(backup, previous.index + 1, writer)));
+        try {
+          await file.writeFile(encodeSegmentStart({ ...head, previous }));
+          return file;
+        } catch (error) {
+          await file.close().catch(() => {});
+          throw error;
+        }
+      };
+      return new GrowingLog(await create(head.previous), head.previous, create, clock);
+    },
+  };
+}
+
+class GrowingLog implements LogWriter {
+  private sizeBytes = 0;
+  private syncedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    private file: GrowingFile | undefined,
+    private last: EntryId,
+    private readonly create: (previous: EntryId) => Promise<GrowingFile>,
+    private readonly clock: Stopwatch,
+  ) {}
+
+  async write({ batches, last, sizeBytes }: LogChunk): Promise<Written> {
+    if (this.sizeBytes >= segmentBytes) await this.close();
+    this.file ??= await this.create(this.last);
+    await this.file.writeFile(concatBytes(batches));
+    this.sizeBytes += sizeBytes;
+    this.last = last;
+    const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.syncedMs >= syncMs) {
+      await this.file.datasync();
+      this.syncedMs = nowMs;
+    }
+    return { codecMs: 0 };
+  }
+
+  async close(): Promise<void> {
+    const { file } = this;
+    this.file = undefined;
+    this.sizeBytes = 0;
+    try {
+      await file?.datasync();
+    } finally {
+      await file?.close();
+    }
+  }
+}

@@ -1,0 +1,54 @@
+/** If these fail, a busy cluster's log is never cut, or a restore to a quiet time leaves out writes. */
+
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { utf8Bytes } from "../../../src/base/bytes.js";
+import { newMessage } from "../../../src/base/protobuf/new-message.js";
+import { endOfLog } from "../../../src/extensions/backups/log-end.js";
+import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { ArchivedMember, restored } from "../../support/fakes/archived-member.js";
+import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+
+let directory: TempDir;
+let member: ArchivedMember;
+beforeEach(async () => {
+  directory = await makeTempDir("archiver");
+  member = await ArchivedMember.start(directory.path);
+});
+afterEach(async () => {
+  await member.archiver.stop();
+  await directory.remove();
+});
+
+const put = (): void =>
+  member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes("k") })).finish());
+
+test("a cut of the log waits for the entries before it, and not for those that come meanwhile", async () => {
+  await member.snapshot();
+  put();
+  const read = member.appliedEntries.bind(member);
+  member.appliedEntries = (after, last) => {
+    // Bounded, so that a failure ends.
+    if (member.applied < 100) put();
+    return read(after, last);
+  };
+  await member.archiver.beforeLogCompaction(1);
+  expect(member.archiver.archivedIndex).toBe(1);
+});
+
+test("a quiet time can be restored if a quorum confirmed that nothing was written, and not otherwise", async () => {
+  await member.snapshot();
+  put();
+  await member.archiver.beforeLogCompaction(1);
+  const timeMs = member.nowMs + 30_000;
+  const restoreQuiet = () => restored(directory.path, { kind: "time", timeMs });
+  member.catchUp = () => Promise.reject(new Error("no quorum"));
+  await member.rest();
+  await member.restart();
+  await expect(restoreQuiet()).rejects.toThrow("is newer than the backups");
+  const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
+  await member.archiver.begin(end!.backup, end!.last, member.label);
+  member.catchUp = async () => {};
+  await member.rest();
+  await member.archiver.stop();
+  expect((await restoreQuiet()).mvcc.revision).toBe(2);
+});
