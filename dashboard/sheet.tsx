@@ -4,10 +4,10 @@ import { useState } from "preact/hooks";
 import { Choice } from "./src/parts/choice.js";
 import { AskFirst } from "./src/parts/dialog.js";
 import { Card, Page } from "./src/parts/page.js";
-import { Badge, Empty, type Kind, Loaded, Meter, Notice } from "./src/parts/states.js";
+import { Badge, Empty, Loaded, Meter, Notice, type Tone } from "./src/parts/states.js";
 import { Table } from "./src/parts/table.js";
 
-const kinds: readonly Kind[] = ["quiet", "accent", "good", "warn", "bad"];
+const kinds: readonly Tone[] = ["quiet", "accent", "good", "warn", "bad"];
 const colours = [
   "page",
   "surface",

@@ -9,7 +9,7 @@ import { ConflictError, changeStore, type RebootStore } from "../extensions/rebo
 import { defaultGroup, type Group, type Pair, readGroup } from "../extensions/reboots/rules/group.js";
 import { machinesPrefix, type Voter } from "../extensions/reboots/rules/quorum.js";
 import { airlockPrefix, RebootDataError } from "../extensions/reboots/rules/semaphore.js";
-import type { Change, Surroundings } from "../extensions/reboots/rules/slots.js";
+import type { Change, SlotContext } from "../extensions/reboots/rules/slots.js";
 import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
 import type { Session } from "./session.js";
@@ -51,7 +51,7 @@ export function clusterStore(client: QuorateClient): RebootStore {
 }
 
 /** Like `changeStore`, with the errors of a command. */
-export async function change<Plan extends { readonly change: Change | undefined }>(
+export async function commitChange<Plan extends { readonly change: Change | undefined }>(
   client: QuorateClient,
   prefix: string,
   plan: (pairs: readonly Pair[]) => Plan,
@@ -91,7 +91,7 @@ export function machineOf({ positional, flags }: CommandContext): string {
   return id;
 }
 
-export async function surroundings(session: Session): Promise<Omit<Surroundings, "pairs">> {
+export async function loadSlotContext(session: Session): Promise<Omit<SlotContext, "pairs">> {
   // A command sees the machines only for a moment, so it takes no slot away.
   return { nowMs: Date.now(), voters: await votersOf(session), heldForMs: () => 0 };
 }

@@ -59,7 +59,7 @@ function unquote(literal: string): string | undefined {
   return valid ? text : undefined;
 }
 
-interface Scanned {
+interface ScannedCompare {
   readonly key: string;
   readonly operator: string;
   readonly value: string;
@@ -68,7 +68,7 @@ interface Scanned {
 }
 
 /** Parses `"key") operator "value"`. The parts must be separated by spaces. */
-function scanCompare(text: string): Scanned {
+function scanCompare(text: string): ScannedCompare {
   const quoted = '("(?:[^"\\\\]|\\\\.)*"|`[^`]*`)';
   const keyMatch = new RegExp(`^[ \\t]*${quoted}`).exec(text);
   const key = keyMatch === null ? undefined : literalText(keyMatch[1]!);

@@ -1,6 +1,6 @@
 /** Conversion of keys, values and ranges from the caller's types to those of the protocol. */
 import { emptyBytes, prefixEnd, utf8Bytes, zeroByte } from "../base/bytes.js";
-import { GrpcCode, unsent } from "./errors.js";
+import { GrpcCode, unsentError } from "./errors.js";
 
 /** A key or a value. A string is sent as UTF-8, and anything else as its bytes in memory. */
 export type BytesLike = string | Uint8Array | ArrayBufferView | ArrayBufferLike;
@@ -15,7 +15,7 @@ export function toBytes(value: BytesLike): Uint8Array {
   // Test runners have an ArrayBuffer of their own, so its class says nothing.
   if (/^(Shared)?ArrayBuffer$/.test(value?.[Symbol.toStringTag])) return new Uint8Array(value);
   const kind = value === null ? "null" : typeof value;
-  throw unsent(GrpcCode.InvalidArgument, `a key or a value is a string or bytes, and not ${kind}`);
+  throw unsentError(GrpcCode.InvalidArgument, `a key or a value is a string or bytes, and not ${kind}`);
 }
 
 /** Selects a range of keys. Set at most one of the three; without them a call concerns only its key. */

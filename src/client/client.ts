@@ -5,7 +5,7 @@ import { connectGrpc } from "../http2/client/client.js";
 import { type BytesLike, toBytes } from "./bytes.js";
 import type { Connection } from "./connection/connection.js";
 import { GrpcConnection } from "./connection/grpc-connection.js";
-import { GrpcCode, unsent } from "./errors.js";
+import { GrpcCode, unsentError } from "./errors.js";
 import { clientSource, decoderOf, type LiveDecoder } from "./live/client-source.js";
 import { LiveCopies } from "./live/live-copies.js";
 import type { LiveCopy, LiveOptions } from "./live/live-copy.js";
@@ -140,7 +140,7 @@ export function connect(options: ConnectOptions): QuorateClient {
   if (!Array.isArray(endpoints) || endpoints.some((endpoint) => typeof endpoint !== "string")) {
     const mistake =
       endpoints === undefined ? "endpoints are missing" : "endpoints must be an array of strings";
-    throw unsent(GrpcCode.InvalidArgument, `${mistake}: connect({ endpoints: ["host:2379"] })`);
+    throw unsentError(GrpcCode.InvalidArgument, `${mistake}: connect({ endpoints: ["host:2379"] })`);
   }
   checkConnectOptions(options);
   return new QuorateClient(new GrpcConnection(options, connectGrpc), [...options.endpoints]);

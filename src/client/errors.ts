@@ -39,13 +39,13 @@ export class QuorateClientError extends Error {
 }
 
 /** The client's own error about a call that no server has seen. */
-export function unsent(code: GrpcCode, text: string, cause?: unknown): QuorateClientError {
+export function unsentError(code: GrpcCode, text: string, cause?: unknown): QuorateClientError {
   return new QuorateClientError(code, text, false, undefined, cause);
 }
 
 /** The error of a call whose signal was aborted while no request of it was on its way. */
 export function canceledBy(signal: AbortSignal | undefined): QuorateClientError {
-  return unsent(GrpcCode.Canceled, "context canceled", signal?.reason);
+  return unsentError(GrpcCode.Canceled, "context canceled", signal?.reason);
 }
 
 /**

@@ -46,7 +46,7 @@ export type NamedAddition = Omit<NamedMembers<MemberAddResponse>, "member"> & {
 };
 
 /** Decodes a response and adds the second names. */
-export function named<Response, Named>(
+export function decoderWithNames<Response, Named>(
   { decode }: Decoder<Response>,
   addNames: (response: Response) => Named,
 ): Decoder<Named> {

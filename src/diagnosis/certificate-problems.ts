@@ -6,7 +6,7 @@ import { ageText } from "../base/text/age-text.js";
 import type { OwnCertificate } from "../gen/quorate.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 
-type Reporting = Pick<MemberView, "name" | "certificates">;
+type ReportingMember = Pick<MemberView, "name" | "certificates">;
 
 export const renewalAdvice =
   "Run this in the folder of the cluster's setup, and copy the files that it names: quorate setup renew. With a CA of your own, get new files from there. Members reload them without a restart";
@@ -18,19 +18,19 @@ const repairAdvice = "Repair the file or its permissions. The member reads it ag
 const handshakeAdvice =
   "Each must accept the peer certificate of the other, or a restart separates them. Compare their CA bundles, revocation lists and allowed names: a CA's rotation may have missed a member, and etcd reads its bundle only at its start";
 
-interface Found extends OwnCertificate {
+interface MemberCertificate extends OwnCertificate {
   readonly name: string;
   readonly leftMs: number;
   readonly isDue: boolean;
 }
 
 /** These explain broken connections, so they come first. */
-export function expiredProblems(members: readonly Reporting[]): readonly Problem[] {
+export function expiredProblems(members: readonly ReportingMember[]): readonly Problem[] {
   return dueProblems(ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs < 0));
 }
 
 /** What works now, but will not continue to. */
-export function expiringProblems(members: readonly Reporting[]): readonly Problem[] {
+export function expiringProblems(members: readonly ReportingMember[]): readonly Problem[] {
   const due = ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs >= 0);
   return [
     ...members.flatMap(unusableProblems),
@@ -41,7 +41,7 @@ export function expiringProblems(members: readonly Reporting[]): readonly Proble
   ];
 }
 
-function unusableProblems(member: Reporting): readonly Problem[] {
+function unusableProblems(member: ReportingMember): readonly Problem[] {
   return (member.certificates?.faults?.unusable ?? []).map(({ reason, effect }) => ({
     text: `${shownName(member)} cannot use a certificate file: ${reason}`,
     advice: `${effect}. ${repairAdvice}`,
@@ -49,7 +49,7 @@ function unusableProblems(member: Reporting): readonly Problem[] {
 }
 
 /** One for each two members. A member cannot know that the files of the other one are just being replaced. */
-function handshakeProblems(members: readonly Reporting[]): readonly Problem[] {
+function handshakeProblems(members: readonly ReportingMember[]): readonly Problem[] {
   const changing = members.filter(({ certificates }) => certificates?.faults?.isChanging).map(shownName);
   const failed = members.flatMap((member) =>
     (member.certificates?.faults?.failedHandshakes ?? [])
@@ -65,7 +65,7 @@ function handshakeProblems(members: readonly Reporting[]): readonly Problem[] {
   }));
 }
 
-function unreadableProblems(member: Reporting): readonly Problem[] {
+function unreadableProblems(member: ReportingMember): readonly Problem[] {
   return (member.certificates?.unreadable ?? []).map((reason) => ({
     text: `${shownName(member)} cannot read a certificate file, so its expiry is unknown: ${reason}`,
     advice: repairAdvice,
@@ -73,7 +73,7 @@ function unreadableProblems(member: Reporting): readonly Problem[] {
 }
 
 /** A new certificate for one day is no problem if a program renews it. Until one has, nobody knows. */
-export function firstRenewalNotes(members: readonly Reporting[]): readonly Problem[] {
+export function firstRenewalNotes(members: readonly ReportingMember[]): readonly Problem[] {
   const waiting = ownOf(members).filter(({ isDue, awaitsFirstRenewal }) => !isDue && awaitsFirstRenewal);
   return byFile(waiting).map((same) => ({
     text: `${textOf(same)}, and has not been renewed since the member started`,
@@ -81,7 +81,7 @@ export function firstRenewalNotes(members: readonly Reporting[]): readonly Probl
   }));
 }
 
-function ownOf(members: readonly Reporting[]): readonly Found[] {
+function ownOf(members: readonly ReportingMember[]): readonly MemberCertificate[] {
   const all = members.flatMap((member) => {
     const { own = [], nowMs = 0 } = member.certificates ?? {};
     return own.map((one) => ({
@@ -94,7 +94,7 @@ function ownOf(members: readonly Reporting[]): readonly Found[] {
   return all.toSorted((a, b) => a.endMs - b.endMs);
 }
 
-function dueProblems(found: readonly Found[]): readonly Problem[] {
+function dueProblems(found: readonly MemberCertificate[]): readonly Problem[] {
   return byFile(found).map((same) => ({
     text: textOf(same),
     advice: same[0]!.isAutomatic ? automaticAdvice : renewalAdvice,
@@ -102,7 +102,7 @@ function dueProblems(found: readonly Found[]): readonly Problem[] {
 }
 
 /** Members mostly have the same files, which were issued on the same day. */
-function byFile(found: readonly Found[]): readonly (readonly Found[])[] {
+function byFile(found: readonly MemberCertificate[]): readonly (readonly MemberCertificate[])[] {
   return grouped(found, (one) => `${titleOf(one)} ${dayOf(one.endMs)}`);
 }
 
@@ -110,12 +110,12 @@ function titleOf({ isCa, subject, file }: OwnCertificate): string {
   return isCa ? `The CA ${subject} in ${file}` : `The certificate ${file}`;
 }
 
-function textOf(same: readonly Found[]): string {
+function textOf(same: readonly MemberCertificate[]): string {
   const names = [...new Set(same.map(({ name }) => name))].sort().join(", ");
   return `${titleOf(same[0]!)} of ${names} ${endText(same[0]!)}`;
 }
 
-function clientProblems(members: readonly Reporting[]): readonly Problem[] {
+function clientProblems(members: readonly ReportingMember[]): readonly Problem[] {
   const reports = members.flatMap(({ certificates }) => certificates ?? []);
   const all = reports
     .flatMap(({ clients, nowMs }) => clients.map((one) => ({ ...one, leftMs: one.endMs - nowMs })))

@@ -2,7 +2,7 @@
 import type { Fallback, Safeguards } from "../gen/quorate.js";
 import { type Problem, shownName } from "./cluster-view.js";
 
-interface Reporting {
+interface ReportingMember {
   readonly name: string;
   /** Its safeguards are unknown if it does not answer, or runs etcd or an earlier release. */
   readonly load:
@@ -10,7 +10,7 @@ interface Reporting {
     | undefined;
 }
 
-export function checklistAdvice(members: readonly Reporting[]): readonly Problem[] {
+export function checklistAdvice(members: readonly ReportingMember[]): readonly Problem[] {
   const lacking = (safeguard: keyof Safeguards) =>
     members.filter(({ load }) => load?.safeguards?.[safeguard] === false);
   const atMembers = (safeguard: keyof Safeguards, text: string, advice: string): readonly Problem[] => {
@@ -44,7 +44,7 @@ export function checklistAdvice(members: readonly Reporting[]): readonly Problem
 }
 
 /** Members with the same fallback share one item. */
-function fallbackAdvice(members: readonly Reporting[]): readonly Problem[] {
+function fallbackAdvice(members: readonly ReportingMember[]): readonly Problem[] {
   const fallbacks = members.flatMap(({ load }) => load?.fallbacks ?? []);
   return [...new Map(fallbacks.map(({ text, advice }) => [text, advice]))].map(([text, advice]) => {
     const affected = members.filter(({ load }) => load?.fallbacks?.some((each) => each.text === text));

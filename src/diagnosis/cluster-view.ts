@@ -10,7 +10,7 @@ export interface MemberView {
   readonly peerUrls?: readonly string[];
   readonly isLearner: boolean;
   /** Of a learner that the leader will promote by itself. */
-  readonly joining?: Joining | undefined;
+  readonly joining?: JoiningMember | undefined;
   /** Undefined: it does not answer. */
   readonly status: MemberStatus | undefined;
   /** It was asked once, and may only be slow. */
@@ -31,7 +31,7 @@ export interface MemberView {
   readonly peerExposure?: string | undefined;
 }
 
-export interface Joining {
+export interface JoiningMember {
   /** As the other members know it; "" if they do not. */
   readonly name: string;
   /** The cluster has one voter fewer until its promotion. */
@@ -136,8 +136,8 @@ export function addressOf(url: string): string {
 /** What the members say of `member`. One that has restarted knows less, and one that lags may take a voter for a learner. */
 export function joiningOf(
   { id, isLearner }: Pick<MemberView, "id" | "isLearner">,
-  reports: readonly (ReadonlyMap<string, Joining> | undefined)[],
-): Joining | undefined {
+  reports: readonly (ReadonlyMap<string, JoiningMember> | undefined)[],
+): JoiningMember | undefined {
   const said = isLearner ? reports.flatMap((report) => report?.get(id) ?? []) : [];
   return said.find(({ isRebuilt }) => isRebuilt) ?? said[0];
 }

@@ -7,7 +7,7 @@ import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
-export interface Tolerance {
+export interface FaultTolerance {
   readonly voters: number;
   /** Of these, how many the cluster cannot count on. */
   readonly lost: number;
@@ -15,7 +15,7 @@ export interface Tolerance {
   readonly spare: number;
 }
 
-export function toleranceOf(members: readonly MemberView[]): Tolerance {
+export function toleranceOf(members: readonly MemberView[]): FaultTolerance {
   const cutOff = cutOffMembers(members);
   const voters = members.filter(({ isLearner }) => !isLearner);
   const running = voters
@@ -24,7 +24,7 @@ export function toleranceOf(members: readonly MemberView[]): Tolerance {
     )
     .map(({ id, brokenLinks }) => ({ id, brokenLinks: [...(brokenLinks?.keys() ?? [])] }));
   // A learner may relay between voters that are no quorum by themselves.
-  const isWorking = running.length >= quorumOf(voters.length) && isLed(members);
+  const isWorking = running.length >= quorumOf(voters.length) && hasLeader(members);
   const spare = Math.max(faultTolerance(running, voters.length), isWorking ? 0 : -1);
   return { voters: voters.length, lost: voters.length - running.length, spare };
 }
@@ -60,7 +60,7 @@ function isLost(member: MemberView, members: readonly MemberView[]): boolean {
  * True if a leader is known to work, which need not answer here. A voter forgets a silent leader after an election timeout. A learner never
  * does, so its word counts only while it is connected to a majority of the voters.
  */
-export function isLed(members: readonly MemberView[]): boolean {
+export function hasLeader(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
   return members.some((member) => {
     const { status, isLearner } = member;
@@ -143,7 +143,7 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
   const page = "members";
   const refusing = members.find(({ brokenLinks }) => brokenLinks?.get(member.id)?.isRefusal);
   const repair =
-    isLed(members) && member.name !== ""
+    hasLeader(members) && member.name !== ""
       ? shell`. If it was restored alone, rebuild it: quorate member repair ${member.name}`
       : "";
   if (member.isStranger || refusing !== undefined)

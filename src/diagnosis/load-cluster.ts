@@ -21,7 +21,7 @@ import {
   type MemberView,
 } from "./cluster-view.js";
 import { type OpenRequest, OpenRequests } from "./open-requests.js";
-import { busiestOf, paceOf, type Work, workBetween } from "./rates.js";
+import { busiestOf, type LoadInterval, loadBetween, paceOf } from "./rates.js";
 import { isConflict, isTwin } from "./trouble-problems.js";
 
 export interface TopMember extends MemberView {
@@ -29,7 +29,7 @@ export interface TopMember extends MemberView {
   /** Undefined for a member that does not answer, and for one of etcd. */
   readonly load: MemberLoadResponse | undefined;
   /** Since the look before. */
-  readonly work: Work | undefined;
+  readonly work: LoadInterval | undefined;
 }
 
 export interface TopView extends ClusterView {
@@ -43,7 +43,7 @@ export interface TopView extends ClusterView {
 type MemberList = readonly Member[];
 
 /** Each part counts by itself: a learner of etcd refuses the list of members, and still has a status. */
-interface Answer {
+interface MemberAnswer {
   readonly urls: readonly string[];
   /** The newest log index that was known when the request was sent. */
   readonly indexBefore: number;
@@ -53,9 +53,9 @@ interface Answer {
   readonly members: MemberList | RefusedList;
 }
 
-interface Asked {
+interface PendingAnswer {
   readonly urls: readonly string[];
-  readonly request: OpenRequest<Answer>;
+  readonly request: OpenRequest<MemberAnswer>;
 }
 
 class RefusedList {
@@ -67,7 +67,7 @@ export class ClusterReader {
   private members: MemberList = [];
   private clusterId: bigint | undefined;
   private loads: ReadonlyMap<bigint, MemberLoadResponse> = new Map();
-  private readonly requests = new OpenRequests<Answer>();
+  private readonly requests = new OpenRequests<MemberAnswer>();
   private shown: TopView | undefined;
 
   /** `clientOf` returns a client of the given endpoints only. `timeoutMs`: how long a member has to answer. */
@@ -84,7 +84,7 @@ export class ClusterReader {
    * Errors: those of the first endpoint, if no member gives a list of the members and none is known from before.
    */
   async read(signal: AbortSignal, due?: Promise<void>): Promise<TopView> {
-    const asked: Asked[] = [];
+    const asked: PendingAnswer[] = [];
     const ask = (urls: readonly string[]): void => {
       const addresses = asked.flatMap((one) => one.urls.map(addressOf));
       if (urls.length === 0 || urls.some((url) => addresses.includes(addressOf(url)))) return;
@@ -123,11 +123,11 @@ export class ClusterReader {
   }
 
   /** A member can have got the data of another cluster. Then it still answers at its address, and even under its id. */
-  private isOwn({ status }: Answer): boolean {
+  private isOwn({ status }: MemberAnswer): boolean {
     return status.header!.clusterId === this.clusterId;
   }
 
-  private takeList(answers: readonly Answer[]): void {
+  private takeList(answers: readonly MemberAnswer[]): void {
     if (!answers.some((answer) => this.isOwn(answer))) this.clusterId = largestCluster(answers);
     const own = answers.filter((answer) => this.isOwn(answer));
     // Another cluster with the same id may not list the member that reports it.
@@ -141,7 +141,7 @@ export class ClusterReader {
     }
   }
 
-  private view(asked: readonly Asked[]): TopView {
+  private view(asked: readonly PendingAnswer[]): TopView {
     const all = answersOf(asked);
     const expired = new Set(asked.filter(showsExpiredCertificate).flatMap(({ urls }) => urls.map(addressOf)));
     const own = all.filter((answer) => this.isOwn(answer));
@@ -161,7 +161,7 @@ export class ClusterReader {
       const { status, load } = answers.get(member.ID) ?? {};
       const before = this.loads.get(member.ID);
       const shown = this.shown?.members.find(({ id }) => id === String(member.ID));
-      const work = load && before && (load === before ? shown?.work : workBetween(load, before));
+      const work = load && before && (load === before ? shown?.work : loadBetween(load, before));
       return {
         id: String(member.ID),
         name: member.name,
@@ -211,20 +211,20 @@ export class ClusterReader {
   }
 }
 
-function isAwaited({ request }: Asked): boolean {
+function isAwaited({ request }: PendingAnswer): boolean {
   return request.isOpen && request.last?.status !== "rejected";
 }
 
-function answersOf(asked: readonly Asked[]): readonly Answer[] {
+function answersOf(asked: readonly PendingAnswer[]): readonly MemberAnswer[] {
   return asked.flatMap(({ request: { last } }) => (last?.status === "fulfilled" ? [last.value] : []));
 }
 
-function showsExpiredCertificate({ request: { last } }: Asked): boolean {
+function showsExpiredCertificate({ request: { last } }: PendingAnswer): boolean {
   return last?.status === "rejected" && last.reason instanceof TlsError && last.reason.problem === "expired";
 }
 
 /** Why nobody has given a list of the members. */
-function failureOf(asked: readonly Asked[]): unknown {
+function failureOf(asked: readonly PendingAnswer[]): unknown {
   const failed = asked.map(({ request }) => request.last).find((last) => last?.status === "rejected");
   const lists = answersOf(asked).map(({ members }) => members);
   const refused = lists.find((list) => list instanceof RefusedList);
@@ -232,7 +232,7 @@ function failureOf(asked: readonly Asked[]): unknown {
 }
 
 /** An answer from an earlier look must not count as lag, so the index stays at what was known when it was asked for. */
-function newestIndexOf(statuses: readonly StatusResponse[], asked: readonly Asked[]): number {
+function newestIndexOf(statuses: readonly StatusResponse[], asked: readonly PendingAnswer[]): number {
   const earlier = answersOf(asked.filter(({ request }) => request.isOpen));
   return Math.min(
     Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex))),
@@ -244,12 +244,12 @@ function maxOf(a: bigint, b: bigint): bigint {
   return a > b ? a : b;
 }
 
-function idOf({ status }: Answer): bigint {
+function idOf({ status }: MemberAnswer): bigint {
   return status.header!.memberId;
 }
 
 /** The id of the cluster to which most belong. */
-function largestCluster(answers: readonly Answer[]): bigint | undefined {
+function largestCluster(answers: readonly MemberAnswer[]): bigint | undefined {
   const ids = answers.map(({ status }) => status.header!.clusterId);
   const countOf = (id: bigint): number => ids.filter((other) => other === id).length;
   return ids.toSorted((a, b) => countOf(b) - countOf(a))[0];
@@ -258,7 +258,7 @@ function largestCluster(answers: readonly Answer[]): bigint | undefined {
 async function askMember(
   client: QuorateClient,
   options: CallOptions,
-): Promise<Omit<Answer, "urls" | "indexBefore">> {
+): Promise<Omit<MemberAnswer, "urls" | "indexBefore">> {
   const [status, members, load] = await Promise.all([
     client.maintenance.status(options),
     client.cluster.memberList({ ...options, serializable: true }).then(

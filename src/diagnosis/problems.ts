@@ -12,8 +12,8 @@ import {
   shownName,
 } from "./cluster-view.js";
 import {
+  hasLeader,
   isCatchingUp,
-  isLed,
   isSilent,
   linkProblems,
   noLeaderProblem,
@@ -62,7 +62,7 @@ export function problemsOf(
   if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
   // The links of such a member are down on purpose, and it knows which member the cluster needs.
   const rolledBack = said.filter(({ kind }) => kind === "rolledBack");
-  if (rolledBack.length > 0 && !isLed(members)) return rolledBack;
+  if (rolledBack.length > 0 && !hasLeader(members)) return rolledBack;
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length)
@@ -90,7 +90,7 @@ export function problemsOf(
   const unexplained = silent.filter(
     (member) => !explained.includes(member) && !isCatchingUp(member, members),
   );
-  if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited))
+  if (!hasLeader(members) && !members.some(({ isAwaited }) => isAwaited))
     problems.push(noLeaderProblem(members, explained));
   problems.push(...membershipProblems(members), ...rebuildProblems(members));
   problems.push(...unexplained.map((member) => silentProblem(member, members)), ...linkProblems(members));

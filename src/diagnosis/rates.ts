@@ -4,7 +4,7 @@ import type { MemberLoadResponse } from "../client/index.js";
 import type { MemberPace } from "./cluster-view.js";
 
 /** The work of a member, or of several together, in a time. */
-export interface Work {
+export interface LoadInterval {
   readonly seconds: number;
   readonly reads: readonly number[];
   readonly writes: readonly number[];
@@ -23,7 +23,7 @@ export type LoadCounts = Pick<
 >;
 
 /** Undefined if the member has started again between the two. */
-export function workBetween(now: LoadCounts, before: LoadCounts): Work | undefined {
+export function loadBetween(now: LoadCounts, before: LoadCounts): LoadInterval | undefined {
   if (now.uptimeMs <= before.uptimeMs) return undefined;
   const since = (field: "reads" | "writes" | "syncs"): readonly number[] =>
     countsSince(now[field].map(Number), before[field].map(Number));
@@ -38,7 +38,7 @@ export function workBetween(now: LoadCounts, before: LoadCounts): Work | undefin
   };
 }
 
-export function paceOf(work: Work): MemberPace {
+export function paceOf(work: LoadInterval): MemberPace {
   return {
     cpuShare: work.processorMs / (1_000 * work.seconds),
     syncP99Ms: Math.max(p99Ms(work.syncs) ?? 0, work.syncingMs) || undefined,
@@ -48,7 +48,7 @@ export function paceOf(work: Work): MemberPace {
   };
 }
 
-export function perSecond(counts: readonly number[], { seconds }: Work): number {
+export function perSecond(counts: readonly number[], { seconds }: LoadInterval): number {
   return countOf(counts) / seconds;
 }
 

@@ -5,10 +5,10 @@ import { cpuBoundArchive, lacksRecipients } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
-type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown" };
+type TroubleKind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown" };
 
 export interface TroubleProblem extends Problem {
-  readonly kind: Kind["$case"];
+  readonly kind: TroubleKind["$case"];
 }
 
 /** The procedure with which docs/operate/space.md opens. `endpoint status` would show an old revision at a member that has paused. */
@@ -42,7 +42,7 @@ export function troubleProblems(members: readonly MemberView[]): readonly Troubl
 }
 
 /** True for the troubles of members that have the data of different clusters. */
-export function isConflict(kind: Kind["$case"] | undefined): boolean {
+export function isConflict(kind: TroubleKind["$case"] | undefined): boolean {
   return kind === "survivor" || kind === "foreign";
 }
 
@@ -63,7 +63,9 @@ export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefine
 }
 
 /** The last troubles have their words in the last errors. */
-function troublesIn(status: MemberStatus | undefined): readonly { kind: Kind; words: string | undefined }[] {
+function troublesIn(
+  status: MemberStatus | undefined,
+): readonly { kind: TroubleKind; words: string | undefined }[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;
   return troubles.map(({ kind }, at) => ({
@@ -74,7 +76,7 @@ function troublesIn(status: MemberStatus | undefined): readonly { kind: Kind; wo
 
 /** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */
 function problemOf(
-  kind: Kind,
+  kind: TroubleKind,
   words: string | undefined,
   name: string,
   { own, isLed }: { readonly own: string; readonly isLed: boolean },

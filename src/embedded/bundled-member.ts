@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { loadProgram } from "../server/process/load-program.js";
 
-type Embedding = typeof import("../server/embed.js");
+type EmbedModule = typeof import("../server/embed.js");
 
 const program = loadProgram<typeof import("../server/main.js")>(
   join(__dirname, "../server/main.js"),
@@ -13,6 +13,6 @@ const program = loadProgram<typeof import("../server/main.js")>(
 );
 const embedding = program.embedding();
 
-export const embedMember: Embedding["embedMember"] = async (...args) =>
+export const embedMember: EmbedModule["embedMember"] = async (...args) =>
   (await embedding).embedMember(...args);
-export const emptyStore: Embedding["emptyStore"] = async (...args) => (await embedding).emptyStore(...args);
+export const emptyStore: EmbedModule["emptyStore"] = async (...args) => (await embedding).emptyStore(...args);

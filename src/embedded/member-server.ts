@@ -4,7 +4,7 @@ import { type Logger, silentLogger } from "../base/logger.js";
 import { type ConnectOptions, connect, type QuorateClient } from "../client/index.js";
 import { type EmbeddedServer, embedMember } from "../server/embed.js";
 import { flagTexts, withAdvertisedUrls } from "./flag-texts.js";
-import { held, quietClock } from "./quiet-clock.js";
+import { keepProcessAlive, quietClock } from "./quiet-clock.js";
 import type { ServerFlags } from "./server-flags.js";
 
 /** Flags as of the command `quorate server`, and the data directory, which has no default here. */
@@ -55,7 +55,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
    * is called before.
    */
   start(): Promise<this> {
-    return held(this.open());
+    return keepProcessAlive(this.open());
   }
 
   private async open(): Promise<this> {
@@ -128,7 +128,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
 
   /** Hands leadership over, sends the clients to the other members, and closes everything. */
   stop(): Promise<void> {
-    this.stopping ??= held(this.close());
+    this.stopping ??= keepProcessAlive(this.close());
     return this.stopping;
   }
 

@@ -16,7 +16,7 @@ export const quietClock: Clock = {
 };
 
 /** Keeps the process alive until `work` is over. Otherwise it could end while it waits for a member that does not hold it. */
-export async function held<Result>(work: Promise<Result>): Promise<Result> {
+export async function keepProcessAlive<Result>(work: Promise<Result>): Promise<Result> {
   const timer = setInterval(() => {}, Infinity);
   try {
     return await work;

@@ -7,7 +7,7 @@ import { embedMember, emptyStore, type RunningServer } from "../server/embed.js"
 import { ClusterLinks } from "./cluster-links.js";
 import { ClusterTime, MemberClock } from "./cluster-time.js";
 import { flagTexts } from "./flag-texts.js";
-import { held } from "./quiet-clock.js";
+import { keepProcessAlive } from "./quiet-clock.js";
 import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 import { makeTemporaryDirectory, removeTemporaryDirectory } from "./temporary-directory.js";
@@ -68,7 +68,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   const { members = 3, clock = "real", flags = {} } = options;
   if (!Number.isInteger(members) || members < 1) throw new RangeError(`a cluster of ${members} members`);
   const cluster = new EmbeddedCluster(clock, flags);
-  return held(cluster.start(members));
+  return keepProcessAlive(cluster.start(members));
 }
 
 class EmbeddedCluster implements TestCluster {
@@ -131,17 +131,17 @@ class EmbeddedCluster implements TestCluster {
   }
 
   advance({ seconds = 0, milliseconds = 0 }: { seconds?: number; milliseconds?: number }): Promise<void> {
-    return held(this.time.advance(1_000 * seconds + milliseconds));
+    return keepProcessAlive(this.time.advance(1_000 * seconds + milliseconds));
   }
 
   async reset(): Promise<void> {
     const running = this.members.find(({ server }) => server !== undefined)?.server;
     if (running === undefined) throw new Error("no member is running");
-    await held(this.time.pass(emptyStore(running.member)));
+    await keepProcessAlive(this.time.pass(emptyStore(running.member)));
   }
 
   stop(): Promise<void> {
-    this.stopping ??= held(this.close());
+    this.stopping ??= keepProcessAlive(this.close());
     return this.stopping;
   }
 
@@ -229,22 +229,22 @@ class EmbeddedMember implements TestMember {
   }
 
   async start(): Promise<void> {
-    await held(this.open());
-    await held(this.cluster.time.pass(this.server!.ready));
+    await keepProcessAlive(this.open());
+    await keepProcessAlive(this.cluster.time.pass(this.server!.ready));
   }
 
   async stop(): Promise<void> {
     const { server } = this;
     if (server === undefined) return;
     this.resume();
-    await held(this.cluster.time.pass(server.stop()));
+    await keepProcessAlive(this.cluster.time.pass(server.stop()));
     this.server = undefined;
   }
 
   async kill(): Promise<void> {
     const { server } = this;
     this.server = undefined;
-    await held(server?.abort() ?? Promise.resolve());
+    await keepProcessAlive(server?.abort() ?? Promise.resolve());
     // A paused member is not paused when it starts again.
     this.cluster.links.resume(this.plan.peerUrl);
   }

@@ -3,7 +3,7 @@ import { silentLogger } from "../base/logger.js";
 import { type ConnectOptions, connect, type QuorateClient } from "../client/index.js";
 import { embedMember, emptyStore, type RunningServer } from "../server/embed.js";
 import { flagTexts, withAdvertisedUrls } from "./flag-texts.js";
-import { held, quietClock } from "./quiet-clock.js";
+import { keepProcessAlive, quietClock } from "./quiet-clock.js";
 import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 import { makeTemporaryDirectory, removeTemporaryDirectory } from "./temporary-directory.js";
@@ -31,7 +31,7 @@ export interface TestServer extends AsyncDisposable {
  */
 export async function startServer(flags: ServerFlags = {}): Promise<TestServer> {
   requireNode();
-  return held(start(flags));
+  return keepProcessAlive(start(flags));
 }
 
 async function start(flags: ServerFlags): Promise<TestServer> {
@@ -90,11 +90,11 @@ class RunningTestServer implements TestServer {
   }
 
   reset(): Promise<void> {
-    return held(emptyStore(this.server.member));
+    return keepProcessAlive(emptyStore(this.server.member));
   }
 
   stop(): Promise<void> {
-    this.stopping ??= held(this.close());
+    this.stopping ??= keepProcessAlive(this.close());
     return this.stopping;
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { judge, measure, scales, writeKeys } from "../../src/cli/commands/cluster/check.js";
+import { judgeLoad, measure, scales, writeKeys } from "../../src/cli/commands/cluster/check.js";
 import type { QuorateClient } from "../../src/client/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { run } from "../support/fakes/fake-host.js";
@@ -8,7 +8,7 @@ const load = { perSecond: 100, clients: 10 };
 
 test("check perf judges like etcdctl", () => {
   const fast = { seconds: 1, latencies: new Array(95).fill(0.002), errors: new Map() };
-  expect(judge(fast, load)).toEqual({
+  expect(judgeLoad(fast, load)).toEqual({
     isFast: true,
     lines: [
       "PASS: Throughput is 96 writes/s",
@@ -18,7 +18,7 @@ test("check perf judges like etcdctl", () => {
     ],
   });
   const slow = { seconds: 1, latencies: [0.1, 0.7], errors: new Map([["no space", 3]]) };
-  expect(judge(slow, load)).toEqual({
+  expect(judgeLoad(slow, load)).toEqual({
     isFast: false,
     lines: [
       "FAIL: too many errors",

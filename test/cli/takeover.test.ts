@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { Transfer } from "../../src/cli/takeover/newcomer.js";
 import {
-  type Comer,
+  type JoiningMember,
   lateVoter,
   nextStep,
   type Plan,
@@ -18,7 +18,7 @@ import { requireOurBinary, type ServerBinary } from "../support/processes/server
 import { pinnedEtcdBinary } from "../support/tools/go-tools.js";
 import { leaveOut } from "../support/vitest/leave-out.js";
 
-const comers: readonly Comer[] = ["q1", "q2", "q3"].map((name) => ({
+const comers: readonly JoiningMember[] = ["q1", "q2", "q3"].map((name) => ({
   name,
   peerUrls: [`http://${name}:2380`],
 }));
@@ -26,7 +26,7 @@ const comers: readonly Comer[] = ["q1", "q2", "q3"].map((name) => ({
 const ending = { waitsForComers: false };
 
 /** New members on the machines of the old ones. */
-const onTheSame: readonly Comer[] = ["q1", "q2", "q3"].map((name, at) => ({
+const onTheSame: readonly JoiningMember[] = ["q1", "q2", "q3"].map((name, at) => ({
   name,
   peerUrls: [`http://m${at + 1}:2380`],
 }));

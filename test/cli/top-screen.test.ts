@@ -4,7 +4,7 @@ import { utf8Bytes } from "../../src/base/bytes.js";
 import { columns } from "../../src/cli/top/columns.js";
 import { keysIn } from "../../src/cli/top/keys.js";
 import { type Line, paint, widthOf } from "../../src/cli/top/lines.js";
-import { firstState, looked, press, screenOf, type TopState } from "../../src/cli/top/screen.js";
+import { firstState, press, screenOf, type TopState, withNewView } from "../../src/cli/top/screen.js";
 import type { TopMember, TopView } from "../../src/diagnosis/load-cluster.js";
 
 function memberAt(at: number, changes: Partial<TopMember> = {}): TopMember {
@@ -53,7 +53,7 @@ const typed = (state: TopState, keys: string): TopState =>
 const size = { columns: 120, rows: 40 };
 
 test("a window of any size has as many lines as fit, and the chosen member among them", () => {
-  const last = typed(looked(firstState, view), "\x1b[B".repeat(20));
+  const last = typed(withNewView(firstState, view), "\x1b[B".repeat(20));
   for (const rows of [1, 2, 8, 12, 40])
     for (const width of [1, 20, 80, 300]) {
       const lines = screenOf(last, { columns: width, rows });
@@ -69,7 +69,7 @@ test("a window of any size has as many lines as fit, and the chosen member among
 
 test("arrows sort by each column, r turns the order, and Enter opens the member that was chosen", () => {
   const order = (state: TopState): readonly string[] => textOf(screenOf(state, size)).match(/^m\d/gm)!;
-  const start = looked(firstState, view);
+  const start = withNewView(firstState, view);
   expect(order(start)[0]).toBe("m1");
   const byReads = typed(start, "\x1b[C\x1bOC");
   expect(textOf(screenOf(byReads, size))).toContain("reads/s▼");
@@ -83,12 +83,12 @@ test("arrows sort by each column, r turns the order, and Enter opens the member 
 });
 
 test("the screen says whose numbers are from an earlier look", () => {
-  const text = textOf(screenOf(looked(firstState, { ...view, awaited: ["10.0.0.3:2379"] }), size));
+  const text = textOf(screenOf(withNewView(firstState, { ...view, awaited: ["10.0.0.3:2379"] }), size));
   expect(text).toContain("waiting for 10.0.0.3:2379");
 });
 
 test("names of keys cannot control the terminal", () => {
-  const text = textOf(screenOf(looked(firstState, view), size));
+  const text = textOf(screenOf(withNewView(firstState, view), size));
   expect(text).toContain("/jobs/\\x1b[2J");
   expect(text).not.toContain("\x1b");
 });

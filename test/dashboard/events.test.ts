@@ -1,6 +1,6 @@
 /** If these fail, the first screen is silent about what an operator looks for. */
 import { expect, test } from "vitest";
-import { happeningsOf } from "../../dashboard/src/overview/events.js";
+import { clusterEventsOf } from "../../dashboard/src/overview/events.js";
 import type { Sample } from "../../dashboard/src/overview/load-sample.js";
 import type { MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
@@ -70,7 +70,7 @@ test("new leaders, alarms, lost links and pauses are listed once, however many m
     ["2", seen],
     ["3", seen.slice(3)],
   ]);
-  expect(happeningsOf(members, history).map(({ atMs, text }) => `${atMs / 1_000} ${text}`)).toEqual([
+  expect(clusterEventsOf(members, history).map(({ atMs, text }) => `${atMs / 1_000} ${text}`)).toEqual([
     "40 m3 started",
     "40 m1 is back",
     "40 alarm NOSPACE is over",

@@ -1,6 +1,6 @@
 /** What `why` says of members that answer it, and not each other. */
 import { expect, test } from "vitest";
-import type { Joining, MemberView } from "../../src/diagnosis/cluster-view.js";
+import type { JoiningMember, MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 
 interface Given {
@@ -8,7 +8,7 @@ interface Given {
   readonly isLeader?: boolean;
   readonly hasLeader?: boolean;
   readonly isLearner?: boolean;
-  readonly joining?: Joining;
+  readonly joining?: JoiningMember;
   readonly appliedIndex?: number;
   readonly isSilent?: boolean;
   readonly isWaiting?: boolean;

@@ -1,5 +1,5 @@
 /** Replaces `src/base/bytes.ts` in the page (build/bundle.mjs): a browser has no Buffer. It has what the page uses of it. */
-import { fromBase64, joined, prefixEnd, toBase64, utf8 } from "./bytes.js";
+import { fromBase64, joinBytes, prefixEnd, toBase64, utf8 } from "./bytes.js";
 
 export { prefixEnd };
 export const utf8Bytes = utf8;
@@ -15,7 +15,7 @@ export function utf8Text(bytes: Uint8Array): string {
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  return joined(...parts);
+  return joinBytes(...parts);
 }
 
 export function latin1ToBytes(text: string): Uint8Array {

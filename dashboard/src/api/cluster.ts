@@ -11,7 +11,7 @@ import { Trouble } from "../../../src/gen/trouble.js";
 import { releaseOf } from "../members/release.js";
 import { busiestCallers, workOf } from "../overview/pace.js";
 import { type CallOptions, call, GatewayError } from "./gateway.js";
-import { inTime, meetMembers } from "./other-members.js";
+import { meetMembers, withAnswerTimeout } from "./other-members.js";
 
 interface JsonStatus {
   readonly header: { readonly cluster_id: string; readonly member_id: string; readonly revision: string };
@@ -62,7 +62,7 @@ export async function loadCluster(signal: AbortSignal): Promise<ClusterView> {
         const [release, work] = status
           ? await Promise.all([
               releaseOf(endpoint),
-              workOf(id, { endpoint, signal: isOwn ? signal : inTime(signal) }),
+              workOf(id, { endpoint, signal: isOwn ? signal : withAnswerTimeout(signal) }),
             ])
           : [];
         const view = status && viewOf(status, id, release);
@@ -86,7 +86,7 @@ export async function loadCluster(signal: AbortSignal): Promise<ClusterView> {
 
 async function statusOf(urls: readonly string[], signal: AbortSignal): Promise<JsonStatus | undefined> {
   for (const endpoint of urls) {
-    const options: CallOptions = { endpoint, signal: inTime(signal) };
+    const options: CallOptions = { endpoint, signal: withAnswerTimeout(signal) };
     try {
       return await call<JsonStatus>("maintenance/status", {}, options);
     } catch (error) {

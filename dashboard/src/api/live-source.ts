@@ -3,7 +3,7 @@
  * connections to a member.
  */
 import type { KeyRange } from "../../../src/client/bytes.js";
-import { GrpcCode, type QuorateClientError, unsent } from "../../../src/client/errors.js";
+import { GrpcCode, type QuorateClientError, unsentError } from "../../../src/client/errors.js";
 import { LiveCopies } from "../../../src/client/live/live-copies.js";
 import type {
   LiveSource,
@@ -58,7 +58,7 @@ async function ask<Answer>(path: string, body: object, signal?: AbortSignal): Pr
     return await call<Answer>(path, body, { signal });
   } catch (error) {
     const code = error instanceof GatewayError && error.code !== 0 ? error.code : GrpcCode.Unavailable;
-    throw unsent(code as GrpcCode, (error as Error).message);
+    throw unsentError(code as GrpcCode, (error as Error).message);
   }
 }
 
@@ -82,7 +82,7 @@ class SocketWatch implements SourceWatch {
     });
     this.opened = new Promise((resolve, reject) => {
       const cut = (reason: string): void => {
-        const problem = unsent(GrpcCode.Unavailable, reason);
+        const problem = unsentError(GrpcCode.Unavailable, reason);
         reject(problem);
         if (this.isOver) return;
         this.problem = problem;

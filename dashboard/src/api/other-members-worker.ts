@@ -1,14 +1,14 @@
 /** The worker of other-members.ts. */
 
 /** Without a URL: nobody waits for the answer any more. */
-export interface Order {
+export interface WorkerRequest {
   readonly id: number;
   readonly url?: string;
   readonly init?: RequestInit;
 }
 
 /** Without a status: no answer came. */
-export interface Answer {
+export interface WorkerResponse {
   readonly id: number;
   readonly status?: number;
   readonly text?: string;
@@ -16,7 +16,11 @@ export interface Answer {
 
 const running = new Map<number, AbortController>();
 
-async function answerOf({ id, url, init }: Order & { readonly url: string }): Promise<Answer> {
+async function answerOf({
+  id,
+  url,
+  init,
+}: WorkerRequest & { readonly url: string }): Promise<WorkerResponse> {
   const controller = new AbortController();
   running.set(id, controller);
   try {
@@ -29,7 +33,7 @@ async function answerOf({ id, url, init }: Order & { readonly url: string }): Pr
   }
 }
 
-addEventListener("message", async ({ data }: MessageEvent<Order>) => {
+addEventListener("message", async ({ data }: MessageEvent<WorkerRequest>) => {
   const { id, url } = data;
   if (url === undefined) running.get(id)?.abort();
   else postMessage(await answerOf({ ...data, url }));

@@ -3,22 +3,22 @@
  * loaded. A worker has the policy that came with its own file. So after a change of the members, a new worker reaches them
  * all, and the page keeps its state.
  */
-import type { Answer, Order } from "./other-members-worker.js";
+import type { WorkerRequest, WorkerResponse } from "./other-members-worker.js";
 import { credentialsFor } from "./settings.js";
 
-interface Waiting {
+interface PendingRequest {
   readonly resolve: (response: Response) => void;
   readonly reject: (error: Error) => void;
 }
 
 class Messenger {
   private readonly worker = new Worker("worker.js", { type: "module" });
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, PendingRequest>();
   private count = 0;
   private isReplaced = false;
 
   constructor() {
-    this.worker.addEventListener("message", ({ data }: MessageEvent<Answer>) => this.take(data));
+    this.worker.addEventListener("message", ({ data }: MessageEvent<WorkerResponse>) => this.take(data));
     // The file of the worker did not come.
     this.worker.addEventListener("error", () => {
       if (messenger === this) messenger = undefined;
@@ -50,11 +50,11 @@ class Messenger {
     if (this.waiting.size === 0) this.worker.terminate();
   }
 
-  private send(order: Order): void {
+  private send(order: WorkerRequest): void {
     this.worker.postMessage(order);
   }
 
-  private take({ id, status, text }: Answer): void {
+  private take({ id, status, text }: WorkerResponse): void {
     const waiting = this.waiting.get(id);
     this.waiting.delete(id);
     if (status === undefined) waiting?.reject(new Error("no answer"));
@@ -78,7 +78,7 @@ export function meetMembers(urls: readonly string[]): void {
 const answerMsMax = 2_000;
 
 /** For each request to another member: one that freezes must not hold up the page. */
-export function inTime(signal: AbortSignal, timeoutMs = answerMsMax): AbortSignal {
+export function withAnswerTimeout(signal: AbortSignal, timeoutMs = answerMsMax): AbortSignal {
   return AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
 }
 

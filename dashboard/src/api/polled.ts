@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 /** The interval for data that changes only when somebody changes it. */
 export const neverMs = 2 ** 31 - 1;
 
-export interface Polled<Value> {
+export interface PolledValue<Value> {
   /** The newest value; undefined until there is one. */
   readonly value: Value | undefined;
   /** Why the last attempt failed; the value stays. */
@@ -17,7 +17,7 @@ export function usePolled<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
   intervalMs: number,
   inputs: readonly unknown[] = [],
-): Polled<Value> {
+): PolledValue<Value> {
   const [state, setState] = useState<{ value?: Value; error?: Error }>({});
   const [round, setRound] = useState(0);
   useEffect(() => {

@@ -74,7 +74,7 @@ export function grpcFormat(prefix: string): Format {
   return { name: "gRPC", prefix, read: readGrpcEntry, serviceOf: parent };
 }
 
-/** The services of one format, from its entries and what `loadGone` has found. */
+/** The services of one format, from its entries and what `loadGoneInstances` has found. */
 export function servicesOf(
   format: Format,
   entries: readonly LiveEntry[],
@@ -106,7 +106,7 @@ function instanceOf([name, { value, lease }]: LiveEntry, { prefix, read }: Forma
 }
 
 /** Keys that do not exist any more, as far as the history reaches. Errors: GatewayError. */
-export async function loadGone(
+export async function loadGoneInstances(
   { prefix, read }: Format,
   signal: AbortSignal,
 ): Promise<readonly GoneInstance[]> {

@@ -12,7 +12,7 @@ import {
   formats,
   type GoneInstance,
   grpcFormat,
-  loadGone,
+  loadGoneInstances,
   type Service,
   servicesOf,
 } from "./services-data.js";
@@ -23,7 +23,7 @@ const shownMax = 50;
 const goneShownMax = 3;
 
 /** What the entries do not say. */
-interface Details {
+interface ServiceExtras {
   /** By format. */
   readonly gone: readonly (readonly GoneInstance[])[];
   /** By id. */
@@ -42,10 +42,10 @@ function useServices(grpcPrefix: string) {
   const leases = found.flatMap(({ value = [] }) => value.map(([, { lease }]) => String(lease ?? 0)));
   const known = [...new Set(leases)].filter((id) => id !== "0").slice(0, leasesMax);
   const details = usePolled(
-    async (signal): Promise<Details> => {
+    async (signal): Promise<ServiceExtras> => {
       const [views, ...gone] = await Promise.all([
         leasesOf(known, signal),
-        ...all.map((format) => loadGone(format, signal)),
+        ...all.map((format) => loadGoneInstances(format, signal)),
       ]);
       return { gone, leases: new Map(views.map((lease) => [lease.id, lease])) };
     },
@@ -146,7 +146,7 @@ function Instances({
   leases,
 }: {
   readonly service: Service;
-  readonly leases: Details["leases"];
+  readonly leases: ServiceExtras["leases"];
 }) {
   return (
     <ul class="items">
@@ -166,7 +166,7 @@ function Instances({
   );
 }
 
-function renewalText(lease: string, leases: Details["leases"]): string {
+function renewalText(lease: string, leases: ServiceExtras["leases"]): string {
   if (lease === "0") return "stays until somebody deletes it";
   const found = leases.get(lease);
   return found ? `renewed ${secondsText(found.grantedSeconds - found.leftSeconds)} ago` : "";

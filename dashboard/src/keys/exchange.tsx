@@ -8,7 +8,7 @@ import {
 } from "../../../src/base/exchange/format.js";
 import { readingTexts } from "../../../src/base/exchange/readings.js";
 import { tableFormat } from "../../../src/base/exchange/rows.js";
-import { joined, prefixEnd } from "../api/bytes.js";
+import { joinBytes, prefixEnd } from "../api/bytes.js";
 import { range } from "../api/store.js";
 import { download } from "../download.js";
 import { countText, keysText } from "../numbers.js";
@@ -173,7 +173,7 @@ async function saveKeys(
       yield page.pairs.map((pair) => ({ ...pair, lease: BigInt(pair.lease) }));
       const last = page.pairs.at(-1);
       more = page.more && last !== undefined;
-      if (last !== undefined) from = joined(last.key, Uint8Array.of(0));
+      if (last !== undefined) from = joinBytes(last.key, Uint8Array.of(0));
       count += page.pairs.length;
       onProgress(keysText(count));
     }

@@ -1,5 +1,5 @@
 /** Folders and keys with their sizes, as the member lists them. The store knows no folders: keys have them in common up to a "/". */
-import { fromBase64, joined, prefixEnd, toBase64, utf8 } from "../api/bytes.js";
+import { fromBase64, joinBytes, prefixEnd, toBase64, utf8 } from "../api/bytes.js";
 import { call } from "../api/gateway.js";
 
 export type KeyOrder = "name" | "size" | "change" | "history";
@@ -81,5 +81,5 @@ export async function listKeys(options: KeyListOptions, signal?: AbortSignal): P
 
 /** Where a list in the order of names continues after this entry. */
 export function afterEntry({ key, isFolder }: KeyEntry): Uint8Array {
-  return isFolder ? prefixEnd(key) : joined(key, Uint8Array.of(0));
+  return isFolder ? prefixEnd(key) : joinBytes(key, Uint8Array.of(0));
 }

@@ -1,8 +1,8 @@
 /** Names of the fields of Kubernetes objects by their numbers in protobuf (generated.proto of its API groups). */
 
 /** A field without children is a text. */
-export interface Names {
-  readonly [number: number]: string | (Names & { readonly name: string });
+export interface FieldNames {
+  readonly [number: number]: string | (FieldNames & { readonly name: string });
   readonly isTime?: true;
 }
 
@@ -45,13 +45,13 @@ const podSpec = {
 } as const;
 
 const template = { name: "template", 1: metadata, 2: podSpec } as const;
-const replicated: Names = {
+const replicated: FieldNames = {
   2: { name: "spec", 1: "replicas", 2: "selector", 3: template },
   3: "status",
 };
-const specAndStatus: Names = { 2: "spec", 3: "status" };
+const specAndStatus: FieldNames = { 2: "spec", 3: "status" };
 
-export const kinds: Readonly<Record<string, Names>> = {
+export const kinds: Readonly<Record<string, FieldNames>> = {
   ConfigMap: { 2: "data", 3: "binaryData", 4: "immutable" },
   DaemonSet: { 2: { name: "spec", 1: "selector", 2: template }, 3: "status" },
   Deployment: replicated,

@@ -4,7 +4,7 @@
  * the most common kinds, are in kubernetes-names.ts; the others keep their numbers.
  */
 import { readableText } from "../api/bytes.js";
-import { kinds, metadata, type Names } from "./kubernetes-names.js";
+import { type FieldNames, kinds, metadata } from "./kubernetes-names.js";
 
 export interface KubernetesObject {
   readonly apiVersion: string;
@@ -91,7 +91,11 @@ function childrenIn(fields: readonly ObjectField[], name: string): readonly Obje
 }
 
 /** The fields as a tree for people. Entries of a map come together, with their keys as names. */
-function shownFields(message: readonly WireField[], names: Names, depth: number): readonly ObjectField[] {
+function shownFields(
+  message: readonly WireField[],
+  names: FieldNames,
+  depth: number,
+): readonly ObjectField[] {
   const byNumber = new Map<number, (Uint8Array | bigint)[]>();
   for (const [number, value] of message) byNumber.set(number, [...(byNumber.get(number) ?? []), value]);
   return [...byNumber].flatMap(([number, values]): readonly ObjectField[] => {
@@ -110,7 +114,7 @@ function shownFields(message: readonly WireField[], names: Names, depth: number)
 /** `names`: of the fields of a value that is known to be a message. */
 function shown(
   value: Uint8Array | bigint,
-  names: Names | undefined,
+  names: FieldNames | undefined,
   depth: number,
 ): string | readonly ObjectField[] {
   if (typeof value === "bigint") return String(value);

@@ -5,9 +5,9 @@ import { Empty, Loaded, Notice } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
 import {
   type AuditQuery,
+  type AuditResults,
   aboutText,
   callText,
-  type Found,
   type FoundCall,
   searchAudit,
   whoText,
@@ -63,11 +63,11 @@ const revision: Column<FoundCall> = { title: "Revision", isNumber: true, cell: (
 
 /** The calls that match, with a button for older ones. */
 export function AuditList({ query }: { readonly query: AuditQuery }) {
-  const [older, setOlder] = useState<Found>();
+  const [older, setOlder] = useState<AuditResults>();
   const first = usePolled((signal) => searchAudit(query, undefined, signal), neverMs);
   const [isSearching, setSearching] = useState(false);
   const [problem, setProblem] = useState<string>();
-  const goOn = async (found: Found): Promise<void> => {
+  const goOn = async (found: AuditResults): Promise<void> => {
     setSearching(true);
     try {
       setOlder(await searchAudit(query, found, new AbortController().signal));

@@ -1,5 +1,5 @@
 /** Changes of the members. The leader checks each as for the commands `quorate member …`. */
-import { patiently, startSettings } from "../../../src/client/services/member-steps.js";
+import { retryWhileLeaderIsNew, startSettings } from "../../../src/client/services/member-steps.js";
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
 import type { SharedFlags } from "../../../src/gen/trouble.js";
 import { call } from "../api/gateway.js";
@@ -30,26 +30,33 @@ export async function addMember(
 ): Promise<StartSettings> {
   const path = votes ? "cluster/member/add-planned" : "cluster/member/add";
   const request = { peerURLs: urlsOf(added), isLearner: true };
-  return settingsOf(await patiently(() => call<ChangedMembers>(path, request)), added);
+  return settingsOf(await retryWhileLeaderIsNew(() => call<ChangedMembers>(path, request)), added);
 }
 
 /** Adds a learner that takes the vote of `old` when it has all data. Errors: GatewayError. */
 export async function replaceMember(old: MemberView, added: NewMember): Promise<StartSettings> {
   const request = { ID: old.id, peerURLs: urlsOf(added) };
-  return settingsOf(await patiently(() => call<ChangedMembers>("cluster/member/replace", request)), added);
+  return settingsOf(
+    await retryWhileLeaderIsNew(() => call<ChangedMembers>("cluster/member/replace", request)),
+    added,
+  );
 }
 
 export async function promoteMember({ id }: MemberView): Promise<void> {
-  await patiently(() => call("cluster/member/promote", { ID: id }));
+  await retryWhileLeaderIsNew(() => call("cluster/member/promote", { ID: id }));
 }
 
 /** Both end the member, so another one is asked. Errors: GatewayError. */
 export async function removeMember(member: MemberView, cluster: ClusterView): Promise<void> {
-  await patiently(() => call("cluster/member/remove", { ID: member.id }, otherThan(member, cluster)));
+  await retryWhileLeaderIsNew(() =>
+    call("cluster/member/remove", { ID: member.id }, otherThan(member, cluster)),
+  );
 }
 
 export async function repairMember(member: MemberView, cluster: ClusterView): Promise<void> {
-  await patiently(() => call("cluster/member/repair", { ID: member.id }, otherThan(member, cluster)));
+  await retryWhileLeaderIsNew(() =>
+    call("cluster/member/repair", { ID: member.id }, otherThan(member, cluster)),
+  );
 }
 
 function otherThan(member: MemberView, { members }: ClusterView): { readonly endpoint?: string | undefined } {

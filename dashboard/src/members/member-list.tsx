@@ -2,7 +2,7 @@
 import { type ClusterView, type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
 import { bytesText, clockText } from "../numbers.js";
-import { happeningsOf } from "../overview/events.js";
+import { clusterEventsOf } from "../overview/events.js";
 import type { History } from "../overview/load-sample.js";
 import { Card } from "../parts/page.js";
 import { Badge } from "../parts/states.js";
@@ -61,7 +61,7 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
         <li>Revision {Number(revision).toLocaleString("en")}</li>
         <Replication />
         {history &&
-          happeningsOf(members, history)
+          clusterEventsOf(members, history)
             .slice(0, shownHappenings)
             .map(({ atMs, text }) => (
               <li key={`${atMs} ${text}`}>

@@ -7,7 +7,7 @@ import { AskFirst, Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
 import { removeMember, repairMember, replaceMember, type StartSettings } from "./member-changes.js";
 import { NewMemberFields, problemOf } from "./member-form.js";
-import { nameOf, tolerated, votersOf } from "./member-text.js";
+import { faultTolerance, nameOf, votersOf } from "./member-text.js";
 
 interface ChangeProps {
   readonly member: MemberView;
@@ -17,7 +17,7 @@ interface ChangeProps {
 export function Remove({ member, view, changed }: ChangeProps & { readonly changed: () => void }) {
   const voters = votersOf(view).length;
   const left = member.isLearner ? voters : voters - 1;
-  const [before, after] = [tolerated(view), tolerated(view, member)];
+  const [before, after] = [faultTolerance(view), faultTolerance(view, member)];
   return (
     <AskFirst
       label="Remove…"
@@ -63,7 +63,7 @@ export function Repair({ member, view, changed }: ChangeProps & { readonly chang
           damaged.
         </li>
         <li>
-          Until it has them, it is a learner, and the fault tolerance is {tolerated(view, member)} of{" "}
+          Until it has them, it is a learner, and the fault tolerance is {faultTolerance(view, member)} of{" "}
           {voters - 1}.
         </li>
         <li>Its process comes back by itself. If it has exited, start it with the same flags.</li>

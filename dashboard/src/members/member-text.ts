@@ -14,7 +14,7 @@ export function roleOf({ isLearner, joining, status, isAwaited }: MemberView): s
 }
 
 /** How many of the voting members may fail at the same time, once `leaver` has left. */
-export function tolerated({ members }: ClusterView, leaver?: MemberView): number {
+export function faultTolerance({ members }: ClusterView, leaver?: MemberView): number {
   return Math.max(0, toleranceOf(members.filter(({ id }) => id !== leaver?.id)).spare);
 }
 

@@ -14,7 +14,7 @@ const keptChanges = 1_000;
 /** A member that has just started does not know the revision of an earlier time. */
 const recentMsMin = 60_000;
 
-type Kept = "recent" | "changes" | "nothing";
+type RetentionChoice = "recent" | "changes" | "nothing";
 
 /** Shows how much history there is, and the button that asks before it removes some. */
 export function Compact({ readOnly }: { readonly readOnly: boolean }) {
@@ -62,10 +62,10 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
   const recent =
     history.recent && Date.now() - history.recent.atMs > recentMsMin ? history.recent : undefined;
   // Begin with the choice that removes less.
-  const [kept, setKept] = useState<Kept>(
+  const [kept, setKept] = useState<RetentionChoice>(
     recent !== undefined && recent.revision < beforeKept ? "recent" : "changes",
   );
-  const options: Partial<Record<Kept, string>> = {
+  const options: Partial<Record<RetentionChoice, string>> = {
     ...(recent && { recent: `The last ${secondsText((Date.now() - recent.atMs) / 1_000)}` }),
     changes: `The last ${number(keptChanges)} changes`,
     nothing: "No history",
@@ -89,7 +89,7 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
         <span>Keep</span>
         <Choice
           label="What to keep"
-          options={options as Record<Kept, string>}
+          options={options as Record<RetentionChoice, string>}
           value={kept}
           onChange={setKept}
         />

@@ -7,7 +7,7 @@ import { bytesText, countText, keysText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
-import { type Before, loadSpace, type Space } from "./space.js";
+import { type EarlierSize, loadSpace, type Space } from "./space.js";
 
 const intervalMs = 30_000;
 /** Rows that a person looks through. The rest is one row. */
@@ -154,7 +154,7 @@ function Prefixes({ list, prefix, before }: Space) {
   );
 }
 
-function agoText({ atMs }: Before): string {
+function agoText({ atMs }: EarlierSize): string {
   return ageText((Date.now() - atMs) / 1_000);
 }
 

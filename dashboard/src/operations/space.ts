@@ -11,11 +11,11 @@ export interface Space {
   /** Negative: no quota. */
   readonly quotaBytes: number;
   /** The oldest look of this member at itself in the last hour; undefined if it has just started. */
-  readonly before: Before | undefined;
+  readonly before: EarlierSize | undefined;
 }
 
 /** What a member knew of itself at an earlier time. */
-export interface Before {
+export interface EarlierSize {
   readonly atMs: number;
   readonly storeBytes: number;
   readonly revision: number;
@@ -28,7 +28,7 @@ const defaultQuotaBytes = 2 * 1024 ** 3;
 export async function loadSpace(wanted: Uint8Array, signal: AbortSignal): Promise<Space> {
   const [status, samples] = await Promise.all([
     call<{ dbSizeInUse?: string; dbSizeQuota?: string }>("maintenance/status", {}, { signal }),
-    fetch("load", { signal }).then((response) => response.json() as Promise<readonly Before[]>),
+    fetch("load", { signal }).then((response) => response.json() as Promise<readonly EarlierSize[]>),
   ]);
   const [before] = samples;
   const since = before && { since: String(before.revision) };

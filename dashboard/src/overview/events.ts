@@ -2,7 +2,7 @@
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import type { History, Sample } from "./load-sample.js";
 
-export interface Happening {
+export interface ClusterEvent {
   readonly atMs: number;
   readonly text: string;
 }
@@ -11,7 +11,7 @@ export interface Happening {
 const pauseMs = 25_000;
 
 /** The newest first. */
-export function happeningsOf(members: readonly MemberView[], history: History): readonly Happening[] {
+export function clusterEventsOf(members: readonly MemberView[], history: History): readonly ClusterEvent[] {
   const nameOf = (id: string): string =>
     shownName(members.find((member) => member.id === id) ?? { name: "a removed member" });
   const all = members.flatMap(({ id }) => {
@@ -19,7 +19,7 @@ export function happeningsOf(members: readonly MemberView[], history: History): 
     return samples.slice(1).map((now, at) => ({ id, before: samples[at]!, now }));
   });
   const firstMs = Math.min(...[...history.values()].map((samples) => samples[0]?.atMs ?? Infinity));
-  const happenings: Happening[] = members.flatMap((member) => {
+  const happenings: ClusterEvent[] = members.flatMap((member) => {
     const atMs = history.get(member.id)?.[0]?.atMs ?? firstMs;
     return atMs - firstMs > pauseMs ? [{ atMs, text: `${shownName(member)} started` }] : [];
   });

@@ -1,7 +1,7 @@
 /** What a member says of ten seconds. */
 
 /** Of requests of one kind since the sample before. */
-export interface Times {
+export interface RequestStats {
   readonly perSecond: number;
   /** Undefined if there were none. */
   readonly p50Ms?: number;
@@ -13,10 +13,10 @@ export interface Sample {
   readonly processorPercent: number;
   /** Live data. */
   readonly storeBytes: number;
-  readonly reads: Times;
-  readonly writes: Times;
+  readonly reads: RequestStats;
+  readonly writes: RequestStats;
   /** Of the Raft log. */
-  readonly syncs: Times;
+  readonly syncs: RequestStats;
   readonly memoryBytes: number;
   readonly diskFreeBytes?: number;
   /** Undefined without a backup. */

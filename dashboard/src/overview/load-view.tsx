@@ -3,7 +3,7 @@ import { useMemo, useState } from "preact/hooks";
 import { ageText } from "../../../src/base/text/age-text.js";
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { isSilent } from "../../../src/diagnosis/link-problems.js";
-import type { Polled } from "../api/polled.js";
+import type { PolledValue } from "../api/polled.js";
 import { bytesText, countText, durationText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Empty, Loaded, Meter, Notice } from "../parts/states.js";
@@ -12,15 +12,15 @@ import { type Line, Plot, type PlotProps, type Span } from "./plot.js";
 
 const ranges = { "5": "5 min", "15": "15 min", "60": "1 hour" } as const;
 const shares = { p50Ms: "p50", p99Ms: "p99" } as const;
-type Share = keyof typeof shares;
-type Minutes = keyof typeof ranges;
+type Percentile = keyof typeof shares;
+type RangeMinutes = keyof typeof ranges;
 
 interface Chart extends Pick<PlotProps, "title" | "text" | "unit"> {
   /** It shows the chosen percentile. */
   readonly hasShares?: boolean;
   /** Why it can be without values. */
   readonly empty?: string;
-  readonly of: (sample: Sample, share: Share) => number | undefined;
+  readonly of: (sample: Sample, share: Percentile) => number | undefined;
 }
 
 const latency = (title: string, kind: "reads" | "writes" | "syncs"): Chart => ({
@@ -70,12 +70,12 @@ const charts: readonly Chart[] = [
 
 export interface LoadViewProps {
   readonly members: readonly MemberView[];
-  readonly history: Polled<History>;
+  readonly history: PolledValue<History>;
 }
 
 export function LoadView({ members, history }: LoadViewProps) {
-  const [chosen, setChosen] = useState<Minutes>();
-  const [share, setShare] = useState<Share>("p99Ms");
+  const [chosen, setChosen] = useState<RangeMinutes>();
+  const [share, setShare] = useState<Percentile>("p99Ms");
   const [pointedMs, point] = useState<number>();
   const samples = [...(history.value?.values() ?? [])].flat();
   const toMs = samples.reduce((newest, { atMs }) => Math.max(newest, atMs), 0);

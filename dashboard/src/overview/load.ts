@@ -1,6 +1,6 @@
 /** What each member did in the last hour. */
 import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
-import { fetchFromMember, inTime } from "../api/other-members.js";
+import { fetchFromMember, withAnswerTimeout } from "../api/other-members.js";
 import type { History, Sample } from "./load-sample.js";
 
 const hourMs = 3_600_000;
@@ -40,7 +40,7 @@ export async function loadHistory(members: readonly MemberView[], signal: AbortS
         const afterMs = before.at(-1)?.atMs ?? 0;
         try {
           const url = `${urls[0]}/dashboard/load?after=${afterMs}`;
-          const answer = await fetchFromMember(url, {}, inTime(signal, answerMsMax));
+          const answer = await fetchFromMember(url, {}, withAnswerTimeout(signal, answerMsMax));
           if (!answer.ok) return;
           const news = ((await answer.json()) as readonly Sample[]).filter(({ atMs }) => atMs > afterMs);
           const newestMs = news.at(-1)?.atMs ?? afterMs;

@@ -1,6 +1,11 @@
 /** The work of the members since the last request of the page, and their busiest users and prefixes. `quorate top` measures the same. */
-import type { BrokenLink, BusyCaller, Joining, MemberPace } from "../../../src/diagnosis/cluster-view.js";
-import { busiestOf, type LoadCounts, paceOf, workBetween } from "../../../src/diagnosis/rates.js";
+import type {
+  BrokenLink,
+  BusyCaller,
+  JoiningMember,
+  MemberPace,
+} from "../../../src/diagnosis/cluster-view.js";
+import { busiestOf, type LoadCounts, loadBetween, paceOf } from "../../../src/diagnosis/rates.js";
 import type { CertificateFaults, CertificateReport } from "../../../src/gen/quorate.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
 import { type CallOptions, call } from "../api/gateway.js";
@@ -75,7 +80,7 @@ export interface MemberWork {
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
   /** What it says of the learners, by their ids. */
-  readonly learners: ReadonlyMap<string, Joining>;
+  readonly learners: ReadonlyMap<string, JoiningMember>;
   readonly certificates: CertificateReport | undefined;
 }
 
@@ -89,7 +94,7 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
   const now = countsOf(load);
   const before = known.get(id);
   known.set(id, now);
-  const work = before && workBetween(now, before);
+  const work = before && loadBetween(now, before);
   return {
     pace: work && paceOf(work),
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),

@@ -1,10 +1,10 @@
 /** What a place shows while it has no data, and short marks beside data. */
 import type { ComponentChildren } from "preact";
-import type { Polled } from "../api/polled.js";
+import type { PolledValue } from "../api/polled.js";
 
-export type Kind = "quiet" | "accent" | "good" | "warn" | "bad";
+export type Tone = "quiet" | "accent" | "good" | "warn" | "bad";
 
-export function Notice({ kind, children }: { readonly kind: Kind; readonly children: ComponentChildren }) {
+export function Notice({ kind, children }: { readonly kind: Tone; readonly children: ComponentChildren }) {
   return (
     <div class={`notice ${kind}`} role={kind === "bad" ? "alert" : "status"}>
       {children}
@@ -12,7 +12,7 @@ export function Notice({ kind, children }: { readonly kind: Kind; readonly child
   );
 }
 
-export function Badge({ kind, children }: { readonly kind: Kind; readonly children: ComponentChildren }) {
+export function Badge({ kind, children }: { readonly kind: Tone; readonly children: ComponentChildren }) {
   return <span class={`badge ${kind}`}>{children}</span>;
 }
 
@@ -37,7 +37,7 @@ export function Loaded<Value>({
   from: { value, error, refresh },
   children,
 }: {
-  readonly from: Polled<Value>;
+  readonly from: PolledValue<Value>;
   readonly children: (value: Value) => ComponentChildren;
 }) {
   const problem = error && (

@@ -11,7 +11,7 @@ import {
 } from "../../../src/extensions/reboots/rules/group.js";
 import { machinesPrefix } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockFolder, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
-import { returnSlot, type Surroundings } from "../../../src/extensions/reboots/rules/slots.js";
+import { returnSlot, type SlotContext } from "../../../src/extensions/reboots/rules/slots.js";
 import { type MachineStatus, machinesOf } from "../../../src/extensions/reboots/rules/status.js";
 import { prefixEnd, readableText, toBase64, utf8 } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
@@ -69,7 +69,7 @@ export async function loadReboots(signal: AbortSignal): Promise<Reboots> {
 async function surroundings(
   pairs: readonly Pair[],
   signal: AbortSignal,
-): Promise<Omit<Surroundings, "pairs">> {
+): Promise<Omit<SlotContext, "pairs">> {
   const knowsMachines = pairs.some(({ key }) => key.startsWith(machinesPrefix));
   const voters = knowsMachines ? votersOf(await loadCluster(signal)) : [];
   return {

@@ -19,7 +19,7 @@ export interface FoundCall extends AuditLine {
   readonly member: string;
 }
 
-export interface Found {
+export interface AuditResults {
   /** The newest first. */
   readonly calls: readonly FoundCall[];
   /** Where each member continues; those that have searched their whole log are missing. */
@@ -30,7 +30,7 @@ export interface Found {
   readonly hasLog: boolean;
 }
 
-interface Answer {
+interface JsonAuditPage {
   readonly has_log?: boolean;
   readonly lines?: readonly string[];
   readonly next?: string;
@@ -44,9 +44,9 @@ const pageLines = 50;
 /** `before`: what was found until now. Errors: GatewayError if this user may not see the log, or no member answers. */
 export async function searchAudit(
   { keys, user, all }: AuditQuery,
-  before: Found | undefined,
+  before: AuditResults | undefined,
   signal: AbortSignal,
-): Promise<Found> {
+): Promise<AuditResults> {
   const { members } = await loadCluster(signal);
   const request = {
     key: keys && toBase64(keys.key),
@@ -92,10 +92,10 @@ async function searchMember(
   endpoint: string | undefined,
   request: object,
   signal: AbortSignal,
-): Promise<Answer | string> {
+): Promise<JsonAuditPage | string> {
   if (endpoint === undefined) return "it has not started yet";
   try {
-    return await call<Answer>("audit/search", request, { endpoint, signal });
+    return await call<JsonAuditPage>("audit/search", request, { endpoint, signal });
   } catch (error) {
     if (!(error instanceof GatewayError)) throw error;
     if (error.code === Code.PermissionDenied)
@@ -104,7 +104,7 @@ async function searchMember(
   }
 }
 
-function notesOf(name: string, { missing = "0", unclear = "0" }: Answer): readonly string[] {
+function notesOf(name: string, { missing = "0", unclear = "0" }: JsonAuditPage): readonly string[] {
   return [
     ...(missing === "0" ? [] : [`${name} has lost ${missing} lines, because its disk was too slow or full`]),
     ...(unclear === "0"

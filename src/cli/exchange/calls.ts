@@ -27,7 +27,10 @@ const retriesMax = 5;
 const backoff = { firstMs: 250, msMax: 4_000 } as const;
 
 /** For a call that may be repeated. Errors: those of `call`. */
-export async function retried<Answer>(call: () => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
+export async function callWithRetries<Answer>(
+  call: () => Promise<Answer>,
+  signal?: AbortSignal,
+): Promise<Answer> {
   for (let retry = 0; ; retry++) {
     try {
       return await call();
@@ -70,7 +73,7 @@ export function fewerKeys(keys: number): number {
 const callsMax = 4;
 
 /** Calls `call` for several items at once, and yields the results in order. It ends, also by an error, only when no call is left. */
-export async function* overlapped<Item, Result>(
+export async function* mapConcurrently<Item, Result>(
   items: AsyncIterable<Item>,
   call: (item: Item) => Promise<Result>,
 ): AsyncGenerator<Result, void, undefined> {

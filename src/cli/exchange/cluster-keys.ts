@@ -3,7 +3,7 @@ import type { ExchangedPair } from "../../base/exchange/format.js";
 import type { QuorateClient } from "../../client/index.js";
 import type { RangeResponse } from "../../gen/etcdserver.js";
 import { CliFailure, ExitCode } from "../failure.js";
-import { boundedPages, isCompacted, retried } from "./calls.js";
+import { boundedPages, callWithRetries, isCompacted } from "./calls.js";
 
 export interface ExportedKeys {
   readonly revision: number;
@@ -30,12 +30,12 @@ export async function clusterKeys(
   let isGone = false;
   const get = async (key: Uint8Array, range: object): Promise<RangeResponse> => {
     try {
-      if (!isGone) return await retried(() => client.kv.get(key, { ...range, revision }));
+      if (!isGone) return await callWithRetries(() => client.kv.get(key, { ...range, revision }));
     } catch (error) {
       if (!isCompacted(error)) throw error;
       isGone = true;
     }
-    const page = await retried(() => client.kv.get(key, range));
+    const page = await callWithRetries(() => client.kv.get(key, range));
     if (page.count === remaining && page.kvs.every(({ modRevision }) => modRevision <= revision)) return page;
     const text = `revision ${revision} was compacted during the export, and the keys have changed since. Export again, or from a snapshot`;
     throw new CliFailure(ExitCode.Error, text);

@@ -6,13 +6,13 @@ import { FormatError } from "../../base/exchange/format.js";
 import { damagedGzipText, gzipSignatureBytes, isGzip } from "../../base/exchange/signatures.js";
 
 /** Errors: those of `parts`. */
-export function compressed(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+export function gzipParts(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   // The returned stream reports each error to its reader.
   return pipeline(parts, createGzip(), () => {});
 }
 
 /** The content decides: a pipe has no name, and a file named .gz may be plain. Errors: FormatError, and those of `parts`. */
-export async function* decompressed(parts: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* gunzipIfCompressed(parts: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let start: Uint8Array = emptyBytes;
   while (start.length < gzipSignatureBytes) {
     const part = await parts.next();

@@ -6,7 +6,7 @@ import { ExchangeReader, errorAt, type ReadPair } from "../../base/exchange/read
 import { fileErrorText } from "../../base/file-error.js";
 import { quoteBytes } from "../../base/go/format.js";
 import { CliFailure, ExitCode } from "../failure.js";
-import { decompressed } from "./gzip.js";
+import { gunzipIfCompressed } from "./gzip.js";
 import { SortedPairs } from "./sorted-pairs.js";
 import type { Spool } from "./spool.js";
 
@@ -82,7 +82,7 @@ export async function readInput(
       onRead(bytes);
     }
   }
-  for await (const part of decompressed(counted())) await add(reader.read(part));
+  for await (const part of gunzipIfCompressed(counted())) await add(reader.read(part));
   await add(reader.end());
   await pairs.flush();
   // Probably a typing error, or the prefix was meant as the destination.

@@ -1,11 +1,11 @@
 /** Compares the input of an import with the cluster, and lists the changes. It writes nothing. */
 import { type ChangeKind, type KeyState, type Verdict, verdictOf } from "../../base/exchange/verdict.js";
-import { overlapped } from "./calls.js";
+import { mapConcurrently } from "./calls.js";
 import type { InputPair, SortedPairs } from "./sorted-pairs.js";
 import { type Spool, SpooledList } from "./spool.js";
-import { requestBytes, type Target, type Wanted } from "./target.js";
+import { requestBytes, type Target, type WantedPair } from "./target.js";
 
-export interface Change extends Wanted {
+export interface Change extends WantedPair {
   readonly kind: ChangeKind;
   /** The key's last change must still have this revision. 0: the key must not exist. */
   readonly revision: bigint;
@@ -81,16 +81,16 @@ export class Plan {
       yield change.kind === "delete" ? change : { value: (await find(change.key))!.value, ...change };
   }
 
-  private compared<Item extends Wanted>(all: AsyncIterable<Item>) {
+  private compared<Item extends WantedPair>(all: AsyncIterable<Item>) {
     const { target } = this.parts;
-    return overlapped(target.batches(all), async (items) => ({
+    return mapConcurrently(target.batches(all), async (items) => ({
       items,
       states: await target.statesAtStart(items),
     }));
   }
 
   /** The keys of the cluster that the input lacks. */
-  private async *surplus(prefix: string): AsyncGenerator<Wanted, void, undefined> {
+  private async *surplus(prefix: string): AsyncGenerator<WantedPair, void, undefined> {
     const find = this.parts.pairs.finder();
     let done = 0;
     for await (const { keys, remaining } of this.parts.target.keysAtStart(prefix)) {

@@ -76,17 +76,17 @@ export class Spool {
   }
 }
 
-export interface Spooled {
+export interface SpooledPair {
   readonly key: string;
   readonly value?: Uint8Array | undefined;
 }
 
 /** What an item takes in memory, with an estimate for its objects. */
-export function heldBytes({ key, value }: Spooled): number {
+export function heldBytes({ key, value }: SpooledPair): number {
   return key.length + (value?.length ?? 0) + 200;
 }
 
-export class SpooledList<Item extends Spooled> {
+export class SpooledList<Item extends SpooledPair> {
   private readonly blocks: Block[] = [];
   private tail: Item[] = [];
   private tailBytes = 0;

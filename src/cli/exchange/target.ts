@@ -3,10 +3,10 @@ import { bytesToLatin1, equalBytes, latin1ToBytes } from "../../base/bytes.js";
 import type { KeyState } from "../../base/exchange/verdict.js";
 import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from "../../client/index.js";
 import { isTooLarge, isTooManyOperations } from "../failure.js";
-import { answerBytes, boundedPages, fewerKeys, firstKeys, isCompacted, retried } from "./calls.js";
+import { answerBytes, boundedPages, callWithRetries, fewerKeys, firstKeys, isCompacted } from "./calls.js";
 
 /** What a key should be. */
-export interface Wanted {
+export interface WantedPair {
   /** As latin1. */
   readonly key: string;
   /** Undefined: it should not exist. */
@@ -14,11 +14,11 @@ export interface Wanted {
 }
 
 /** The key is in a condition and in an operation. The rest is the framing of both. */
-export function requestBytes({ key, value }: Wanted): number {
+export function requestBytes({ key, value }: WantedPair): number {
   return 2 * key.length + (value?.length ?? 0) + 32;
 }
 
-export function sumOfRequestBytes(items: readonly Wanted[]): number {
+export function sumOfRequestBytes(items: readonly WantedPair[]): number {
   return items.reduce((sum, item) => sum + requestBytes(item), 0);
 }
 
@@ -51,7 +51,9 @@ export class Target {
   }
 
   /** Groups the items so that each group fits into a request. A large item is a group by itself. */
-  async *batches<Item extends Wanted>(items: AsyncIterable<Item> | Iterable<Item>): AsyncGenerator<Item[]> {
+  async *batches<Item extends WantedPair>(
+    items: AsyncIterable<Item> | Iterable<Item>,
+  ): AsyncGenerator<Item[]> {
     let batch: Item[] = [];
     let bytes = 0;
     for await (const item of items) {
@@ -67,7 +69,7 @@ export class Target {
   }
 
   /** True if the error says that a request with these items is beyond a limit. Later batches are then smaller. */
-  learnsFrom(error: unknown, items: readonly Wanted[]): boolean {
+  learnsFrom(error: unknown, items: readonly WantedPair[]): boolean {
     if (isTooManyOperations(error))
       this.operationsMax = Math.min(this.operationsMax, Math.ceil(items.length / 2));
     else if (isTooLarge(error))
@@ -77,7 +79,7 @@ export class Target {
   }
 
   /** If the start was compacted, the states are those of now. Errors: QuorateClientError. */
-  statesAtStart(items: readonly Wanted[]): Promise<readonly KeyState[]> {
+  statesAtStart(items: readonly WantedPair[]): Promise<readonly KeyState[]> {
     return this.atStart((revision) => this.states(items, revision));
   }
 
@@ -85,7 +87,7 @@ export class Target {
    * Reads each key by itself, because a range might have many keys between them, or some that the user may not read. `revision`: 0 for the
    * newest. Errors: QuorateClientError.
    */
-  async states(items: readonly Wanted[], revision: bigint): Promise<readonly KeyState[]> {
+  async states(items: readonly WantedPair[], revision: bigint): Promise<readonly KeyState[]> {
     const states: KeyState[] = [];
     while (states.length < items.length) {
       const part = items.slice(states.length, states.length + Math.min(this.readKeys, this.operationsMax));
@@ -103,7 +105,7 @@ export class Target {
   async *keysAtStart(prefix: string): AsyncGenerator<{ keys: readonly string[]; remaining: number }> {
     const pages = boundedPages(latin1ToBytes(prefix), (key, range) =>
       this.atStart((revision) =>
-        retried(() => this.client.kv.get(key, { ...range, revision, keysOnly: true })),
+        callWithRetries(() => this.client.kv.get(key, { ...range, revision, keysOnly: true })),
       ),
     );
     for await (const { kvs, count } of pages)
@@ -111,14 +113,17 @@ export class Target {
   }
 
   async hasLease(id: bigint): Promise<boolean> {
-    return (await retried(() => this.client.leases.timeToLive(id))).TTL >= 0n;
+    return (await callWithRetries(() => this.client.leases.timeToLive(id))).TTL >= 0n;
   }
 
   /** Returns nothing if it must be asked for fewer keys. */
-  private async read(items: readonly Wanted[], revision: bigint): Promise<readonly (KeyValue | undefined)[]> {
+  private async read(
+    items: readonly WantedPair[],
+    revision: bigint,
+  ): Promise<readonly (KeyValue | undefined)[]> {
     const txn = this.client.txn().then(...items.map(({ key }) => get(latin1ToBytes(key), { revision })));
     try {
-      const { responses } = await retried(() => txn.commit());
+      const { responses } = await callWithRetries(() => txn.commit());
       const found = responses.map(({ response }) =>
         response?.$case === "responseRange" ? response.value.kvs[0] : undefined,
       );

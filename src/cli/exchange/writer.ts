@@ -9,7 +9,7 @@ import { safe } from "../../base/go/format.js";
 import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { QuotaGuard } from "../quota-guard.js";
-import { overlapped, retried } from "./calls.js";
+import { callWithRetries, mapConcurrently } from "./calls.js";
 import type { Change, Plan } from "./plan.js";
 import { sumOfRequestBytes, type Target } from "./target.js";
 
@@ -63,7 +63,7 @@ export class Writer {
     if (this.plan.size === this.plan.counts.delete) return true;
     const quota = new QuotaGuard(this.target.client);
     try {
-      await retried(() => quota.check(this.plan.requestBytes));
+      await callWithRetries(() => quota.check(this.plan.requestBytes));
     } catch (error) {
       if (error instanceof Error && error.message.endsWith("permission denied")) return false;
       throw error;
@@ -74,7 +74,7 @@ export class Writer {
 
   /** Errors: CliFailure, QuorateClientError. */
   async writeInBatches(): Promise<void> {
-    for await (const _ of overlapped(this.admitted(), (batch) => this.writeBatch(batch)))
+    for await (const _ of mapConcurrently(this.admitted(), (batch) => this.writeBatch(batch)))
       this.options.onProgress(this.writtenCount + this.conflicts);
   }
 
@@ -82,7 +82,7 @@ export class Writer {
     for await (const batch of this.target.batches(this.plan.changes())) {
       if (this.options.signal?.aborted) throw new CliFailure(ExitCode.Interrupted, "interrupted");
       const bytes = sumOfRequestBytes(batch);
-      await retried(async () => this.quota?.check(bytes), this.options.signal);
+      await callWithRetries(async () => this.quota?.check(bytes), this.options.signal);
       this.quota?.noteWritten(bytes);
       yield batch;
     }
@@ -107,14 +107,14 @@ export class Writer {
   /** Sends the changes with conditions that never hold. The members check their size and the permissions all the same. */
   private probe(changes: readonly Change[]): Promise<unknown> {
     const txn = this.txnOf(changes, { isProbe: true });
-    return retried(() => txn.commit(), this.options.signal);
+    return callWithRetries(() => txn.commit(), this.options.signal);
   }
 
   private async write(changes: readonly Change[]): Promise<void> {
     for (let rest = changes; rest.length > 0; ) {
       const txn = this.txnOf(rest, { isProbe: false });
       try {
-        if ((await retried(() => txn.commit(), this.options.signal)).succeeded) {
+        if ((await callWithRetries(() => txn.commit(), this.options.signal)).succeeded) {
           for (const { kind } of rest) this.written[kind]++;
           return;
         }

@@ -44,8 +44,8 @@ export async function grantRights(
   auth: Auth,
   { name, user: userName, keys, isKnown }: App,
 ): Promise<boolean> {
-  const role = await unless("role-not-found", auth.roleGet(name));
-  const user = await unless("user-not-found", auth.userGet(userName));
+  const role = await ignoreAuthProblem("role-not-found", auth.roleGet(name));
+  const user = await ignoreAuthProblem("user-not-found", auth.userGet(userName));
   const granted = role?.perm ?? [];
   const wanted = keys.map((selector) => toKeyRange(selector.key, selector));
   const missing = wanted.filter((range) => !granted.some((one) => permits(one, range)));
@@ -69,9 +69,10 @@ export async function grantRights(
       `the role ${name} would give its new rights to ${holders.join(", ")} too. Choose another name`,
     );
   const hasRole = user?.roles.includes(name) === true;
-  if (role === undefined) await unless("role-exists", auth.roleAdd(name));
+  if (role === undefined) await ignoreAuthProblem("role-exists", auth.roleAdd(name));
   for (const range of missing) await auth.roleGrantPermission(name, "readwrite", range.key, range);
-  if (user === undefined) await unless("user-exists", auth.userAdd(userName, { noPassword: true }));
+  if (user === undefined)
+    await ignoreAuthProblem("user-exists", auth.userAdd(userName, { noPassword: true }));
   if (!hasRole) await auth.userGrantRole(userName, name);
   return missing.length > 0 || !hasRole;
 }
@@ -89,7 +90,10 @@ function permits({ permType, key, rangeEnd }: Permission, range: KeyRange): bool
   return isSame && permType === Permission_Type.READWRITE;
 }
 
-export function unless<Answer>(problem: AuthProblem, call: Promise<Answer>): Promise<Answer | undefined> {
+export function ignoreAuthProblem<Answer>(
+  problem: AuthProblem,
+  call: Promise<Answer>,
+): Promise<Answer | undefined> {
   return call.catch((error: unknown) => {
     if (error instanceof AuthError && error.problem === problem) return undefined;
     throw error;

@@ -5,7 +5,7 @@
 import type { Auth, QuorateClient } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
 import { CliFailure, ExitCode, failureText } from "../failure.js";
-import { unless } from "./app-rights.js";
+import { ignoreAuthProblem } from "./app-rights.js";
 import { signerOf } from "./certificates.js";
 import { moveAway, save } from "./directory.js";
 import type { Draft } from "./draft.js";
@@ -63,9 +63,9 @@ export async function replaceUsers({ auth, limits }: QuorateClient, plan: Plan):
     const user = userOf(plan, app);
     await usersOf(auth, plan, app);
     for (const revoked of names.slice(0, -1)) {
-      const found = await unless("user-not-found", auth.userGet(revoked));
+      const found = await ignoreAuthProblem("user-not-found", auth.userGet(revoked));
       if (found === undefined) continue;
-      await unless("user-exists", auth.userAdd(user, { noPassword: true }));
+      await ignoreAuthProblem("user-exists", auth.userAdd(user, { noPassword: true }));
       for (const role of found.roles) await auth.userGrantRole(user, role);
       for (const { limit } of (await limits.list()).limits) {
         if (limit?.subject?.$case !== "user" || limit.subject.value !== revoked) continue;
@@ -75,7 +75,7 @@ export async function replaceUsers({ auth, limits }: QuorateClient, plan: Plan):
         );
         await limits.remove({ user: revoked });
       }
-      await unless("user-not-found", auth.userDelete(revoked));
+      await ignoreAuthProblem("user-not-found", auth.userDelete(revoked));
     }
   }
 }

@@ -5,7 +5,7 @@
 import { quorumOf } from "../../base/quorum.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import type { Member, QuorateClient } from "../../client/index.js";
-import { patiently } from "../../client/services/member-steps.js";
+import { retryWhileLeaderIsNew } from "../../client/services/member-steps.js";
 import type { CommandContext } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { addLearner, asRoot } from "./as-root.js";
@@ -42,7 +42,7 @@ export async function addHosts(
     // After a mistyped address, the learner of the removed host stays until `apply`.
     if (added.length > 1 ? learners.length > 0 : next.leaving.some((host) => memberAt(learners, host)))
       return false;
-    await patiently(() => addLearner(client, missing));
+    await retryWhileLeaderIsNew(() => addLearner(client, missing));
     return added.length === 1;
   });
   await save(draft, context);
@@ -86,8 +86,8 @@ export async function replaceHost(
     if (memberAt(members, added) !== undefined) return;
     const id = memberAt(members, old)?.ID;
     // The operator may have removed a lost member already.
-    if (id === undefined) await patiently(() => addLearner(client, added));
-    else await patiently(() => client.cluster.memberReplace(id, [urlOf(added, "peer")]));
+    if (id === undefined) await retryWhileLeaderIsNew(() => addLearner(client, added));
+    else await retryWhileLeaderIsNew(() => client.cluster.memberReplace(id, [urlOf(added, "peer")]));
   });
   await saveHosts(context, draft, next, { keepsLeaving: false });
   context.host.out(

@@ -91,7 +91,7 @@ function appFolders(draft: Draft): readonly string[] {
   return appsIn(draft).map((name) => draft.pathOf(`apps/${name}`));
 }
 
-export interface Applied {
+export interface AppliedChange {
   readonly before: Plan;
   readonly after: Plan;
   /** Undefined unless a rotation waits. */
@@ -104,7 +104,7 @@ export interface Applied {
 
 export function afterApplySteps(
   draft: Draft,
-  { before, after, oldClients, lost, homeCopies }: Applied,
+  { before, after, oldClients, lost, homeCopies }: AppliedChange,
 ): string {
   const hasMoved = before.leaving.length > 0 || before.restore !== undefined;
   const rotation =

@@ -14,7 +14,7 @@ import {
 
 export const planFile = "setup.json";
 
-interface Stored {
+interface StoredPlan {
   readonly hosts: readonly string[];
   readonly bucket?: string | undefined;
   readonly backupDir?: string | undefined;
@@ -32,7 +32,7 @@ interface Stored {
 export function planText(plan: Plan): string {
   const { hosts, backups, leaving, users, generations, restore, rotation } = plan;
   const bucket = bucketOf(plan);
-  const stored: Stored = {
+  const stored: StoredPlan = {
     hosts: hosts.map(hostText),
     bucket,
     backupDir: bucket === undefined ? backups : undefined,
@@ -51,7 +51,7 @@ export function planText(plan: Plan): string {
 
 /** Throws for anything that `planText` does not write. */
 export function parsePlan(text: string): Plan {
-  const stored = JSON.parse(text) as Stored;
+  const stored = JSON.parse(text) as StoredPlan;
   const { leaving = [], users = {}, json = [], generations = [], restore, rotation } = stored;
   const hostsOf = (texts: readonly string[]) => texts.map((host) => parseHost(host, ""));
   for (const [app, names] of Object.entries(users)) {

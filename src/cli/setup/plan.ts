@@ -155,7 +155,7 @@ export function parseService(name: string): Host {
 }
 
 /** True if two members there would need the same port. */
-export function collide(one: Host, other: Host): boolean {
+export function portsCollide(one: Host, other: Host): boolean {
   return one.address === other.address && Math.abs(one.port - other.port) < portCount;
 }
 
@@ -168,7 +168,7 @@ export function checkPlan(plan: Plan): void {
     const earlier = hosts.slice(0, at);
     if (earlier.some(({ name }) => name === host.name))
       throw badArguments(`two members have the name ${host.name}`);
-    if (earlier.some((other) => collide(host, other)))
+    if (earlier.some((other) => portsCollide(host, other)))
       throw badArguments(
         `two members have the address ${host.address}; each needs ${portCount} ports of its own`,
       );

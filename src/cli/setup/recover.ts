@@ -30,7 +30,7 @@ import { isGeneration } from "./plan-file.js";
 import { beginRotation } from "./rotation.js";
 import { revocationFile, settingIn } from "./settings.js";
 
-interface Fetched {
+interface FetchedFiles {
   readonly host: Host;
   readonly files: ReadonlyMap<string, string>;
 }
@@ -43,7 +43,7 @@ export async function recover(context: CommandContext, draft: Draft): Promise<Pl
   const named = context.positional.map((text) => parseHost(text, "m"));
   const fetched = await withSessions(context, named, (sessions) =>
     Promise.all(
-      named.map(async ({ address }): Promise<readonly Fetched[]> => {
+      named.map(async ({ address }): Promise<readonly FetchedFiles[]> => {
         const session = sessions.get(address)!;
         const report =
           session instanceof HostError ? session : await session.request("fetch").catch(asHostError);
@@ -65,7 +65,7 @@ export async function recover(context: CommandContext, draft: Draft): Promise<Pl
   );
 }
 
-function hostOf(address: string, files: Fetched["files"]): Host {
+function hostOf(address: string, files: FetchedFiles["files"]): Host {
   const missing = ["ca.crt", "peer-ca.crt", "server.crt", "peer.crt"].find((name) => !files.has(name));
   if (missing !== undefined) throw failure(`${address} has no /etc/quorate/${missing}`);
   const setting = (variable: string): string => settingIn(files.get("settings.env")!, variable) ?? "";
@@ -80,10 +80,10 @@ function hostOf(address: string, files: Fetched["files"]): Host {
   return host;
 }
 
-export function recoverFrom(draft: Draft, all: readonly Fetched[], named: readonly string[]): Plan {
+export function recoverFrom(draft: Draft, all: readonly FetchedFiles[], named: readonly string[]): Plan {
   const agreed = (
     what: string,
-    read: (files: Fetched["files"]) => string | undefined,
+    read: (files: FetchedFiles["files"]) => string | undefined,
   ): string | undefined => {
     const other = all.find(({ files }) => read(files) !== read(all[0]!.files));
     if (other !== undefined)
@@ -157,7 +157,7 @@ function checkedLists(text: string): string {
 }
 
 /** The members that all hosts list, and that are down or empty. Only `remove-host` removes one. */
-function absentHosts(all: readonly Fetched[], named: readonly string[]): readonly Host[] {
+function absentHosts(all: readonly FetchedFiles[], named: readonly string[]): readonly Host[] {
   const [first, ...others] = all.map(({ files }) =>
     (settingIn(files.get("settings.env")!, "ETCD_INITIAL_CLUSTER") ?? "").split(","),
   );
@@ -176,7 +176,7 @@ function absentHosts(all: readonly Fetched[], named: readonly string[]): readonl
 }
 
 /** The CAs that all hosts trust. In each phase of an interrupted rotation, those have issued the certificates in use. */
-function sharedBundle(all: readonly Fetched[], name: string): string {
+function sharedBundle(all: readonly FetchedFiles[], name: string): string {
   const [first, ...others] = all.map(({ host, files }) => {
     try {
       return readCertificates({ name: `${host.address}: ${name}`, bytes: Buffer.from(files.get(name)!) });

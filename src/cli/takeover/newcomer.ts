@@ -9,9 +9,9 @@ import { exchange } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
 import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../../server/flags/urls.js";
 import type { Session } from "../session.js";
-import type { Comer } from "./next-step.js";
+import type { JoiningMember } from "./next-step.js";
 
-export interface Newcomer {
+export interface JoinProgress {
   /** What it has received, or stores. Undefined from etcd, which does not say it. */
   readonly bytes: number | undefined;
 }
@@ -19,10 +19,10 @@ export interface Newcomer {
 const usualAnswerMs = 1_000;
 
 /** Undefined if the member does not run, or if its peer port does not accept the certificate of the command line. */
-export async function lookAt(
-  { peerUrls }: Comer,
+export async function fetchJoinProgress(
+  { peerUrls }: JoiningMember,
   session: Pick<Session, "tls" | "answerMs">,
-): Promise<Newcomer | undefined> {
+): Promise<JoinProgress | undefined> {
   const request = { method: "GET", path: etcdPaths.version, headers: {} } as const;
   const prepared = prepareTls(session.tls ?? {});
   const answerMs = session.answerMs(usualAnswerMs);
@@ -56,7 +56,7 @@ export class Transfer {
   constructor(private readonly name: string) {}
 
   /** The next line; undefined if it is too early for one. `totalBytes`: size of the data at the other members. */
-  line({ bytes }: Newcomer, totalBytes: number, nowMs: number): string | undefined {
+  line({ bytes }: JoinProgress, totalBytes: number, nowMs: number): string | undefined {
     if (nowMs - this.saidMs < lineMs) return undefined;
     this.saidMs = nowMs;
     if (bytes === undefined) return `${this.name} runs and receives the data.`;

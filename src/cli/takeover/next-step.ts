@@ -18,13 +18,13 @@ import { escapeControls } from "../../base/text/printed-text.js";
 import type { Survey, SurveyedMember } from "./survey.js";
 
 /** A member that shall join. */
-export interface Comer {
+export interface JoiningMember {
   readonly name: string;
   readonly peerUrls: readonly string[];
 }
 
 export interface Plan {
-  readonly comers: readonly Comer[];
+  readonly comers: readonly JoiningMember[];
   /** The new members run etcd. */
   readonly isBack: boolean;
   /** The release of etcd that they run, "3.5"; undefined if nobody has said it. */
@@ -33,11 +33,11 @@ export interface Plan {
 
 export type Step =
   /** `leaver` makes room for `comer`; undefined if its place is free. */
-  | { readonly kind: "add"; readonly comer: Comer; readonly leaver: SurveyedMember | undefined }
-  | { readonly kind: "start"; readonly comer: Comer; readonly leaver: SurveyedMember | undefined }
-  | { readonly kind: "promote"; readonly comer: Comer; readonly learner: SurveyedMember }
+  | { readonly kind: "add"; readonly comer: JoiningMember; readonly leaver: SurveyedMember | undefined }
+  | { readonly kind: "start"; readonly comer: JoiningMember; readonly leaver: SurveyedMember | undefined }
+  | { readonly kind: "promote"; readonly comer: JoiningMember; readonly learner: SurveyedMember }
   /** `comer`: the new member that gets its URLs. */
-  | { readonly kind: "remove"; readonly leaver: SurveyedMember; readonly comer: Comer | undefined }
+  | { readonly kind: "remove"; readonly leaver: SurveyedMember; readonly comer: JoiningMember | undefined }
   | { readonly kind: "done" };
 
 /** Members of earlier releases can not join a cluster of this version, 3.7. */
@@ -60,7 +60,7 @@ export function nextStep({ members }: Survey, plan: Plan): Step {
     const comer = comers.find((one) => isAt(learner, one))!;
     return learner.name === "" ? { kind: "start", comer, leaver } : { kind: "promote", comer, learner };
   }
-  const missing = comers.filter((comer) => !members.some((member) => hasCome(member, comer, plan)));
+  const missing = comers.filter((comer) => !members.some((member) => isJoiningMember(member, comer, plan)));
   const free = missing.find((comer) => !members.some((member) => isAt(member, comer)));
   if (leaver !== undefined && (voters.length > comers.length || free === undefined))
     return { kind: "remove", leaver, comer: missing.find((comer) => isAt(leaver, comer)) };
@@ -108,7 +108,9 @@ export function reasonsAgainst(
   }
   if (comers.length === 0) return found;
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const joined = voters.filter((member) => comers.some((comer) => hasCome(member, comer, plan))).length;
+  const joined = voters.filter((member) =>
+    comers.some((comer) => isJoiningMember(member, comer, plan)),
+  ).length;
   if (voters.length > comers.length + Math.min(joined, 1))
     found.push(`the cluster has ${voters.length} members: name as many new ones, not ${comers.length}`);
   const stays = leaversOf(members, plan).find((member) => comers.some((comer) => isAt(member, comer)));
@@ -128,12 +130,12 @@ function programOf({ isBack }: Plan): "etcd" | "quorate" {
   return isBack ? "etcd" : "quorate";
 }
 
-function isAt({ peerURLs }: Pick<SurveyedMember, "peerURLs">, { peerUrls }: Comer): boolean {
+function isAt({ peerURLs }: Pick<SurveyedMember, "peerURLs">, { peerUrls }: JoiningMember): boolean {
   return peerUrls.some((url) => peerURLs.includes(url));
 }
 
 /** True if `member` is the new member `comer`, not an old one with the same URLs. While it is silent, only its name tells. */
-export function hasCome(member: SurveyedMember, comer: Comer, plan: Plan): boolean {
+export function isJoiningMember(member: SurveyedMember, comer: JoiningMember, plan: Plan): boolean {
   if (!isAt(member, comer)) return false;
   const { isLearner, status, name } = member;
   return isLearner || (status === undefined ? name === comer.name : status.program === programOf(plan));
@@ -157,7 +159,7 @@ export function lateVoter({
 /** Those that make room, in their order. The leader comes last, so that it hands over only once. */
 function leaversOf(members: readonly SurveyedMember[], plan: Plan): readonly SurveyedMember[] {
   const leavers = members.filter(
-    (member) => !member.isLearner && !plan.comers.some((comer) => hasCome(member, comer, plan)),
+    (member) => !member.isLearner && !plan.comers.some((comer) => isJoiningMember(member, comer, plan)),
   );
   const leads = ({ status }: SurveyedMember): number => Number(status?.leads === true);
   return leavers.sort((a, b) => leads(a) - leads(b));

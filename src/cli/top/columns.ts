@@ -3,7 +3,7 @@ import { releaseText } from "../../base/etcd/version.js";
 import { humanBytes } from "../../base/go/format.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
-import { addCounts, p50Ms, p99Ms, perSecond, type Work } from "../../diagnosis/rates.js";
+import { addCounts, type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 
 export interface Column {
   readonly title: string;
@@ -36,16 +36,16 @@ export function roleOf({ status, isLearner, joining, name }: TopMember): string 
 }
 
 /** Entries of the log that others have and this member has not applied. */
-export function behindOf({ status }: TopMember, { newestIndex }: TopView): number | undefined {
+export function lagEntriesOf({ status }: TopMember, { newestIndex }: TopView): number | undefined {
   return status && Math.max(0, newestIndex - status.appliedIndex);
 }
 
-export function cpuPercent({ processorMs, seconds }: Work): number {
+export function cpuPercent({ processorMs, seconds }: LoadInterval): number {
   return processorMs / seconds / 10;
 }
 
 /** Of reads and writes together. */
-export function requestsOf({ reads, writes }: Work): readonly number[] {
+export function requestsOf({ reads, writes }: LoadInterval): readonly number[] {
   return addCounts(reads, writes);
 }
 
@@ -80,7 +80,7 @@ export const columns: readonly Column[] = [
   numbers("p50", 6, ({ work }) => work && p50Ms(requestsOf(work)), msText),
   numbers("p99", 3, ({ work }) => work && p99Ms(requestsOf(work)), msText),
   numbers("sync p99", 5, ({ work }) => work && p99Ms(work.syncs), msText),
-  numbers("behind", 4, behindOf, (entries) => entries.toLocaleString("en")),
+  numbers("behind", 4, lagEntriesOf, (entries) => entries.toLocaleString("en")),
   numbers("data", 4, ({ status }) => status?.usedBytes, bytesText),
   numbers(
     "disk free",
@@ -99,7 +99,7 @@ export const columns: readonly Column[] = [
   texts("address", 10, ({ urls, peerUrls }) => (urls.length > 0 ? urls : peerUrls).join(" ")),
 ];
 
-export function sorted(view: TopView, column: Column, isReversed: boolean): readonly TopMember[] {
+export function sortedMembers(view: TopView, column: Column, isReversed: boolean): readonly TopMember[] {
   const direction = isReversed ? -1 : 1;
   const before = (a: string | number, b: string | number): boolean =>
     typeof a === "number" && typeof b === "number" ? a > b : a < b;

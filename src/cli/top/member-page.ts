@@ -3,9 +3,9 @@ import { releaseText } from "../../base/etcd/version.js";
 import { hexId, safe } from "../../base/go/format.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
-import { p50Ms, p99Ms, perSecond, type Work } from "../../diagnosis/rates.js";
+import { type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { behindOf, bytesText, cpuPercent, msText, rateText, roleOf } from "./columns.js";
+import { bytesText, cpuPercent, lagEntriesOf, msText, rateText, roleOf } from "./columns.js";
 import type { Line } from "./lines.js";
 
 const labelWidth = 12;
@@ -52,12 +52,12 @@ function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>,
   return [
     ["API", `etcd ${status.version}`],
     ["data", `${bytesText(status.usedBytes)}${quota}, ${bytesText(status.storeBytes)} on disk`],
-    ["log", `entry ${status.appliedIndex}, ${behindOf(member, view)} behind`],
+    ["log", `entry ${status.appliedIndex}, ${lagEntriesOf(member, view)} behind`],
     ...[...problems].map((problem) => ["problem", problem] as const),
   ];
 }
 
-function workRows(work: Work): Rows {
+function workRows(work: LoadInterval): Rows {
   const row = (label: string, counts: readonly number[]): readonly [string, string] => {
     const times = [p50Ms(counts), p99Ms(counts)].map(msText);
     const shown = times[0] === "" ? "" : `   p50 ${times[0]}   p99 ${times[1]}`;

@@ -3,12 +3,12 @@
 import { safe } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
-import { isLed } from "../../diagnosis/link-problems.js";
+import { hasLeader } from "../../diagnosis/link-problems.js";
 import type { TopView } from "../../diagnosis/load-cluster.js";
 import { problemsOf } from "../../diagnosis/problems.js";
 import { addCounts, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { type Column, columns, msText, rateText, requestsOf, sorted } from "./columns.js";
+import { type Column, columns, msText, rateText, requestsOf, sortedMembers } from "./columns.js";
 import type { Line } from "./lines.js";
 import { memberPage } from "./member-page.js";
 import { memberTable } from "./table.js";
@@ -78,7 +78,7 @@ export function press(state: TopState, key: string): TopState | "quit" {
 }
 
 /** Takes a new look at the cluster. */
-export function looked(state: TopState, view: TopView): TopState {
+export function withNewView(state: TopState, view: TopView): TopState {
   const isThere = view.members.some(({ id }) => id === state.chosen);
   return { ...state, view, failure: undefined, chosen: isThere ? state.chosen : view.members[0]?.id };
 }
@@ -86,7 +86,7 @@ export function looked(state: TopState, view: TopView): TopState {
 function chooseNext(state: TopState, step: number): TopState {
   const { view, sortedBy, isReversed, chosen } = state;
   if (view === undefined) return state;
-  const members = sorted(view, sortedBy, isReversed).map(({ id }) => id);
+  const members = sortedMembers(view, sortedBy, isReversed).map(({ id }) => id);
   const next = Math.min(Math.max(members.indexOf(chosen ?? "") + step, 0), members.length - 1);
   return { ...state, chosen: members[next] };
 }
@@ -146,7 +146,7 @@ function headOf({ failure, isPaused }: TopState, view: TopView): Line {
     ["quorate", "bold"],
     `  ${answering} of ${view.members.length} members answer  `,
     leader === undefined
-      ? [isLed(view.members) ? "the leader does not answer" : "no leader", "red"]
+      ? [hasLeader(view.members) ? "the leader does not answer" : "no leader", "red"]
       : `leader ${safe(shownName(leader))}`,
     `  revision ${view.revision}`,
     view.awaited.length === 0 ? "" : [`  waiting for ${safe(view.awaited.join(", "))}`, "yellow"],

@@ -7,7 +7,7 @@ import { failureText } from "../failure.js";
 import type { CliHost, TerminalScreen } from "../host.js";
 import { keysIn } from "./keys.js";
 import { paint, widthOf } from "./lines.js";
-import { firstState, looked, press, screenOf, type TopState } from "./screen.js";
+import { firstState, press, screenOf, type TopState, withNewView } from "./screen.js";
 
 /** The second look comes soon, because rates need two. */
 const firstPauseMs = 1_000;
@@ -106,7 +106,7 @@ async function lookAgain(
     if (!state().isPaused) {
       try {
         const view = await look(over);
-        change(looked(state(), view));
+        change(withNewView(state(), view));
       } catch (error) {
         change({ ...state(), failure: failureText(error) });
       }

@@ -2,7 +2,7 @@
 
 import { safe } from "../../base/go/format.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
-import { type Column, columns, sorted } from "./columns.js";
+import { type Column, columns, sortedMembers } from "./columns.js";
 import type { Line, Part, Style } from "./lines.js";
 
 const gap = "  ";
@@ -18,7 +18,7 @@ export interface TableOptions {
   readonly rowsMax: number;
 }
 
-interface Shown {
+interface ShownColumn {
   readonly column: Column;
   readonly title: string;
   readonly width: number;
@@ -26,7 +26,7 @@ interface Shown {
 
 export function memberTable(view: TopView, options: TableOptions): readonly Line[] {
   const { sortedBy, isReversed, chosen, rowsMax } = options;
-  const members = sorted(view, sortedBy, isReversed);
+  const members = sortedMembers(view, sortedBy, isReversed);
   const shown = fitting(view, options);
   const head = shown.flatMap(({ column, title, width }): readonly Part[] => [
     [
@@ -54,8 +54,8 @@ function stylesOf({ status, name }: TopMember, isChosen: boolean): readonly Styl
   return isChosen ? [...own, "reverse"] : own;
 }
 
-function fitting(view: TopView, { sortedBy, isReversed, width }: TableOptions): readonly Shown[] {
-  let shown = columns.map((column): Shown => {
+function fitting(view: TopView, { sortedBy, isReversed, width }: TableOptions): readonly ShownColumn[] {
+  let shown = columns.map((column): ShownColumn => {
     const title = column === sortedBy ? `${column.title}${isReversed ? "▲" : "▼"}` : column.title;
     const cells = view.members.map((member) => safe(column.text(member, view)));
     const least = column.isText === true ? 0 : numberWidthMin;
@@ -64,7 +64,7 @@ function fitting(view: TopView, { sortedBy, isReversed, width }: TableOptions): 
   const total = (): number => shown.reduce((sum, one) => sum + one.width + gap.length, -gap.length);
   while (total() > width && shown.length > 1) {
     const droppable = shown.filter(({ column }) => column !== sortedBy && column.rank > 0);
-    const last = droppable.reduce<Shown | undefined>(
+    const last = droppable.reduce<ShownColumn | undefined>(
       (worst, one) => (worst === undefined || one.column.rank >= worst.column.rank ? one : worst),
       undefined,
     );

@@ -11,7 +11,7 @@ import {
   canceledBy,
   GrpcCode,
   QuorateClientError,
-  unsent,
+  unsentError,
 } from "../errors.js";
 import { withJson } from "../json.js";
 import type { CallOptions } from "../options.js";
@@ -23,7 +23,7 @@ import type { ClientMethod } from "./method.js";
 /** Returns the time at which a call ends. Errors: `QuorateClientError` InvalidArgument for NaN. */
 export function deadlineAfter(timeoutMs: number): number {
   if (Number.isNaN(timeoutMs))
-    throw unsent(GrpcCode.InvalidArgument, "the timeout of a call is not a number");
+    throw unsentError(GrpcCode.InvalidArgument, "the timeout of a call is not a number");
   return performance.now() + timeoutMs;
 }
 
@@ -35,7 +35,8 @@ export function awaitWithin<Result>(
 ): Promise<Result> {
   return new Promise((resolve, reject) => {
     const waitMs = Math.max(0, deadlineMs - performance.now());
-    const onDeadline = (): void => reject(unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
+    const onDeadline = (): void =>
+      reject(unsentError(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
     const timer = setTimeout(onDeadline, waitMs);
     const stopListening = onAbort(signal, () => reject(canceledBy(signal)));
     shared.then(resolve, reject).finally(() => {
@@ -59,7 +60,7 @@ export async function sendUnary<Request, Response>(
   const bytes = encoded(method, request);
   if (bytes.length > sendBytesMax) {
     const text = `trying to send message larger than max (${bytes.length} vs. ${sendBytesMax})`;
-    throw unsent(GrpcCode.ResourceExhausted, text);
+    throw unsentError(GrpcCode.ResourceExhausted, text);
   }
   const { channel, metadata } = target;
   const timeoutMs = timeLeft(deadlineMs);
@@ -80,7 +81,7 @@ function encoded<Request>(
     return encode(request);
   } catch (error) {
     if (error instanceof QuorateClientError) throw error;
-    throw unsent(GrpcCode.Internal, `the request cannot be encoded: ${(error as Error).message}`, error);
+    throw unsentError(GrpcCode.Internal, `the request cannot be encoded: ${(error as Error).message}`, error);
   }
 }
 

@@ -22,7 +22,7 @@ import {
   QuorateClientError,
   refusingRole,
   TlsError,
-  unsent,
+  unsentError,
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { ConnectOptions, EndpointCallOptions } from "../options.js";
@@ -64,7 +64,8 @@ export class GrpcConnection implements Connection {
 
   constructor(options: ConnectOptions, dial: Dial) {
     for (const [name, value] of Object.entries(options.timeouts ?? {})) {
-      if (Number.isNaN(value)) throw unsent(GrpcCode.InvalidArgument, `timeouts.${name} is not a number`);
+      if (Number.isNaN(value))
+        throw unsentError(GrpcCode.InvalidArgument, `timeouts.${name} is not a number`);
     }
     this.tokens = new TokenSource(options.auth, (user, password) => this.authenticate(user, password));
     this.channels = new ChannelSet(options, dial);
@@ -246,7 +247,8 @@ export class GrpcConnection implements Connection {
       channel = await this.channelFor(options, deadlineMs);
     }
     // Otherwise the error of a write that was never sent would say that it may have had an effect.
-    if (performance.now() >= deadlineMs) throw unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded");
+    if (performance.now() >= deadlineMs)
+      throw unsentError(GrpcCode.DeadlineExceeded, "context deadline exceeded");
     const metadata = {
       ...(tokenText === undefined ? {} : { token: tokenText }),
       // Otherwise the call could wait for ever at a member that is cut off.
@@ -286,7 +288,7 @@ export class GrpcConnection implements Connection {
       : `no endpoint took a connection within ${this.dialMs} ms`;
     const failure = this.channels.tlsFailure(only);
     if (failure === undefined)
-      throw unsent(code, `${text}: ${this.channels.problems(only)}`, this.channels.lastError(only));
+      throw unsentError(code, `${text}: ${this.channels.problems(only)}`, this.channels.lastError(only));
     throw new TlsError(code, `${text}: ${failure.text}`, failure.problem, false, failure.error);
   }
 

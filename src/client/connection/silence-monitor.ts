@@ -26,7 +26,7 @@ export interface SilenceMonitorDeps {
   readonly replace: (silent: EndpointChannel, serving: EndpointChannel) => void;
 }
 
-interface Probing {
+interface ProbeRound {
   readonly done: Promise<void>;
   /** `serving`: the member that has answered first, if any. */
   readonly end: (serving: EndpointChannel | undefined) => void;
@@ -40,7 +40,7 @@ class Activity {
   silentTicks = 0;
   /** For each pending read, a function that sends it to the current endpoint too. */
   readonly repeats = new Set<() => void>();
-  probing: Probing | undefined;
+  probing: ProbeRound | undefined;
   /** When it last answered a probe first, as `performance.now()`. */
   provenMs = Number.NEGATIVE_INFINITY;
 }

@@ -17,13 +17,13 @@ interface Renewal {
   readonly TTL: string;
 }
 
-type Granted = Pick<KeptLease, "id" | "stop" | "revoke">;
+type GrantedLease = Pick<KeptLease, "id" | "stop" | "revoke">;
 
 /**
  * It is renewed until `revoke` or `release`. Emits `lost` with the reason if it ends in another way, or cannot be granted.
  */
 export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSucceeded: [renewal: Renewal] }> {
-  private readonly granted: Promise<Granted>;
+  private readonly granted: Promise<GrantedLease>;
   private hasEnded = false;
   private kept: KeptLease | undefined;
 
@@ -76,7 +76,7 @@ export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSuccee
     return id;
   }
 
-  private async keep(ttlSeconds: number): Promise<Granted> {
+  private async keep(ttlSeconds: number): Promise<GrantedLease> {
     const lease = await this.space.client.leases.keep(ttlSeconds, {
       onRenewed: ({ header, ID, TTL }) =>
         this.emit("keepaliveSucceeded", { header: headerOf(header), ID: String(ID), TTL: String(TTL) }),
@@ -90,7 +90,7 @@ export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSuccee
     return lease;
   }
 
-  private async grantOnce(ttlSeconds: number): Promise<Granted> {
+  private async grantOnce(ttlSeconds: number): Promise<GrantedLease> {
     const { leases } = this.space.client;
     const { id } = await leases.grant(ttlSeconds);
     const revoke = async (): Promise<void> => {

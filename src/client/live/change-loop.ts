@@ -1,6 +1,6 @@
 /** The loops over the changes of a live copy. Each has a queue, so that a slow one delays nobody. */
 
-import { GrpcCode, type QuorateClientError, unsent } from "../errors.js";
+import { GrpcCode, type QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { BatchQueue } from "../watch/batch-queue.js";
 import { EarlyChanges } from "./early-changes.js";
@@ -13,7 +13,7 @@ interface ChangeBatch<Value> {
 }
 
 /** The error that a loop throws when it ends. Undefined: it just ends. */
-interface End {
+interface LoopEnd {
   readonly error: QuorateClientError | undefined;
 }
 
@@ -21,7 +21,7 @@ export class ChangeLoops<Value> {
   private readonly running = new Set<ChangeLoop<Value>>();
   /** Undefined after the first loop has begun. */
   private early: EarlyChanges<Value> | undefined = new EarlyChanges();
-  private end: End | undefined;
+  private end: LoopEnd | undefined;
 
   get isEmpty(): boolean {
     return this.running.size === 0;
@@ -58,7 +58,7 @@ export class ChangeLoops<Value> {
 class ChangeLoop<Value> implements AsyncIterableIterator<LiveChange<Value>, undefined> {
   private readonly backlog = new BatchQueue<ChangeBatch<Value>>(({ bytes }) => bytes);
   private current: Iterator<LiveChange<Value>> = [].values();
-  private end: End | undefined;
+  private end: LoopEnd | undefined;
   private wakers: (() => void)[] = [];
 
   constructor(private readonly onReturn: () => void) {}
@@ -70,17 +70,17 @@ class ChangeLoop<Value> implements AsyncIterableIterator<LiveChange<Value>, unde
     const bytesMax = clientLimits.clientLiveBacklogBytesMax;
     if (this.backlog.bytes > bytesMax) {
       const text = `the loop is too slow: more than ${bytesMax} bytes of changes wait for it`;
-      this.end = { error: unsent(GrpcCode.ResourceExhausted, text) };
+      this.end = { error: unsentError(GrpcCode.ResourceExhausted, text) };
     }
     this.wake();
   }
 
-  finish(end: End): void {
+  finish(end: LoopEnd): void {
     this.end ??= end;
     this.wake();
   }
 
-  drop(end: End): void {
+  drop(end: LoopEnd): void {
     this.backlog.clear();
     this.current = [].values();
     this.finish(end);

@@ -12,7 +12,13 @@ import { onAbort } from "../../base/async/on-abort.js";
 import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
-import { ClosedError, GrpcCode, type QuorateClientError, unsent, WatchCanceledError } from "../errors.js";
+import {
+  ClosedError,
+  GrpcCode,
+  type QuorateClientError,
+  unsentError,
+  WatchCanceledError,
+} from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import { pagesOf } from "../services/pages.js";
@@ -238,7 +244,7 @@ export class FollowedKeys {
       if (performance.now() - this.olderSinceMs < olderMsMax) {
         // Then nothing is missed, and the next member may have the history of the copy.
         this.mustRead = false;
-        throw unsent(GrpcCode.Unavailable, text);
+        throw unsentError(GrpcCode.Unavailable, text);
       }
     }
     this.olderSinceMs = undefined;
@@ -313,7 +319,7 @@ export class FollowedKeys {
     for (const reader of this.readers) {
       if (bytes <= reader.bytesMax) continue;
       const text = `the keys of the live copy take more than ${reader.bytesMax} bytes: choose a longer prefix or a larger bytesMax`;
-      reader.failed(unsent(GrpcCode.ResourceExhausted, text));
+      reader.failed(unsentError(GrpcCode.ResourceExhausted, text));
     }
   }
 

@@ -4,7 +4,7 @@ import { onAbort } from "../../base/async/on-abort.js";
 import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { setTimeout } from "../../base/timers.js";
 import { type BytesLike, toBytes, toKeyRange } from "../bytes.js";
-import { canceledBy, GrpcCode, isOverload, type QuorateClientError, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, isOverload, type QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { FollowedKeys } from "./followed-keys.js";
 import type { StoredPair } from "./key-store.js";
@@ -84,7 +84,11 @@ function opened(keys: FollowedKeys, options: LiveOptions): Promise<() => void> {
     const onTimeout = (): void => {
       const reason = problem === undefined ? "" : `: ${problem.message}`;
       fail(
-        unsent(GrpcCode.DeadlineExceeded, `the keys were not read within ${timeoutMs} ms${reason}`, problem),
+        unsentError(
+          GrpcCode.DeadlineExceeded,
+          `the keys were not read within ${timeoutMs} ms${reason}`,
+          problem,
+        ),
       );
     };
     const timer = timeoutMs === undefined ? undefined : setTimeout(onTimeout, timeoutMs);

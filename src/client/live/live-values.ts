@@ -40,7 +40,7 @@ export class LiveDecodeError extends Error {
 }
 
 /** What became of a stored value. */
-type Decoded<Value> = { readonly value: Value } | { readonly error: LiveDecodeError };
+type DecodeResult<Value> = { readonly value: Value } | { readonly error: LiveDecodeError };
 
 export class LiveValues<Value> {
   private readonly values = new Map<string, Value>();
@@ -86,7 +86,7 @@ export class LiveValues<Value> {
     });
   }
 
-  private decoded({ key, pair, revision }: StoredChange): Decoded<Value> | undefined {
+  private decoded({ key, pair, revision }: StoredChange): DecodeResult<Value> | undefined {
     if (pair === undefined) return undefined;
     try {
       return { value: this.decode(pair) };

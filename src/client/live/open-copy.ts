@@ -1,6 +1,6 @@
 import { onAbort } from "../../base/async/on-abort.js";
 import type { BytesLike } from "../bytes.js";
-import { canceledBy, GrpcCode, type QuorateClientError, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, type QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
 import { ChangeLoops } from "./change-loop.js";
@@ -148,7 +148,7 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
 
   private drop(error: QuorateClientError | undefined): void {
     this.loops.drop(error);
-    this.leave(error ?? unsent(GrpcCode.Canceled, "the live copy is closed"));
+    this.leave(error ?? unsentError(GrpcCode.Canceled, "the live copy is closed"));
   }
 
   private leave(error: QuorateClientError): void {

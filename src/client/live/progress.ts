@@ -3,7 +3,7 @@ import { onAbort } from "../../base/async/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { KeyRange } from "../bytes.js";
-import { canceledBy, GrpcCode, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import type { LiveSource, SourceHeader, SourceWatch } from "./live-source.js";
@@ -154,7 +154,7 @@ export class Progress {
       if (this.copy.watcher() === undefined) attempt = 1;
       if (performance.now() - startedMs > timeoutMs) {
         const text = `the live copy did not reach revision ${target} within ${timeoutMs} ms`;
-        throw unsent(GrpcCode.DeadlineExceeded, text);
+        throw unsentError(GrpcCode.DeadlineExceeded, text);
       }
       if (!hasGoneBack && (await this.ask(attempt, isAlive()))) break;
       if (!isThere()) await this.change(waitMs * attempt, signal);

@@ -5,7 +5,7 @@
 
 import { equalBytes } from "../../base/bytes.js";
 import { toBytes } from "../bytes.js";
-import { GrpcCode, unsent } from "../errors.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import {
   type BytesLike,
   type CallOptions,
@@ -90,7 +90,10 @@ export class Election {
     checkOptions(options);
     // The session writes the key, so the election would have a leader in each namespace.
     if (session.client !== this.client && !equalBytes(session.client.keyPrefix, this.client.keyPrefix))
-      throw unsent(GrpcCode.InvalidArgument, "the session belongs to another namespace than the election");
+      throw unsentError(
+        GrpcCode.InvalidArgument,
+        "the session belongs to another namespace than the election",
+      );
     return withWaitLimit(options, (signal) => this.lead(session, value, signal));
   }
 

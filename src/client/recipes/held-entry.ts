@@ -7,7 +7,7 @@ import { type CallOptions, type Compare, compare, type ResponseHeader } from "..
 import { clientLimits } from "../limits.js";
 import { awaitRelease, lossController } from "../loss.js";
 import { type State, untilGone } from "./follow.js";
-import { persistently, readPatiently } from "./patient-reads.js";
+import { readPatiently, retryInBackground } from "./patient-reads.js";
 import { frontOptions, type QueueEntry, type Waiter } from "./queue-key.js";
 import { entryLost, RecipeError, sessionLost } from "./recipe-error.js";
 import type { Session } from "./session.js";
@@ -39,7 +39,7 @@ class EntryGuard {
     this.watching = new AbortController();
     const { signal } = this.watching;
     // Without a server, the session ends in time.
-    void persistently(signal, async () => {
+    void retryInBackground(signal, async () => {
       await untilGone(this.session.client, this.entry.key, this.entry.revision, { from, signal });
       this.lose(entryLost());
     });

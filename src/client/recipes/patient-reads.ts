@@ -37,7 +37,7 @@ export async function readPatiently(
 }
 
 /** Repeats `work` in the background until it succeeds or `over` is aborted. Never rejects. */
-export async function persistently(over: AbortSignal, work: () => Promise<unknown>): Promise<void> {
+export async function retryInBackground(over: AbortSignal, work: () => Promise<unknown>): Promise<void> {
   while (!over.aborted) {
     try {
       await work();

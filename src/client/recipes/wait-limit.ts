@@ -2,7 +2,7 @@
 import { onAbort } from "../../base/async/on-abort.js";
 import { setTimeout } from "../../base/timers.js";
 import { deadlineAfter } from "../connection/call.js";
-import { GrpcCode, isClientError, unsent } from "../errors.js";
+import { GrpcCode, isClientError, unsentError } from "../errors.js";
 import type { CallOptions } from "../options.js";
 
 /**
@@ -16,7 +16,7 @@ export async function withWaitLimit<Result>(
   if (timeoutMs === undefined && signal === undefined) return work(undefined);
   const waitMs = deadlineAfter(timeoutMs ?? Infinity) - performance.now();
   const over = new AbortController();
-  const late = (): void => over.abort(unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
+  const late = (): void => over.abort(unsentError(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
   const timer = waitMs === Infinity ? undefined : setTimeout(late, Math.max(0, waitMs));
   const stopListening = onAbort(signal, () => over.abort(signal?.reason));
   try {

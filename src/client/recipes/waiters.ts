@@ -27,7 +27,7 @@ const retryPauseMs = 100;
 /** A call that is given up waits so many ms for the deletion of its key, so that others usually find the queue without it. */
 const leaveMsMax = 100;
 
-interface Joined {
+interface JoinResult {
   readonly entry: QueueEntry;
   readonly existing: KeyValue | undefined;
   readonly answer: TxnResponse;
@@ -102,7 +102,7 @@ export class Waiters {
     value: BytesLike,
     also: readonly RequestOp[],
     signal: AbortSignal | undefined,
-  ): Promise<Joined> {
+  ): Promise<JoinResult> {
     const { client, lease, lost } = this.session;
     const { key } = waiter;
     const txn = client

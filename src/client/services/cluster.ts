@@ -14,31 +14,37 @@ import {
 import { MemberForceRequest, MemberScaleRequest } from "../../gen/quorate.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import { type NamedAddition, type NamedMembers, named, namedAddition, namedMembers } from "../names.js";
+import {
+  decoderWithNames,
+  type NamedAddition,
+  type NamedMembers,
+  namedAddition,
+  namedMembers,
+} from "../names.js";
 import type { CallOptions } from "../options.js";
 
 const service = "/etcdserverpb.Cluster";
-const addition = named(MemberAddResponse, namedAddition);
-const list = named(MemberListResponse, namedMembers);
+const addition = decoderWithNames(MemberAddResponse, namedAddition);
+const list = decoderWithNames(MemberListResponse, namedMembers);
 const listMethod = clientMethod(`${service}/MemberList`, "read", MemberListRequest, list);
 const addMethod = clientMethod(`${service}/MemberAdd`, "write", MemberAddRequest, addition);
 const removeMethod = clientMethod(
   `${service}/MemberRemove`,
   "write",
   MemberRemoveRequest,
-  named(MemberRemoveResponse, namedMembers),
+  decoderWithNames(MemberRemoveResponse, namedMembers),
 );
 const updateMethod = clientMethod(
   `${service}/MemberUpdate`,
   "write",
   MemberUpdateRequest,
-  named(MemberUpdateResponse, namedMembers),
+  decoderWithNames(MemberUpdateResponse, namedMembers),
 );
 const promoteMethod = clientMethod(
   `${service}/MemberPromote`,
   "write",
   MemberPromoteRequest,
-  named(MemberPromoteResponse, namedMembers),
+  decoderWithNames(MemberPromoteResponse, namedMembers),
 );
 
 /** These are not in etcd. */

@@ -15,9 +15,9 @@ import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
 import { ReconnectingStream } from "../connection/reconnecting-stream.js";
-import { ClosedError, GrpcCode, QuorateClientError, unsent } from "../errors.js";
+import { ClosedError, GrpcCode, QuorateClientError, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
-import { type LeaseNames, type NamedLeases, named, namedLease, namedLeases } from "../names.js";
+import { decoderWithNames, type LeaseNames, type NamedLeases, namedLease, namedLeases } from "../names.js";
 import type { CallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 import {
@@ -33,26 +33,26 @@ const grantMethod = clientMethod(
   `${service}/LeaseGrant`,
   "write",
   LeaseGrantRequest,
-  named(LeaseGrantResponse, namedLease),
+  decoderWithNames(LeaseGrantResponse, namedLease),
 );
 const revokeMethod = clientMethod(`${service}/LeaseRevoke`, "write", LeaseRevokeRequest, LeaseRevokeResponse);
 const keepAliveMethod = clientMethod(
   `${service}/LeaseKeepAlive`,
   "read",
   LeaseKeepAliveRequest,
-  named(LeaseKeepAliveResponse, namedLease),
+  decoderWithNames(LeaseKeepAliveResponse, namedLease),
 );
 const timeToLiveMethod = clientMethod(
   `${service}/LeaseTimeToLive`,
   "read",
   LeaseTimeToLiveRequest,
-  named(LeaseTimeToLiveResponse, namedLease),
+  decoderWithNames(LeaseTimeToLiveResponse, namedLease),
 );
 const listMethod = clientMethod(
   `${service}/LeaseLeases`,
   "read",
   LeaseLeasesRequest,
-  named(LeaseLeasesResponse, namedLeases),
+  decoderWithNames(LeaseLeasesResponse, namedLeases),
 );
 
 export interface GrantOptions extends CallOptions {
@@ -151,7 +151,7 @@ class LeaseKeeper implements LeaseOwner {
 
   add(id: bigint, known: KnownTtl | undefined, options: KeepAliveOptions): KeptLease {
     // Without types, the id can be missing. Then no request of the stream could be sent.
-    if (typeof id !== "bigint") throw unsent(GrpcCode.InvalidArgument, "the id of a lease is a bigint");
+    if (typeof id !== "bigint") throw unsentError(GrpcCode.InvalidArgument, "the id of a lease is a bigint");
     if (this.leases.has(id)) {
       const text = `lease ${id.toString(16)} is kept alive by this client already`;
       throw new QuorateClientError(GrpcCode.AlreadyExists, text, false, undefined);

@@ -23,7 +23,7 @@ import { BackupCheckRequest, BackupCheckResponse } from "../../gen/quorate.js";
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import { type NamedAlarms, named, namedAlarms } from "../names.js";
+import { decoderWithNames, type NamedAlarms, namedAlarms } from "../names.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
 
 const service = "/etcdserverpb.Maintenance";
@@ -31,13 +31,13 @@ const alarmListMethod = clientMethod(
   `${service}/Alarm`,
   "read",
   AlarmRequest,
-  named(AlarmResponse, namedAlarms),
+  decoderWithNames(AlarmResponse, namedAlarms),
 );
 const alarmDisarmMethod = clientMethod(
   `${service}/Alarm`,
   "write",
   AlarmRequest,
-  named(AlarmResponse, namedAlarms),
+  decoderWithNames(AlarmResponse, namedAlarms),
 );
 const statusMethod = clientMethod(`${service}/Status`, "read", StatusRequest, StatusResponse);
 const hashKvMethod = clientMethod(`${service}/HashKV`, "read", HashKVRequest, HashKVResponse);

@@ -60,7 +60,7 @@ const unhealthyMsMax = 8_000;
 const askAgainMs = 500;
 
 /** Asks again while the cluster seems to be unhealthy only because its leader is new. Errors: those of `ask`. */
-export async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+export async function retryWhileLeaderIsNew<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
   const lastTryMs = performance.now() + unhealthyMsMax;
   for (;;) {
     try {

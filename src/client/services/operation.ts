@@ -11,7 +11,7 @@ import {
   type RequestOp,
 } from "../../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "../bytes.js";
-import { GrpcCode, unsent } from "../errors.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import { checkOptions, checkPutOptions, warnOfUnusedTtl } from "../unknown-options.js";
 
 export interface GetOptions extends RangeOptions {
@@ -93,7 +93,7 @@ function known<Word extends string>(what: string, words: Readonly<Record<Word, u
   const word = (given === "==" ? "=" : String(given).toLowerCase()) as Word;
   if (Object.hasOwn(words, word)) return word;
   const choices = Object.keys(words).map((one) => `"${one}"`);
-  throw unsent(
+  throw unsentError(
     GrpcCode.InvalidArgument,
     `${what} is one of ${choices.join(", ")}, and not "${String(given)}"`,
   );
@@ -157,7 +157,7 @@ export function put(key: BytesLike, value: BytesLike, options: PutOptions = {}):
   if (hasTtl(options)) {
     const text =
       "a put in a transaction cannot have a ttl: call leases.grant first, and pass its id as lease";
-    throw unsent(GrpcCode.InvalidArgument, text);
+    throw unsentError(GrpcCode.InvalidArgument, text);
   }
   return { request: { $case: "requestPut", value: putRequest(key, value, options) } };
 }

@@ -1,7 +1,7 @@
 /** Reads a range in pages, for `kv.pages` and for live copies. It names neither gRPC nor Node.js, because the dashboard uses it too. */
 import { concatBytes, zeroByte } from "../../base/bytes.js";
 import type { IntegerLike, KeyRange } from "../bytes.js";
-import { GrpcCode, unsent } from "../errors.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 
 export interface Paging {
@@ -46,7 +46,10 @@ export async function* pagesOf<Answer extends Page>(
   } = paging;
   // To a server, a limit of 0 means all keys.
   if (!(Math.min(firstPageKeys, pageBytes, pageKeysMax) >= 1))
-    throw unsent(GrpcCode.InvalidArgument, "firstPageKeys, pageBytes and pageKeysMax must be at least 1");
+    throw unsentError(
+      GrpcCode.InvalidArgument,
+      "firstPageKeys, pageBytes and pageKeysMax must be at least 1",
+    );
   let { key } = range;
   let keys: number = firstPageKeys;
   // To a server, revision 0 means the newest.

@@ -2,7 +2,7 @@
 import type { LeaseGrantResponse, PutResponse } from "../../gen/etcdserver.js";
 import type { IntegerLike } from "../bytes.js";
 import { awaitWithin, deadlineAfter } from "../connection/call.js";
-import { GrpcCode, QuorateClientError, unsent } from "../errors.js";
+import { GrpcCode, QuorateClientError, unsentError } from "../errors.js";
 import type { LeaseNames } from "../names.js";
 import type { CallOptions } from "../options.js";
 import type { Leases } from "./lease.js";
@@ -20,7 +20,7 @@ function checkedTtl({ ttl }: TtlOptions): IntegerLike {
   const seconds = ttl!;
   if (!(typeof seconds === "bigint" || Number.isSafeInteger(seconds)) || seconds <= 0) {
     const given = typeof seconds === "string" ? `the string "${seconds}"` : String(seconds);
-    throw unsent(
+    throw unsentError(
       GrpcCode.InvalidArgument,
       `ttl is a whole number of seconds, or 0 for none, and not ${given}`,
     );

@@ -22,7 +22,7 @@ import {
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import { GrpcCode, unsent } from "../errors.js";
+import { GrpcCode, unsentError } from "../errors.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 
@@ -84,7 +84,7 @@ export class StandbyCalls {
       options,
     );
     if (force === true && response.wasPromoted)
-      throw unsent(GrpcCode.Unimplemented, "this release of the cluster cannot force a promotion");
+      throw unsentError(GrpcCode.Unimplemented, "this release of the cluster cannot force a promotion");
     return response;
   }
 
@@ -122,7 +122,10 @@ export class StandbyCalls {
       options,
     );
     if (response.standby !== standby)
-      throw unsent(GrpcCode.Unimplemented, "this release of the primary cannot wait for a named standby");
+      throw unsentError(
+        GrpcCode.Unimplemented,
+        "this release of the primary cannot wait for a named standby",
+      );
     return response;
   }
 

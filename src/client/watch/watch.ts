@@ -15,7 +15,7 @@ import {
   authProblemOf,
   GrpcCode,
   type QuorateClientError,
-  unsent,
+  unsentError,
   WatchCanceledError,
   watchCanceled,
 } from "../errors.js";
@@ -379,6 +379,6 @@ function checkRequest(request: WatchCreateRequest): void {
   try {
     WatchCreateRequest.encode(request);
   } catch (error) {
-    throw unsent(GrpcCode.InvalidArgument, `invalid watch: ${(error as Error).message}`, error);
+    throw unsentError(GrpcCode.InvalidArgument, `invalid watch: ${(error as Error).message}`, error);
   }
 }

@@ -7,7 +7,7 @@ import { EtcdFile, sha256Bytes } from "../../storage/etcd/etcd-file.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { positionOf } from "../../storage/etcd/snapshot-position.js";
 import { Catalog } from "./catalog.js";
-import { parseLocation, restorablesOf } from "./choose-series.js";
+import { parseLocation, restorableSeriesOf } from "./choose-series.js";
 import { LogEndsEarly } from "./find-state.js";
 import { findRestore, hasBackups, type RestoreOptions } from "./restore.js";
 import { openArchive } from "./storage/open-archive.js";
@@ -79,7 +79,7 @@ function stateOfFile(path: string): RestorableState {
 async function isOutdated(state: RestorableState, from: string, backupDir: string): Promise<boolean> {
   if (backupDir === "" || backupDir === from || !(await hasBackups(backupDir))) return false;
   using archive = await openArchive(backupDir);
-  const all = await restorablesOf(await new Catalog(archive).list(nodeClock.nowMs()), archive);
+  const all = await restorableSeriesOf(await new Catalog(archive).list(nodeClock.nowMs()), archive);
   // The operator has preferred the chosen series to those that ran beside it.
   const laterMs = parseLocation(from).directory === backupDir ? state.timeMs : 0;
   return all.some(({ revision, sinceMs }) => revision > state.revision && sinceMs >= laterMs);

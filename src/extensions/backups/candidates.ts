@@ -1,8 +1,8 @@
 /** The snapshots from which a restore may begin. They are few, however many are kept. */
 import type { EpochMs, Revision } from "../../base/brand.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
-import { type Restorable, readablePosition } from "./choose-series.js";
-import { inLogOrder, LaterWriters, lastPlain } from "./log-order.js";
+import { type RestorableSeries, readablePosition } from "./choose-series.js";
+import { inLogOrder, LaterWriters, lastPlaintextBackup } from "./log-order.js";
 import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import type { BackupFiles } from "./storage/backup-files.js";
@@ -22,19 +22,19 @@ export interface Candidate {
 }
 
 /** The backups of a series in the order of the log, split after the last snapshot that is not after the target. */
-interface Split {
-  readonly series: Restorable;
+interface SplitSeries {
+  readonly series: RestorableSeries;
   readonly before: readonly BackupFiles[];
   readonly after: readonly BackupFiles[];
 }
 
 /** All methods fail with a SnapshotError for a damaged snapshot, and with the errors of the system. */
 export class Candidates {
-  private readonly splits: readonly Split[];
+  private readonly splits: readonly SplitSeries[];
 
   /** `line`: the series to restore from, the oldest first. */
   constructor(
-    line: readonly Restorable[],
+    line: readonly RestorableSeries[],
     private readonly all: readonly Series[],
     private readonly target: RestoreTarget,
     private readonly archive: Archive,
@@ -75,7 +75,7 @@ export class Candidates {
     return split && this.candidate(split.after.find(hasSnapshot)!, split);
   }
 
-  private candidate(files: BackupFiles, { series, before, after }: Split): Candidate {
+  private candidate(files: BackupFiles, { series, before, after }: SplitSeries): Candidate {
     const own = [...before, ...after];
     const at = own.indexOf(files);
     // The first snapshot of a new timeline may have failed, while its log was archived.
@@ -92,7 +92,7 @@ export class Candidates {
     const count = later.findIndex((other) => nearer.has(other));
     const earlier = own.slice(0, at);
     // Its own snapshot would not do: release 0.3 archives the writes of the encrypted backups again, with late times.
-    const plain = this.target.kind !== "newest" && files.series !== undefined && lastPlain(earlier);
+    const plain = this.target.kind !== "newest" && files.series !== undefined && lastPlaintextBackup(earlier);
     const passing = earlier.filter((other) => other === plain || other.name === series.endBackup);
     return {
       files,

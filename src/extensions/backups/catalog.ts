@@ -9,7 +9,7 @@ import type { EpochMs } from "../../base/brand.js";
 import { isNamed } from "../../core/timelines/timelines.js";
 import { endOfLog } from "./log-end.js";
 import { inLogOrder, startIndexOf } from "./log-order.js";
-import { backupsIn, isSameSeries, merged, type Series } from "./series.js";
+import { backupsIn, isSameSeries, mergeSeries, type Series } from "./series.js";
 import { type Archive, readEach } from "./storage/archive.js";
 import type { ArchiveSegment, BackupFiles } from "./storage/backup-files.js";
 import { isSameEntry, type SegmentHead } from "./storage/segment-format.js";
@@ -19,7 +19,7 @@ import { isUnfinished, isUnreadable } from "./storage/segment-reader.js";
 type Link = "unbroken" | "gap" | "none";
 
 /** What was read of a backup, and cannot change. */
-interface Known {
+interface BackupCache {
   /** By path. */
   readonly heads: Map<string, SegmentHead>;
   /** By the path of the earlier backup's last segment. */
@@ -27,14 +27,14 @@ interface Known {
 }
 
 /** The backups that have one series in their names, or one backup without. */
-interface Part {
+interface SeriesPart {
   readonly series: Series;
   /** Of the first segment. */
   readonly head?: SegmentHead;
 }
 
-/** The backups stay apart until the end, because `merged` sorts them. */
-interface Group {
+/** The backups stay apart until the end, because `mergeSeries` sorts them. */
+interface SeriesGroup {
   readonly series: Series;
   readonly backups: BackupFiles[];
 }
@@ -44,7 +44,7 @@ const triesMax = 4;
 
 export class Catalog {
   /** By the name of the backup. */
-  private readonly known = new Map<string, Known>();
+  private readonly known = new Map<string, BackupCache>();
 
   constructor(private readonly archive: Archive) {}
 
@@ -53,7 +53,7 @@ export class Catalog {
     const listed = await this.archive.backups(nowMs);
     const names = new Set(listed.map(({ name }) => name));
     for (const name of this.known.keys()) if (!names.has(name)) this.known.delete(name);
-    let all: Group[] = [];
+    let all: SeriesGroup[] = [];
     for (const { series: part, head } of await readEach(bySeriesName(listed), (backups) =>
       this.read(backups),
     )) {
@@ -68,7 +68,7 @@ export class Catalog {
   }
 
   /** Each head repeats what the earlier ones of its series have said, so those of the newest backup are enough. */
-  private async read(backups: readonly BackupFiles[]): Promise<Part> {
+  private async read(backups: readonly BackupFiles[]): Promise<SeriesPart> {
     let unreadable: Error | undefined;
     const withLog = inLogOrder(backups).filter(({ segments }) => segments.length > 0);
     for (const files of withLog.slice(-triesMax).reverse()) {
@@ -82,14 +82,14 @@ export class Catalog {
       const heads = found.filter((head) => head !== undefined);
       if (heads[0] === undefined) continue;
       return {
-        series: { ...heads.map((head) => partOf(files, head)).reduce(merged), backups },
+        series: { ...heads.map((head) => partOf(files, head)).reduce(mergeSeries), backups },
         head: heads[0],
       };
     }
     return { series: { ...partOf(backups[0]!), backups, unreadable } };
   }
 
-  private knownOf({ name }: BackupFiles): Known {
+  private knownOf({ name }: BackupFiles): BackupCache {
     if (!this.known.has(name)) this.known.set(name, { heads: new Map(), links: new Map() });
     return this.known.get(name)!;
   }
@@ -110,12 +110,12 @@ export class Catalog {
   private async leadingTo(
     next: BackupFiles,
     head: SegmentHead,
-    all: readonly Group[],
-  ): Promise<Group | undefined> {
+    all: readonly SeriesGroup[],
+  ): Promise<SeriesGroup | undefined> {
     const { clusterId, branchPoint, previous, origin } = head;
     if (next.series !== undefined || (origin !== undefined && origin.legacyMs < next.savedMs))
       return undefined;
-    let beforeGap: Group | undefined;
+    let beforeGap: SeriesGroup | undefined;
     for (const group of all.toReversed()) {
       if (group.series.clusterId !== clusterId || group.series.branchPoint !== branchPoint) continue;
       const own = backupsIn([group]).filter(
@@ -170,7 +170,7 @@ function bySeriesName(backups: readonly BackupFiles[]): BackupFiles[][] {
 }
 
 /** Uses up `one`. */
-function joined(one: Group, other: Group): Group {
+function joined(one: SeriesGroup, other: SeriesGroup): SeriesGroup {
   for (const files of other.backups) one.backups.push(files);
-  return { series: merged(one.series, other.series), backups: one.backups };
+  return { series: mergeSeries(one.series, other.series), backups: one.backups };
 }

@@ -25,7 +25,7 @@ import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { endOfLog } from "./log-end.js";
 import { inLogOrder } from "./log-order.js";
-import { hasSnapshot, isSameTimeline, merged, type Series, sharesMembers, union } from "./series.js";
+import { hasSnapshot, isSameTimeline, mergeSeries, type Series, sharesMembers, union } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import { type BackupFiles, nameResolutionMs, newestFirst } from "./storage/backup-files.js";
 import { isUnfinished, isUnreadable } from "./storage/segment-reader.js";
@@ -43,7 +43,7 @@ export function parseLocation(text: string): BackupLocation {
 }
 
 /** A series with a snapshot. Its history is that of its newest state. */
-export interface Restorable extends Series, History {
+export interface RestorableSeries extends Series, History {
   /** Of its oldest snapshot. */
   readonly firstRevision: Revision;
   readonly untilMs: EpochMs;
@@ -56,7 +56,7 @@ export class SeveralSeries extends SnapshotError {
 
   constructor(
     directory: string,
-    candidates: readonly Restorable[],
+    candidates: readonly RestorableSeries[],
     problem = "has the backups of several clusters or copies",
   ) {
     const choices = candidates.map((series) => `${directory}#${namesOf(series)[0]}`);
@@ -67,9 +67,12 @@ export class SeveralSeries extends SnapshotError {
 }
 
 /** Reads a few pages of the snapshots, which blocks. Errors: those of the system. */
-export async function restorablesOf(all: readonly Series[], archive: Archive): Promise<Restorable[]> {
-  const found: Restorable[] = [];
-  const withoutLog: Restorable[] = [];
+export async function restorableSeriesOf(
+  all: readonly Series[],
+  archive: Archive,
+): Promise<RestorableSeries[]> {
+  const found: RestorableSeries[] = [];
+  const withoutLog: RestorableSeries[] = [];
   for (const series of all.filter(({ backups }) => backups.some(hasSnapshot)))
     (series.clusterId === undefined && series.ids.length === 0 ? withoutLog : found).push(
       await restorableOf(series, archive),
@@ -77,12 +80,12 @@ export async function restorablesOf(all: readonly Series[], archive: Archive): P
   for (const snapshot of withoutLog) {
     const at = found.findLastIndex((series) => fitsInto(series, snapshot));
     if (at < 0) found.push(snapshot);
-    else found[at] = await restorableOf(merged(found[at]!, snapshot), archive);
+    else found[at] = await restorableOf(mergeSeries(found[at]!, snapshot), archive);
   }
   return found.sort((a, b) => a.sinceMs - b.sinceMs);
 }
 
-async function restorableOf(series: Series, archive: Archive): Promise<Restorable> {
+async function restorableOf(series: Series, archive: Archive): Promise<RestorableSeries> {
   const firstReadable = (backups: readonly BackupFiles[]): SnapshotPosition | undefined => {
     const files = backups.find((one) => readablePosition(one, series, archive) !== undefined);
     return files && readablePosition(files, series, archive);
@@ -105,7 +108,7 @@ async function restorableOf(series: Series, archive: Archive): Promise<Restorabl
 }
 
 /** A snapshot without its log names no series. It is restored with one whose timeline, times and revisions do not contradict it. */
-function fitsInto(series: Restorable, snapshot: Restorable): boolean {
+function fitsInto(series: RestorableSeries, snapshot: RestorableSeries): boolean {
   const isOnTimeline =
     isNamed(series.timelines) && isNamed(snapshot.timelines)
       ? isSameTimeline(series, snapshot)
@@ -117,7 +120,10 @@ function fitsInto(series: Restorable, snapshot: Restorable): boolean {
 }
 
 /** Errors: SeveralSeries, and SnapshotError if there is none. */
-export function chooseSeries(all: readonly Restorable[], { directory, choice }: BackupLocation): Restorable {
+export function chooseSeries(
+  all: readonly RestorableSeries[],
+  { directory, choice }: BackupLocation,
+): RestorableSeries {
   if (all.length === 0) throw new SnapshotError(`no backup in ${directory}`);
   if (choice !== undefined) {
     const chosen = all.find((series) => namesOf(series).includes(choice));
@@ -131,16 +137,16 @@ export function chooseSeries(all: readonly Restorable[], { directory, choice }: 
 }
 
 /** Those that no other series supersedes. */
-export function latestOf(all: readonly Restorable[]): Restorable[] {
+export function latestOf(all: readonly RestorableSeries[]): RestorableSeries[] {
   return all.filter((series) => !all.some((later) => supersedes(later, series, all)));
 }
 
 /** `last` and the series that had its earlier states. A copy that ran beside one of its ancestors had none of them. */
-export function lineOf(last: Restorable, all: readonly Restorable[]): Restorable[] {
+export function lineOf(last: RestorableSeries, all: readonly RestorableSeries[]): RestorableSeries[] {
   const line = new Set([last]);
   for (const later of line) for (const series of all) if (supersedes(later, series, all)) line.add(series);
   const ancestors = [...line].filter((series) => depthIn(last.timelines, series) >= 0);
-  const ranBeside = (one: Restorable, other: Restorable): boolean =>
+  const ranBeside = (one: RestorableSeries, other: RestorableSeries): boolean =>
     !supersedes(one, other, all) && !supersedes(other, one, all);
   return all.filter(
     (series) =>
@@ -167,7 +173,7 @@ export function depthIn(timelines: readonly Timeline[], series: Series): number 
 }
 
 /** True if random ids show that `history` and `series` come from the same data. */
-export function isRelated({ timelines, revision }: History, series: Restorable): boolean {
+export function isRelated({ timelines, revision }: History, series: RestorableSeries): boolean {
   const other = { timelines: timelines.map(underSourceId), revision };
   const own = { timelines: timelinesOf(series), revision: series.revision };
   return depthIn(timelines, series) >= 0 || relationOf(other, own) !== "unrelated";
@@ -182,7 +188,11 @@ export function isDerived({ id }: Timeline): boolean {
   return id.startsWith("cluster ");
 }
 
-export function supersedes(later: Restorable, series: Restorable, all: readonly Restorable[]): boolean {
+export function supersedes(
+  later: RestorableSeries,
+  series: RestorableSeries,
+  all: readonly RestorableSeries[],
+): boolean {
   if (later === series) return false;
   const isAfter = series.sinceMs < later.sinceMs && series.untilMs <= later.sinceMs;
   if (isSameTimeline(later, series))
@@ -201,13 +211,17 @@ export function supersedes(later: Restorable, series: Restorable, all: readonly 
  * After an upgrade, the log may not lead on from the backups of release 0.3.0: members have separate directories, or the archive had a gap.
  * An empty restart would have begun below their revision. Retention never relies on this guess.
  */
-function mayContinue(later: Restorable, series: Restorable): boolean {
+function mayContinue(later: RestorableSeries, series: RestorableSeries): boolean {
   const isUpgrade = series.ids.length === 0 && !isNamed(series.timelines) && later.ids.length > 0;
   return isUpgrade && later.clusterId === series.clusterId && later.sinceRevision >= series.revision;
 }
 
 /** A state that is restored before its timeline has an id keeps no trace of its cluster. Retention never relies on this guess. */
-function mayComeFrom(later: Restorable, series: Restorable, all: readonly Restorable[]): boolean {
+function mayComeFrom(
+  later: RestorableSeries,
+  series: RestorableSeries,
+  all: readonly RestorableSeries[],
+): boolean {
   const [first, second] = later.timelines.map(underSourceId);
   const { clusterId } = series;
   if (first !== undefined && isDerived(first) && clusterId !== undefined)
@@ -240,7 +254,7 @@ function describe({
   revision,
   sinceMs,
   untilMs,
-}: Restorable): string {
+}: RestorableSeries): string {
   const [since, until] = [sinceMs, Math.max(sinceMs, untilMs)].map((ms) => new Date(ms).toISOString());
   const members = union(backups.map(({ member }) => member)).join(",");
   const cluster = clusterId === undefined ? "" : ` of cluster ${formatId(clusterId)}`;

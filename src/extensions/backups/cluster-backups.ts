@@ -12,7 +12,7 @@ import { randomId } from "../../member/cluster/timelines.js";
 import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
 import { type EndOfLog, endOfLog } from "./log-end.js";
-import { inLogOrder, lastPlain } from "./log-order.js";
+import { inLogOrder, lastPlaintextBackup } from "./log-order.js";
 import { isEncrypted, refusePlaintext } from "./plaintext.js";
 import {
   backupsIn,
@@ -161,7 +161,7 @@ export class ClusterBackups {
     expired: readonly BackupFiles[],
     own: Series,
   ): Promise<BackupFiles | undefined> {
-    const plain = oldest.series === undefined ? undefined : lastPlain(expired);
+    const plain = oldest.series === undefined ? undefined : lastPlaintextBackup(expired);
     if (plain === undefined || !own.backups.includes(plain)) return undefined;
     const end = await endOfLog([plain, oldest], this.deps.archive);
     return end?.backup === plain.name ? plain : undefined;

@@ -12,16 +12,16 @@ import { ProtoError, ProtoReader, wireBytes } from "../../base/protobuf/protowir
 import { RequestField } from "../../core/apply/raft-request.js";
 
 /** By field number: the kind of a secret, or the fields of a message that has one. */
-type Fields = { readonly [field: number]: Fields | "token" | "password" | undefined };
+type SecretFields = { readonly [field: number]: SecretFields | "token" | "password" | undefined };
 
-const inRequest: Fields = {
+const inRequest: SecretFields = {
   [RequestField.Authenticate]: { 2: "password", 3: "token" },
   [RequestField.AuthUserAdd]: { 2: "password" },
   [RequestField.AuthUserChangePassword]: { 2: "password" },
 };
 
 /** At a standby, StandbyEntry.followed.data is an entry of the primary. */
-const inEntry: Fields = { ...inRequest, [RequestField.Standby]: { 1: { 5: inRequest } } };
+const inEntry: SecretFields = { ...inRequest, [RequestField.Standby]: { 1: { 5: inRequest } } };
 
 /** The highest tag of one byte. */
 const unknownTag = 15 * 8 + wireBytes;
@@ -68,7 +68,7 @@ function secretsIn(data: Uint8Array): readonly Secret[] {
   return secrets;
 }
 
-function collect(reader: ProtoReader, fields: Fields, secrets: Secret[]): void {
+function collect(reader: ProtoReader, fields: SecretFields, secrets: Secret[]): void {
   while (reader.more) {
     const tagAt = reader.position;
     const tag = reader.tag();

@@ -12,8 +12,8 @@ import {
   chooseSeries,
   isRelated,
   lineOf,
-  type Restorable,
-  restorablesOf,
+  type RestorableSeries,
+  restorableSeriesOf,
   SeveralSeries,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
@@ -32,7 +32,7 @@ import type { Batch } from "./storage/segment-format.js";
 
 export type { RestoreTarget };
 
-export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
+export interface FoundState extends Pick<LogExtent, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
   readonly snapshot: string;
   /** The highest revision in the backups of this cluster, on any of its timelines. Clients may have seen it. */
@@ -44,7 +44,7 @@ export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs">
 }
 
 /** How far the log after a snapshot goes. */
-interface Reach {
+interface LogExtent {
   readonly index: Index;
   readonly revision: Revision;
   readonly timeMs: EpochMs;
@@ -73,12 +73,12 @@ export async function findState(
   choice?: string,
 ): Promise<FoundState> {
   const all = await new Catalog(archive).list(nowMs);
-  const restorables = await restorablesOf(all, archive);
+  const restorables = await restorableSeriesOf(all, archive);
   const chosen = chooseSeries(restorables, { directory: archive.location, choice });
   const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
   const related = restorables.filter((series) => line.includes(series) || isRelated(chosen, series));
   const candidates = new Candidates(line, all, target, archive);
-  let best: (Reach & Candidate) | undefined;
+  let best: (LogExtent & Candidate) | undefined;
   for (const candidate of candidates.newestFirst()) {
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
@@ -121,12 +121,12 @@ export async function findState(
 function refuseAbandoned(
   revision: Revision,
   { files }: Candidate,
-  line: readonly Restorable[],
+  line: readonly RestorableSeries[],
   archive: Archive,
 ): void {
   const at = line.findIndex(({ backups }) => backups.includes(files));
   const own = line[at]!;
-  const hasRewritten = ({ timelines, revision: last }: Restorable): boolean =>
+  const hasRewritten = ({ timelines, revision: last }: RestorableSeries): boolean =>
     timelines.length > 1 &&
     branchPointOf(timelines) !== branchPointOf(own.timelines) &&
     startOfTimeline(timelines, timelines.length - 1) < revision &&
@@ -147,7 +147,7 @@ function unreadableAfter({ files }: Candidate, all: readonly Series[]): string |
 async function orphanedLog(
   all: readonly Series[],
   candidate: Candidate,
-  reach: Reach,
+  reach: LogExtent,
   archive: Archive,
 ): Promise<string | undefined> {
   for (const { backups } of all.toReversed()) {
@@ -164,10 +164,10 @@ function chainOf({ backups, position }: Candidate, archive: Archive): LogChain {
 }
 
 /** Follows the log up to the target: files with all their checksums, and objects by their names. */
-async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
+async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<LogExtent> {
   let point = startOf(candidate);
   const repeated = new RepeatedTimes(point);
-  let reach: Reach | undefined;
+  let reach: LogExtent | undefined;
   for await (const batch of chain.outline()) {
     point = pointAfter(point, batch);
     if (target.kind === "revision" && point.revision > target.revision) break;
@@ -187,7 +187,7 @@ async function* batchesTo(
   target: RestoreTarget,
   candidate: Candidate,
   chain: LogChain,
-  found: Reach,
+  found: LogExtent,
 ): AsyncGenerator<Batch> {
   let point = startOf(candidate);
   for await (const batch of chain.batches()) {
@@ -221,13 +221,13 @@ function reachAt(
   point: RestorePoint,
   { isWhole, problem, lastIndex }: LogChain,
   target: RestoreTarget,
-): Reach {
+): LogExtent {
   const isEnough = reaches(point, target) || (target.kind === "newest" && isWhole);
   return { ...point, index: lastIndex, isEnough, problem };
 }
 
 /** `next`: a sentence about the backup after the target, if there is one. */
-function unreachable(target: RestoreTarget, reach: Reach, next = ""): SnapshotError {
+function unreachable(target: RestoreTarget, reach: LogExtent, next = ""): SnapshotError {
   const { revision, timeMs, problem } = reach;
   const end = `revision ${revision} of ${textOf(timeMs)}`;
   if (next === "" && problem === undefined)

@@ -1,7 +1,7 @@
 /** Measures where the archiver's time has gone since it last kept up, so that a gap or a delay is blamed on the right thing. */
 import { cpuBoundArchive } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { Written } from "./storage/archive-writer.js";
+import type { WriteCost } from "./storage/archive-writer.js";
 
 export class LagCause {
   /** On the event loop and in the codec. */
@@ -30,7 +30,7 @@ export class LagCause {
     this.encodingMs += this.clock.monotonicMs() - startedMs;
   }
 
-  async writing(write: () => Promise<Written>): Promise<void> {
+  async writing(write: () => Promise<WriteCost>): Promise<void> {
     this.writingSinceMs = this.clock.monotonicMs();
     try {
       const { codecMs } = await write();

@@ -39,12 +39,12 @@ export interface LogArchiverDeps {
 }
 
 /** What each segment says about its cluster. */
-type Label = Pick<SegmentHead, "branchPoint" | "origin">;
+type SegmentLabel = Pick<SegmentHead, "branchPoint" | "origin">;
 
 interface Position {
   /** The backup that the log follows. */
   readonly backup: string;
-  readonly label: Label;
+  readonly label: SegmentLabel;
   /** The newest entry that is stored. */
   last: EntryId;
   /** When the last write began, on the monotonic clock. */
@@ -125,7 +125,7 @@ export class LogArchiver {
    * Continues after the entry `last`, in a new segment of `backup`. What was applied before this call also goes to the old one.
    * Never rejects.
    */
-  begin(backup: string, last: EntryId, label: Label): Promise<void> {
+  begin(backup: string, last: EntryId, label: SegmentLabel): Promise<void> {
     const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
@@ -139,7 +139,7 @@ export class LogArchiver {
   }
 
   /** Continues in a new segment if the label has changed: the timeline has got its id, or the cluster a member. Never rejects. */
-  async relabel(label: Label): Promise<void> {
+  async relabel(label: SegmentLabel): Promise<void> {
     const { position } = this;
     if (position === undefined || isDeepStrictEqual(position.label, label)) return;
     await this.enqueue(async () => {
@@ -295,7 +295,7 @@ export class LogArchiver {
     if (this.awaited !== undefined && this.awaited.index <= position.last.index) this.awaited.resolve();
   }
 
-  private async open(backup: string, last: EntryId, label: Label): Promise<void> {
+  private async open(backup: string, last: EntryId, label: SegmentLabel): Promise<void> {
     const { log, writer } = this.deps;
     await this.position?.output?.close();
     const position: Position = { backup, last, label, writtenMs: Number.NEGATIVE_INFINITY };

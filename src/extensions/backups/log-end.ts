@@ -1,7 +1,7 @@
 /** Finds where an archived log ends, which may be after damage. All functions fail with the errors of the system. */
 
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
-import { inLogOrder, LaterWriters, lastPlain, writerKey } from "./log-order.js";
+import { inLogOrder, LaterWriters, lastPlaintextBackup, writerKey } from "./log-order.js";
 import type { Archive } from "./storage/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "./storage/backup-files.js";
 import { type EntryId, idOf } from "./storage/segment-format.js";
@@ -36,7 +36,7 @@ export async function endOfLog(
 ): Promise<EndOfLog | undefined> {
   const later = new LaterWriters();
   // After a correction of the clock, release 0.4 continues the latest by its name, although it has written to a later one.
-  const continued = [newestFirst(backups)[0], lastPlain(backups)];
+  const continued = [newestFirst(backups)[0], lastPlaintextBackup(backups)];
   let isSettled = false;
   let furthest: EndOfLog | undefined;
   for (const files of inLogOrder(backups).reverse()) {

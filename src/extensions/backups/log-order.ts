@@ -28,7 +28,7 @@ export function inLogOrder(backups: readonly BackupFiles[]): BackupFiles[] {
  * The newest backup with a log that began as plain files. Release 0.3 sees no objects, so after a rollback it may have continued this one, and
  * its log then passes those of the encrypted backups after it. `backups`: in the order of the log or of their times.
  */
-export function lastPlain(backups: readonly BackupFiles[]): BackupFiles | undefined {
+export function lastPlaintextBackup(backups: readonly BackupFiles[]): BackupFiles | undefined {
   return backups.findLast(({ series, segments }) => series === undefined && segments.length > 0);
 }
 
@@ -39,7 +39,7 @@ export function writerKey({ writer, summary }: ArchiveSegment): string {
 
 /**
  * For a walk back through a series. A member writes to one backup at a time. So the log of an earlier backup can pass that of a
- * later one only if it has another writer, which did not know of the later one, or if it is the `lastPlain`.
+ * later one only if it has another writer, which did not know of the later one, or if it is the `lastPlaintextBackup`.
  */
 export class LaterWriters {
   private readonly writers = new Set<string>();

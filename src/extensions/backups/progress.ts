@@ -2,7 +2,7 @@
 import type { LogFields, Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { caller } from "./cluster-backups.js";
-import type { Watch } from "./storage/archive.js";
+import type { TransferObserver } from "./storage/archive.js";
 
 interface ProgressDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -21,7 +21,7 @@ export function progress(message: string, { clock, logger }: ProgressDeps): (fie
   };
 }
 
-export function transferProgress(message: string, deps: ProgressDeps): Watch {
+export function transferProgress(message: string, deps: ProgressDeps): TransferObserver {
   return async function* (chunks, sizeBytes) {
     const report = progress(message, deps);
     let bytes = 0;

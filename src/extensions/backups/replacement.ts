@@ -40,7 +40,7 @@ export interface ReplacementDeps {
 }
 
 /** Lasts until the location has been read, or a peer has answered for the cluster. */
-interface Doubt {
+interface PendingCheck {
   /** On the monotonic clock. */
   readonly sinceMs: number;
   /** Of the last attempt to read. */
@@ -60,7 +60,7 @@ export class ReplacementCheck {
   private restoredMs: EpochMs = 0;
   /** The last look that has found nothing. It says nothing about a store that has learned its timeline since. */
   private cleared: { readonly atMs: EpochMs; readonly timelines: Identity["timelines"] } | undefined;
-  private doubt: Doubt | undefined;
+  private doubt: PendingCheck | undefined;
   private running: Promise<void> | undefined;
   private readonly catalog: Catalog;
   private isStopped = false;
@@ -143,7 +143,7 @@ export class ReplacementCheck {
     return this.running;
   }
 
-  private async examine(doubt: Doubt): Promise<void> {
+  private async examine(doubt: PendingCheck): Promise<void> {
     const { clock, logger, archive, askPeers, identity, setReplaced } = this.deps;
     // Without a quorum, the silent peers may be serving.
     const { hasQuorum } = this;

@@ -33,7 +33,7 @@ export interface ReplayOptions {
   readonly checksHashes?: boolean;
 }
 
-export interface Replayed {
+export interface ReplayResult {
   /** False if the cluster was a standby then, or had handed over: another cluster has the later writes. */
   readonly wasPrimary: boolean;
   /** The last hash that was compared. */
@@ -63,7 +63,7 @@ export async function replayLog(
   batches: AsyncIterable<Batch>,
   { until, snapshotRecord, checksHashes }: ReplayOptions,
   clock: Clock,
-): Promise<Replayed> {
+): Promise<ReplayResult> {
   const state = await offlineState(store, clock);
   const replay = new Replay(
     state,

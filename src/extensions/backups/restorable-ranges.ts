@@ -6,9 +6,9 @@ import {
   latestOf,
   namesOf,
   parseLocation,
-  type Restorable,
+  type RestorableSeries,
   readablePosition,
-  restorablesOf,
+  restorableSeriesOf,
 } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { inLogOrder } from "./log-order.js";
@@ -39,7 +39,7 @@ export interface SeriesRanges {
 export async function listRestorable(from: string, nowMs: EpochMs): Promise<SeriesRanges[]> {
   const location = parseLocation(from);
   using archive = await openArchive(location.directory);
-  const all = await restorablesOf(await new Catalog(archive).list(nowMs), archive);
+  const all = await restorableSeriesOf(await new Catalog(archive).list(nowMs), archive);
   const latest = latestOf(all);
   const found: SeriesRanges[] = [];
   for (const series of location.choice === undefined ? all : [chooseSeries(all, location)]) {
@@ -54,7 +54,7 @@ export async function listRestorable(from: string, nowMs: EpochMs): Promise<Seri
 }
 
 async function rangesOf(
-  series: Restorable,
+  series: RestorableSeries,
   archive: Archive,
 ): Promise<Pick<SeriesRanges, "snapshots" | "ranges">> {
   const backups = inLogOrder(series.backups);

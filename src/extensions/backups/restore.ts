@@ -16,7 +16,7 @@ import { parseLocation } from "./choose-series.js";
 import { caller } from "./cluster-backups.js";
 import { type FoundState, findState, type RestoreTarget } from "./find-state.js";
 import { progress, transferProgress } from "./progress.js";
-import { type Replayed, replayLog } from "./replay-log.js";
+import { type ReplayResult, replayLog } from "./replay-log.js";
 import type { RestorePoint, RoughInterval } from "./rough-times.js";
 import type { Archive } from "./storage/archive.js";
 import { backupsAmong } from "./storage/backup-files.js";
@@ -36,7 +36,7 @@ export interface RestoreOptions {
   readonly readsObjects?: boolean;
 }
 
-export interface Restored extends RestoredCluster, RestorePoint, Pick<Replayed, "verified"> {
+export interface RestoreResult extends RestoredCluster, RestorePoint, Pick<ReplayResult, "verified"> {
   /** Set if the target is a time in such an interval. */
   readonly rough: RoughInterval | undefined;
 }
@@ -48,7 +48,7 @@ export interface FoundRestore extends Pick<FoundState, "warning" | "highestRevis
   readonly revision: Revision;
   readonly timeMs: EpochMs;
   /** As `restoreMember`. A snapshot that is an object needs space in the data directory meanwhile. */
-  restore(member: RestoreFlags): Promise<Restored>;
+  restore(member: RestoreFlags): Promise<RestoreResult>;
 }
 
 /** True for the errors of this file's functions that are no bugs. */
@@ -105,14 +105,14 @@ async function restoreState(
   found: FoundState,
   member: RestoreFlags,
   { until, logger, checksHashes = false }: RestoreOptions & { readonly until: RestoreTarget },
-): Promise<Restored> {
+): Promise<RestoreResult> {
   const { snapshot, files, warning } = found;
   logger.info(caller, "found a backup", { path: snapshot });
   if (warning !== undefined) logger.warn(caller, "the log ends early", { reason: warning });
   const watch = transferProgress("fetching the snapshot", { clock, logger });
   const open = (scratch: string) => archive.openSnapshot(files, scratch, watch);
   let isReplaying = false;
-  let verified: Replayed["verified"];
+  let verified: ReplayResult["verified"];
   let timeMs = files.savedMs;
   let rough: RoughInterval | undefined;
   const onRough = (interval: RoughInterval): void => {
@@ -140,7 +140,7 @@ async function restoreState(
   }
 }
 
-function announce({ revision, timeMs, rough }: Restored, logger: RestoreOptions["logger"]): void {
+function announce({ revision, timeMs, rough }: RestoreResult, logger: RestoreOptions["logger"]): void {
   const time = new Date(timeMs).toISOString();
   logger.info(caller, "restored the backup", { revision, time });
   if (rough === undefined) return;

@@ -54,7 +54,7 @@ export function isForked(series: Series, all: readonly Series[]): boolean {
 }
 
 /** Joins two parts of one series. */
-export function merged(one: Series, other: Series): Series {
+export function mergeSeries(one: Series, other: Series): Series {
   return {
     ids: union(one.ids, other.ids),
     dataIds: union(one.dataIds, other.dataIds),

@@ -11,10 +11,10 @@ const samplesMax = 360;
 /** Rates and times are those since the sample before. */
 interface LoadSample {
   readonly atMs: number;
-  readonly reads: Times;
-  readonly writes: Times;
+  readonly reads: RequestStats;
+  readonly writes: RequestStats;
   /** Of the Raft log. */
-  readonly syncs: Times;
+  readonly syncs: RequestStats;
   /** Of one core. */
   readonly processorPercent: number;
   readonly memoryBytes: number;
@@ -33,7 +33,7 @@ interface LoadSample {
   readonly alarms: readonly string[];
 }
 
-interface Times {
+interface RequestStats {
   readonly perSecond: number;
   /** Undefined if there were none. */
   readonly p50Ms: number | undefined;
@@ -112,7 +112,7 @@ export class LoadHistory {
 function workBetween(before: Totals, now: Totals) {
   const passedMs = now.steadyMs - before.steadyMs;
   const perSecond = (count: number): number => rounded((1_000 * count) / passedMs);
-  const times = (kind: "reads" | "writes" | "syncs"): Times => {
+  const times = (kind: "reads" | "writes" | "syncs"): RequestStats => {
     const counts = countsSince(now[kind], before[kind]);
     const percentile = (share: number): number | undefined => {
       const ms = percentileMs(counts, share);

@@ -19,13 +19,13 @@ const secondsMax = 86_400;
 const freshMs = 10_000;
 const leasePauseMs = 100;
 
-interface Known {
+interface CachedExpiry {
   askedMs: number;
   endMs: number;
 }
 
 export class LeaseTimes {
-  private readonly known = new Map<LeaseId, Known>();
+  private readonly known = new Map<LeaseId, CachedExpiry>();
   private readonly wanted = new Set<LeaseId>();
   private isPausing = false;
 

@@ -2,7 +2,7 @@
 import type { Answer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
 import { isWithin, nameOfKey } from "./record-keys.js";
-import { type Found, findRecords, type Search, SearchBudget } from "./record-search.js";
+import { findRecords, type Search, SearchBudget, type SearchResult } from "./record-search.js";
 import type { RecordTable, StoredRecord } from "./record-table.js";
 
 export interface LookupOptions {
@@ -17,11 +17,11 @@ export interface LookupDeps {
   ttlSeconds(stored: StoredRecord): number;
 }
 
-/** "none" and "damaged": see `Found`. */
+/** "none" and "damaged": see `SearchResult`. */
 export type Records<Result = readonly Answer[]> = Result | "none" | "damaged";
 
 /** Records, and the addresses of the names in them. */
-export interface Located {
+export interface RecordsWithAddresses {
   readonly records: readonly Answer[];
   readonly addresses: readonly Answer[];
 }
@@ -29,7 +29,7 @@ export interface Located {
 type FindOptions = Pick<Search, "exact" | "withTexts">;
 
 /** Types that follow an alias to its target. */
-type Followed = "A" | "AAAA" | "TXT";
+type AliasFollowingType = "A" | "AAAA" | "TXT";
 
 const weightDefault = 100;
 /** TXT records consist of strings of this length at most (RFC 1035 section 3.3). */
@@ -50,7 +50,7 @@ export class Lookup {
   ) {}
 
   /** Records of the type, after the aliases that lead to them. `seen`: the aliases that led to `name`. */
-  follow(name: string, type: Followed, zone: string, seen: readonly string[] = []): Records {
+  follow(name: string, type: AliasFollowingType, zone: string, seen: readonly string[] = []): Records {
     const found =
       type === "TXT" ? this.find(name, { exact: false, withTexts: true }) : this.findAtApex(name, zone);
     if (typeof found === "string") return found;
@@ -86,7 +86,7 @@ export class Lookup {
     });
   }
 
-  services(name: string, zone: string): Records<Located> {
+  services(name: string, zone: string): Records<RecordsWithAddresses> {
     const found = this.find(name);
     if (typeof found === "string") return found;
     const weights = new Map<number, number>();
@@ -110,7 +110,7 @@ export class Lookup {
     return collector;
   }
 
-  mailServers(name: string, zone: string): Records<Located> {
+  mailServers(name: string, zone: string): Records<RecordsWithAddresses> {
     const found = this.find(name);
     if (typeof found === "string") return found;
     const collector = new TargetCollector(this, zone, (stored) => this.deps.ttlSeconds(stored));
@@ -128,7 +128,7 @@ export class Lookup {
   }
 
   /** The name servers of a zone are the records of ns.dns.<zone>. */
-  nameServers(name: string, zone: string): Records<Located> {
+  nameServers(name: string, zone: string): Records<RecordsWithAddresses> {
     const found = this.find(`ns.dns.${zone}`);
     if (typeof found === "string") return found;
     const records = new Map<string, Answer>();
@@ -158,7 +158,7 @@ export class Lookup {
   private followAlias(
     name: string,
     stored: StoredRecord,
-    type: Followed,
+    type: AliasFollowingType,
     zone: string,
     seen: readonly string[],
   ): readonly Answer[] {
@@ -172,7 +172,7 @@ export class Lookup {
   }
 
   /** Looks into our other zones. Names outside of them are left to the client. */
-  private elsewhere(name: string, type: Followed, seen: readonly string[]): readonly Answer[] {
+  private elsewhere(name: string, type: AliasFollowingType, seen: readonly string[]): readonly Answer[] {
     const zone = zoneOf(this.options.zones, name);
     return zone === undefined ? [] : recordsOr(this.follow(name, type, zone, seen));
   }
@@ -182,20 +182,20 @@ export class Lookup {
   }
 
   /** The addresses of the zone itself are those of apex.dns.<zone>; if there are none, all of the zone. */
-  private findAtApex(name: string, zone: string): Found {
+  private findAtApex(name: string, zone: string): SearchResult {
     if (name.toLowerCase() !== zone) return this.find(name);
     const found = this.find(`apex.dns.${zone}`);
     return found === "none" ? this.find(name) : found;
   }
 
-  private find(name: string, options: FindOptions = { exact: false, withTexts: false }): Found {
+  private find(name: string, options: FindOptions = { exact: false, withTexts: false }): SearchResult {
     const { prefix } = this.options;
     return findRecords(this.deps.table, { ...options, name: name.toLowerCase(), prefix }, this.budget);
   }
 }
 
 /** Collects records that point to names, and the addresses of these names, each once. */
-class TargetCollector implements Located {
+class TargetCollector implements RecordsWithAddresses {
   readonly records: Answer[] = [];
   readonly addresses: Answer[] = [];
   private readonly seen = new Set<string>();

@@ -33,9 +33,9 @@ const searchCost = 10;
 const mismatchCost = 0.1;
 
 /** "none": the name does not exist. "damaged": it exists, but its records are not valid. */
-export type Found = readonly StoredRecord[] | "none" | "damaged";
+export type SearchResult = readonly StoredRecord[] | "none" | "damaged";
 
-export function findRecords(table: RecordTable, search: Search, budget: SearchBudget): Found {
+export function findRecords(table: RecordTable, search: Search, budget: SearchBudget): SearchResult {
   const { name, prefix, exact, withTexts } = search;
   if (!budget.spend(searchCost)) return [];
   const wildcard = wildcardSearch(prefix, name);

@@ -1,6 +1,13 @@
 /** The answers of our zones, with their response codes. */
 import type { Answer } from "dns-packet";
-import { type Located, Lookup, type LookupDeps, type LookupOptions, type Records, zoneOf } from "./lookup.js";
+import {
+  Lookup,
+  type LookupDeps,
+  type LookupOptions,
+  type Records,
+  type RecordsWithAddresses,
+  zoneOf,
+} from "./lookup.js";
 import { emptyReply, type Question, type Reply, ResponseCode } from "./message.js";
 
 export interface ZoneAnswersDeps extends LookupDeps {
@@ -40,7 +47,7 @@ export function answerQuestion(question: Question, options: LookupOptions, deps:
   return { ...reply, answers: found.records, additionals: found.addresses };
 }
 
-function findAnswers({ name, type }: Question, zone: string, lookup: Lookup): Records<Located> {
+function findAnswers({ name, type }: Question, zone: string, lookup: Lookup): Records<RecordsWithAddresses> {
   switch (type) {
     case "A":
     case "AAAA":
@@ -63,6 +70,6 @@ function findAnswers({ name, type }: Question, zone: string, lookup: Lookup): Re
   return typeof found === "string" ? found : { records: [], addresses: [] };
 }
 
-function alone(records: Records): Records<Located> {
+function alone(records: Records): Records<RecordsWithAddresses> {
   return typeof records === "string" ? records : { records, addresses: [] };
 }

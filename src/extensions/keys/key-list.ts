@@ -58,7 +58,7 @@ export interface KeyList {
   readonly total: KeyListEntry;
 }
 
-type Sum = { -readonly [Field in keyof KeyListEntry]: KeyListEntry[Field] };
+type MutableEntry = { -readonly [Field in keyof KeyListEntry]: KeyListEntry[Field] };
 
 /** Each step sees the newest revision, so that it needs no old ones. */
 export function* listKeys(source: KeyNames, request: KeyListRequest): Steps<KeyList> {
@@ -78,7 +78,7 @@ class Listing {
   private readonly best: BestEntries;
   private readonly total = newSum("", false);
   private readonly contains: ((key: string) => boolean) | undefined;
-  private entry: Sum | undefined;
+  private entry: MutableEntry | undefined;
   /** The first and the last key of the entry. */
   private first = "";
   private last = "";
@@ -108,7 +108,7 @@ class Listing {
     return { entries: best.sorted(), entryCount: best.count, total };
   }
 
-  private begin(key: string): Sum {
+  private begin(key: string): MutableEntry {
     this.end();
     const { delimiter, prefixLength } = this.request;
     const end = delimiter === "" ? -1 : key.indexOf(delimiter, prefixLength);
@@ -138,7 +138,7 @@ function commonFolder(first: string, last: string, delimiter: string): string {
   return first.slice(0, end);
 }
 
-function newSum(name: string, isFolder: boolean): Sum {
+function newSum(name: string, isFolder: boolean): MutableEntry {
   return { name, isFolder, keys: 0, bytes: 0, historyBytes: 0, newBytes: 0, modRevision: 0 };
 }
 

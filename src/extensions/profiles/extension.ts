@@ -6,7 +6,7 @@ import { ungated } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension } from "../../server/extension.js";
 import { encodeProfile, type Profile } from "./pprof-format.js";
-import { ProcessProfiler, waitingThings } from "./profiler.js";
+import { activeResourcesProfile, ProcessProfiler } from "./profiler.js";
 
 const folder = "/debug/pprof/";
 /** How long a profile is measured, unless the client says it: as in Go. */
@@ -46,7 +46,7 @@ function pages(profiler: ProcessProfiler, clock: Clock): ReadonlyMap<string, End
     }),
     heap: profile(() => profiler.heap()),
     allocs: profile(() => profiler.heap()),
-    goroutine: profile(async () => waitingThings()),
+    goroutine: profile(async () => activeResourcesProfile()),
     cmdline: async (_request, response) => respondText(response, 200, shownCommandLine().join("\0")),
   };
   const index: Endpoint = async (request, response) => {

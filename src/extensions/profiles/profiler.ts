@@ -51,7 +51,7 @@ export class ProcessProfiler {
 }
 
 /** What Node.js has in place of goroutines: sockets, files, timers and other things that are waited for. */
-export function waitingThings(): Profile {
+export function activeResourcesProfile(): Profile {
   const counts = new Map<string, number>();
   for (const name of process.getActiveResourcesInfo()) counts.set(name, (counts.get(name) ?? 0) + 1);
   const samples = [...counts].map(([functionName, count]) => ({

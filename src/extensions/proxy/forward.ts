@@ -28,7 +28,7 @@ export interface Translation {
 
 const asItIs: Translation = { request: (bytes) => bytes, response: (bytes) => bytes };
 
-export function forwarded(
+export function forwardedMethod(
   { path, kind }: ListedMethod,
   link: ClusterLink,
   translation: Translation = asItIs,
@@ -59,14 +59,14 @@ export function forwarded(
   }
 }
 
-interface Forwarding {
+interface ForwardedCall {
   readonly path: MethodPath;
   readonly call: CallContext;
   readonly sink: ResponseSink<Uint8Array>;
 }
 
 /** Sends one request. Sends it again if it certainly had no effect, so that clients do not notice the restart of a member. */
-async function forwardOne(forwarding: Forwarding, request: Uint8Array, link: ClusterLink): Promise<void> {
+async function forwardOne(forwarding: ForwardedCall, request: Uint8Array, link: ClusterLink): Promise<void> {
   const startedMs = performance.now();
   for (let attempt = 1; ; attempt++) {
     const channel = link.channel ?? (await link.connected(proxyLimits.connectWaitMs));
@@ -87,7 +87,7 @@ async function forwardOne(forwarding: Forwarding, request: Uint8Array, link: Clu
 }
 
 async function forwardMany(
-  forwarding: Forwarding,
+  forwarding: ForwardedCall,
   requests: RequestStream<Uint8Array>,
   link: ClusterLink,
 ): Promise<void> {

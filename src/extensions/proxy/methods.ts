@@ -3,7 +3,7 @@ import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { fileDescriptors } from "../../gen/descriptors.js";
 import type { RpcMethod } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
-import { forwarded } from "./forward.js";
+import { forwardedMethod } from "./forward.js";
 import { Namespace } from "./namespace.js";
 import { watchMethod } from "./watch/watch-call.js";
 import { WatchHub } from "./watch/watch-hub.js";
@@ -29,6 +29,6 @@ export function proxyMethods(
     .filter(({ path }) => answered.every((method) => method.path !== path));
   return [
     ...answered,
-    ...others.map((method) => forwarded(method, link, namespace?.translation(method.path))),
+    ...others.map((method) => forwardedMethod(method, link, namespace?.translation(method.path))),
   ];
 }

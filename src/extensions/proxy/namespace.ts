@@ -17,7 +17,7 @@ import type { Translation } from "./forward.js";
 import { type KeyFieldKind, keyFieldsOf } from "./key-fields.js";
 
 /** Returns what a field has on the other side of the proxy. Undefined: it is left out. */
-type Change = (kind: KeyFieldKind, value: Uint8Array) => Uint8Array | undefined;
+type FieldRewrite = (kind: KeyFieldKind, value: Uint8Array) => Uint8Array | undefined;
 
 export class Namespace {
   private readonly prefix: KeyPrefix;
@@ -36,7 +36,7 @@ export class Namespace {
     };
   }
 
-  private readonly inside: Change = (kind, value) => {
+  private readonly inside: FieldRewrite = (kind, value) => {
     switch (kind) {
       case "key":
       case "other key":
@@ -54,7 +54,7 @@ export class Namespace {
   };
 
   /** The keys of a lease can lie outside of the namespace. */
-  private readonly outside: Change = (_place, value) => this.prefix.strip(value);
+  private readonly outside: FieldRewrite = (_place, value) => this.prefix.strip(value);
 }
 
 /** As in the member. Beyond it, keys would be left as they are. */
@@ -64,7 +64,7 @@ const messageDepthMax = 2 * (limits.txnDepthMax + 2);
 function rewritten(
   type: DescMessage,
   bytes: Uint8Array,
-  change: Change,
+  change: FieldRewrite,
   isRequest: boolean,
   depth = 1,
 ): Uint8Array {
@@ -97,7 +97,7 @@ function rewritten(
 }
 
 /** Errors: RpcStatus for bytes that are no such message. */
-export function decoded<Message>(
+export function decodeMessage<Message>(
   codec: Pick<GeneratedMessage<Message>, "decode">,
   bytes: Uint8Array,
 ): Message {

@@ -8,14 +8,14 @@ import type { ErrorMapper } from "../../http2/rpc.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server/server-contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { ExtensionContext } from "../../server/extension.js";
-import { type FleetLock, type StillAsked, UnknownGroupError } from "./fleet-lock.js";
+import { type FleetLock, type IsCallerWaiting, UnknownGroupError } from "./fleet-lock.js";
 import { rebootLimits } from "./limits.js";
 import { ConflictError } from "./reboot-store.js";
 import { type ClientIdentity, readIdentity } from "./rules/identity.js";
 import { RebootDataError } from "./rules/semaphore.js";
 import type { Refusal } from "./rules/slots.js";
 
-type Act = (identity: ClientIdentity, isAsked: StillAsked) => Promise<Refusal | undefined>;
+type SlotAction = (identity: ClientIdentity, isAsked: IsCallerWaiting) => Promise<Refusal | undefined>;
 
 interface Failure {
   readonly status: number;
@@ -45,10 +45,10 @@ export function fleetLockEndpoints(
   const taking = metrics.counter("airlock_v1_pre_reboot_incoming_requests_total");
   const returning = metrics.counter("airlock_v1_steady_state_incoming_requests_total");
   const endpoint =
-    (requests: typeof taking, act: Act): Endpoint =>
+    (requests: typeof taking, act: SlotAction): Endpoint =>
     async (request, response) => {
       requests.add();
-      const isAsked: StillAsked = () => !response.destroyed;
+      const isAsked: IsCallerWaiting = () => !response.destroyed;
       const failure = await serve(request, (identity) => act(identity, isAsked), mapError);
       if (failure === undefined) {
         respond(response, 200, "text/plain; charset=utf-8", "");

@@ -16,7 +16,7 @@ import { type Group, heldSinceMs, keysOf, type Pair, readGroup } from "./rules/g
 import type { ClientIdentity } from "./rules/identity.js";
 import { isMemberMachine, quorumPrefix, type Voter } from "./rules/quorum.js";
 import { airlockFolder, airlockPrefix } from "./rules/semaphore.js";
-import { type Refusal, returnSlot, type Surroundings, takeSlot } from "./rules/slots.js";
+import { type Refusal, returnSlot, type SlotContext, takeSlot } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
 export type FleetLockOptions = Pick<RebootSettings, "groups" | "user">;
@@ -26,7 +26,7 @@ export class UnknownGroupError extends Error {
 }
 
 /** True while the machine waits for its answer. */
-export type StillAsked = () => boolean;
+export type IsCallerWaiting = () => boolean;
 
 type Links = readonly LinkedMember<MemberId>[];
 
@@ -44,7 +44,7 @@ export class FleetLock {
    * Takes a slot, or finds that the machine has one. Returns the reason if it gets none. Errors: UnknownGroupError,
    * RebootDataError, ConflictError, StoreError.
    */
-  async take({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<Refusal | undefined> {
+  async take({ id, group: name }: ClientIdentity, isAsked: IsCallerWaiting): Promise<Refusal | undefined> {
     const { clock, logger } = this.deps;
     const links = await this.fetchSurroundings(id);
     const { refusal, expired, change } = await changeStore(
@@ -66,7 +66,7 @@ export class FleetLock {
   }
 
   /** Gives the slot back. It is no error if the machine has none. Errors: those of `take`. */
-  async return({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<void> {
+  async return({ id, group: name }: ClientIdentity, isAsked: IsCallerWaiting): Promise<void> {
     const { clock, logger } = this.deps;
     const { change } = await changeStore(this.store(isAsked), airlockFolder(name), (pairs) => {
       checkAsked(isAsked);
@@ -75,7 +75,7 @@ export class FleetLock {
     if (change !== undefined) logger.info(source, "a machine is back", { group: name, machine: id });
   }
 
-  private store(isAsked: StillAsked): RebootStore {
+  private store(isAsked: IsCallerWaiting): RebootStore {
     const { member } = this.deps;
     const call = {
       get cancelled() {
@@ -103,7 +103,7 @@ export class FleetLock {
   }
 
   /** Other groups matter only to the machine of a member. */
-  private surroundings(group: string, machine: string, links: Links): Surroundings {
+  private surroundings(group: string, machine: string, links: Links): SlotContext {
     const { clock, member } = this.deps;
     const nowMs = clock.monotonicMs();
     const caller = fleetLockCaller(this.options.user, member);
@@ -124,7 +124,7 @@ export class FleetLock {
  * A machine that got no answer asks another member. If this one only now reaches the others, the machine may be away again, with a new
  * slot, which the old report would give to somebody else. Errors: StoreError Canceled.
  */
-function checkAsked(isAsked: StillAsked): void {
+function checkAsked(isAsked: IsCallerWaiting): void {
   if (!isAsked()) throw storeError("Canceled");
 }
 

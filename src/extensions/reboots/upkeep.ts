@@ -28,14 +28,14 @@ const lookMs = 2_000;
 const source = "api/fleetlock";
 
 /** The groups without their waiting machines. */
-interface Stored {
+interface StoredGroups {
   readonly revision: number;
   readonly pairs: readonly Pair[];
   readonly groups: readonly Group[];
 }
 
 export class RebootUpkeep {
-  private stored: Stored | undefined;
+  private stored: StoredGroups | undefined;
   private readonly store: RebootStore;
   /** Groups of the flag that are not in the store yet. */
   private readonly flagGroups: Map<string, number>;
@@ -74,7 +74,7 @@ export class RebootUpkeep {
     }
   }
 
-  private async read(): Promise<Stored> {
+  private async read(): Promise<StoredGroups> {
     const { member } = this.deps;
     const { revision } = member.header();
     if (this.stored?.revision === revision && this.stored.pairs.length > 0) return this.stored;

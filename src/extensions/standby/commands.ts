@@ -23,7 +23,7 @@ import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
 import { divergedRevision } from "./divergence.js";
-import { adopts, type Fence, replaces, type SiteState } from "./fence.js";
+import { adopts, type Fence, hasReplaced, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
 import { promoteByForce, promoteWithGap, type TimelineDeps } from "./new-timeline.js";
 import { isOtherTimeline, otherPrimaryAmong, tryLogin, withRemedy } from "./other-site.js";
@@ -34,7 +34,7 @@ import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
-import { beginToFollow, clientUrlsOf, refused, writeRoleStep, writeStep } from "./steps.js";
+import { beginToFollow, clientUrlsOf, refusalError, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
 /** For each call to the other cluster. */
@@ -86,15 +86,19 @@ export class StandbyCommands {
   ): Promise<StandbyPromoteResponse> {
     const { member, fence, status, replicator, switchover } = this.deps;
     if (force && (afterLastWrite || isPractice))
-      throw refused("InvalidArgument", "--force cannot be combined with --after-last-write or --practice");
+      throw refusalError(
+        "InvalidArgument",
+        "--force cannot be combined with --after-last-write or --practice",
+      );
     await member.requests.linearize(caller);
     const { follows, isPartial } = member.access.standby;
-    if (isPartial) throw refused("FailedPrecondition", "this standby has not completed its full resync yet");
+    if (isPartial)
+      throw refusalError("FailedPrecondition", "this standby has not completed its full resync yet");
     if (!follows && force) return this.promoteAgain(caller);
     // Somebody else has typed it too, or the answer was lost.
     if (!follows) return this.promotedBefore();
     if (this.options.isPractice && afterLastWrite)
-      throw refused(
+      throw refusalError(
         "FailedPrecondition",
         "a copy with --standby-practice must not end the writes of the primary",
       );
@@ -118,7 +122,8 @@ export class StandbyCommands {
   /** Gives a cluster that is no standby the latest promotion. */
   private async promoteAgain(caller: Caller): Promise<StandbyPromoteResponse> {
     const { member, clock, roles, fence, probe, own } = this.deps;
-    if (roles.role.kind === "joining") throw refused("FailedPrecondition", "this standby has no data yet");
+    if (roles.role.kind === "joining")
+      throw refusalError("FailedPrecondition", "this standby has no data yet");
     await nameTimeline(this.deps);
     // The other sites' promotions count as earlier then, whatever their clocks say.
     await probe.ask();
@@ -139,12 +144,15 @@ export class StandbyCommands {
     const nothing = "this cluster follows no other one, so there is nothing to promote";
     const resume = "to let it accept writes again: quorate standby resume";
     if (isDemoted)
-      throw refused("FailedPrecondition", `${nothing}; it has handed over to ${others.join(",")}; ${resume}`);
+      throw refusalError(
+        "FailedPrecondition",
+        `${nothing}; it has handed over to ${others.join(",")}; ${resume}`,
+      );
     if (roles.role.kind === "fenced")
-      throw refused("FailedPrecondition", `${nothing}; it still asks whether it was replaced`);
+      throw refusalError("FailedPrecondition", `${nothing}; it still asks whether it was replaced`);
     const force = "to make it win against another primary, whose diverged writes are then lost: --force";
     if (!roles.acceptsWrites || !wasPromoted(timelines))
-      throw refused("FailedPrecondition", `${nothing}; ${force}`);
+      throw refusalError("FailedPrecondition", `${nothing}; ${force}`);
     return this.promoted({ wasPromoted: true });
   }
 
@@ -171,7 +179,7 @@ export class StandbyCommands {
   private async follow({ endpoints }: StandbyBeginRequest, caller: Caller): Promise<StandbyBeginResponse> {
     const { member, roles, connect, own } = this.deps;
     if (endpoints.length === 0)
-      throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
+      throw refusalError("InvalidArgument", "name the client URLs of a cluster to follow");
     await member.requests.linearize(caller);
     try {
       await using other = connect(endpoints);
@@ -191,7 +199,9 @@ export class StandbyCommands {
       const site = { status, urls: endpoints };
       // It may learn at any moment that it was replaced, and then both would stop. So it stops now, and resumes on a timeline that wins.
       const mustStop =
-        role === "active" && roles.role.kind === "primary" && (replaces(own(), site) || adopts(own(), site));
+        role === "active" &&
+        roles.role.kind === "primary" &&
+        (hasReplaced(own(), site) || adopts(own(), site));
       if (mustStop) await other.standby.handOver(urls, { timeoutMs });
       // Before clients are sent there. The few writes that come meanwhile fall into the gap, too.
       else if (role === "active") await reportDiverged(other, diverged);
@@ -204,7 +214,7 @@ export class StandbyCommands {
       return { header: generatedHeader(member) };
     } catch (error) {
       if (!(error instanceof QuorateClientError)) throw error;
-      throw refused("FailedPrecondition", `the cluster at ${endpoints.join(",")}: ${withRemedy(error)}`);
+      throw refusalError("FailedPrecondition", `the cluster at ${endpoints.join(",")}: ${withRemedy(error)}`);
     }
   }
 
@@ -214,7 +224,7 @@ export class StandbyCommands {
     if (!(source instanceof DirectorySource)) return;
     const id = await source.newestTimelineId();
     if (id === undefined || id !== theirs.at(-1)?.id)
-      throw refused(
+      throw refusalError(
         "FailedPrecondition",
         "--standby-of names a directory without current backups of that cluster; wait for them, or restart the members without the flag",
       );
@@ -224,9 +234,9 @@ export class StandbyCommands {
     const { member } = this.deps;
     const own = member.timelines.history;
     const isSame = !member.access.standby.isReadOnly && theirs.at(-1)?.id === own.timelines.at(-1)?.id;
-    if (isSame && theirs.length > 0) throw refused("InvalidArgument", "a cluster cannot follow itself");
+    if (isSame && theirs.length > 0) throw refusalError("InvalidArgument", "a cluster cannot follow itself");
     if (own.revision > 1 && !areRelated(theirs, own.timelines))
-      throw refused(
+      throw refusalError(
         "FailedPrecondition",
         "both clusters have data of their own; a standby of another cluster begins with empty data directories",
       );
@@ -265,7 +275,7 @@ export class StandbyCommands {
     if (other === "") return;
     const advice = shell`to make this one its standby: quorate standby follow ${other}`;
     const text = `the cluster at ${other} is a primary, so resuming here would cause a split brain`;
-    throw refused("FailedPrecondition", `${text}; ${advice}; to resume anyway: --force`);
+    throw refusalError("FailedPrecondition", `${text}; ${advice}; to resume anyway: --force`);
   }
 }
 

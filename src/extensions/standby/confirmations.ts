@@ -5,7 +5,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { locate, type Position, positionOf } from "../../core/timelines/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { Conditions } from "./conditions.js";
-import { refused } from "./steps.js";
+import { refusalError } from "./steps.js";
 
 export interface ConfirmationsDeps {
   readonly member: Member;
@@ -59,8 +59,8 @@ export class Confirmations {
     const { member, clock, conditions, standbys } = this.deps;
     await member.requests.linearize(caller);
     const { timeline, revision: newest } = this.position;
-    if (asked < 0) throw refused("InvalidArgument", `revision ${asked} is negative`);
-    if (asked > newest) throw refused("OutOfRange", `revision ${asked} is in the future`);
+    if (asked < 0) throw refusalError("InvalidArgument", `revision ${asked} is negative`);
+    if (asked > newest) throw refusalError("OutOfRange", `revision ${asked} is in the future`);
     const revision = asked || newest;
     this.checkNotLost({ timeline, revision });
     const isConfirmed = (): boolean => this.confirmedBy(standby) >= revision;
@@ -73,10 +73,10 @@ export class Confirmations {
     // The cluster may have changed its timeline meanwhile.
     this.checkNotLost({ timeline, revision });
     if (isConfirmed()) return this.confirmedBy(standby);
-    if (isConnected()) throw refused("DeadlineExceeded", "the standby has not confirmed yet");
+    if (isConnected()) throw refusalError("DeadlineExceeded", "the standby has not confirmed yet");
     // Another member may have the standby. The client asks there.
     const who = standby === anyStandby ? "no standby" : `no standby with the client URL ${standby}`;
-    throw refused("Unavailable", `${who} reads from this member now`);
+    throw refusalError("Unavailable", `${who} reads from this member now`);
   }
 
   private get position(): Position {
@@ -99,7 +99,7 @@ export class Confirmations {
     const { verdict, commonRevision } = locate(position, this.deps.member.timelines.history);
     if (position.timeline === "" || verdict !== "diverged") return;
     const text = `the write of revision ${position.revision} was lost in a failover`;
-    throw refused("DataLoss", `${text}; the last one before it that survived is ${commonRevision}`);
+    throw refusalError("DataLoss", `${text}; the last one before it that survived is ${commonRevision}`);
   }
 }
 

@@ -24,8 +24,8 @@ import { Catalog } from "../backups/catalog.js";
 import {
   type BackupLocation,
   chooseSeries,
-  type Restorable,
-  restorablesOf,
+  type RestorableSeries,
+  restorableSeriesOf,
   timelinesOf,
 } from "../backups/choose-series.js";
 import { endOfLog } from "../backups/log-end.js";
@@ -37,7 +37,7 @@ import { standbyLimits } from "./limits.js";
 import { LogTail } from "./log-tail.js";
 import type { FollowedBackups } from "./ports.js";
 import { SnapshotFinder, type WholeSnapshot } from "./snapshot-finder.js";
-import { type Followed, LogGone, type Source } from "./source.js";
+import { type FollowedBatch, LogGone, type Source } from "./source.js";
 
 /** The archive is written as often. */
 const lookMs = 100;
@@ -60,7 +60,9 @@ export class DirectorySource implements Source {
   /** The store of the last `take`. A full resync reads its log while the standby still has the old one. */
   private taken: StandbyStore | undefined;
   /** A standby that cannot continue asks twice a second, and the ends of the logs are costly to find. */
-  private surveyed: { readonly files: string; readonly atMs: number; readonly all: Restorable[] } | undefined;
+  private surveyed:
+    | { readonly files: string; readonly atMs: number; readonly all: RestorableSeries[] }
+    | undefined;
 
   constructor(
     { archive, choice, scratch }: FollowedBackups,
@@ -98,7 +100,7 @@ export class DirectorySource implements Source {
     return snapshot && id;
   }
 
-  async *follow(from: LogPosition, signal: AbortSignal): AsyncGenerator<Followed> {
+  async *follow(from: LogPosition, signal: AbortSignal): AsyncGenerator<FollowedBatch> {
     const { clock, own } = this.deps;
     const { taken } = this;
     const store =
@@ -179,7 +181,7 @@ export class DirectorySource implements Source {
   }
 
   /** Undefined if its log is missing, or the operator has chosen another series. */
-  private seriesOf(store: StandbyStore, all: readonly Restorable[]): Series | undefined {
+  private seriesOf(store: StandbyStore, all: readonly RestorableSeries[]): Series | undefined {
     const { location } = this;
     const followed = followedSeries(store, all, location);
     return location.choice === undefined || chooseSeries(all, location) === followed ? followed : undefined;
@@ -233,11 +235,11 @@ export class DirectorySource implements Source {
     return all.filter(({ clusterId }) => clusterId !== undefined);
   }
 
-  private async survey(listed: readonly Series[]): Promise<Restorable[]> {
+  private async survey(listed: readonly Series[]): Promise<RestorableSeries[]> {
     const files = JSON.stringify(listed.map(({ ids, backups }) => [ids, backups]));
     const atMs = this.deps.clock.monotonicMs();
     if (this.surveyed?.files !== files || atMs - this.surveyed.atMs >= copyMsMax)
-      this.surveyed = { files, atMs, all: await restorablesOf(listed, this.archive) };
+      this.surveyed = { files, atMs, all: await restorableSeriesOf(listed, this.archive) };
     return this.surveyed.all;
   }
 

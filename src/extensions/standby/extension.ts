@@ -33,11 +33,11 @@ import { Risks } from "./risks.js";
 import { RoleMachine, type Tasks } from "./role-machine.js";
 import { type Forwarding, StandbyPolicy } from "./routing-policy.js";
 import { readStandbySettings, type StandbySettings, standbyFlags } from "./settings.js";
-import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
+import { ClusterSource, type RememberedPrimary, type Source, type SourceSettings } from "./source.js";
 import { StandbyStatus, standbyMetrics } from "./status.js";
 import { checkUrlLists, clientUrlsOf, isUrl } from "./steps.js";
 import { Switchover } from "./switchover.js";
-import type { Flag } from "./transition.js";
+import type { SourceKind } from "./transition.js";
 import { Verification } from "./verification.js";
 
 export const standby: Extension = {
@@ -205,7 +205,7 @@ function tasksOf({ verification, replicator, switchover, probe }: Parts): Tasks 
   };
 }
 
-function flagOf({ urls: [first] }: SourceSettings): Flag {
+function flagOf({ urls: [first] }: SourceSettings): SourceKind {
   if (first === undefined) return "nothing";
   return isUrl(first) ? "urls" : "directory";
 }
@@ -220,7 +220,7 @@ function sourceOf(
     const own = () => ({ ...member.timelines.history, logPosition: member.access.standby.logPosition });
     return new DirectorySource(backups, { clock, logger, own });
   }
-  const remembered = (): Remembered => {
+  const remembered = (): RememberedPrimary => {
     const { follows, others, timelines } = member.access.standby;
     return follows
       ? { urls: others, timelines, isFlagOutdated: roles.isFlagOutdated }

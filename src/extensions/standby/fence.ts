@@ -28,7 +28,7 @@ export interface SiteState {
 }
 
 /** True if `other` has, or testifies to, a promotion for which `site` must stop. Two primaries never prove that to each other. */
-export function replaces({ status: other }: SiteState, { status: own, urls }: SiteState): boolean {
+export function hasReplaced({ status: other }: SiteState, { status: own, urls }: SiteState): boolean {
   if (own.role === "standby" || !supersedes(other.histories, own.histories)) return false;
   if (other.role === "active") return true;
   // A site that accepts no writes testifies for a third one. What it has of this site before a restore is no evidence.
@@ -107,7 +107,7 @@ export class Fence {
     const { member, roles, own } = this.deps;
     const isAt = (urls: readonly string[]): boolean => urls.some((url) => other.urls.includes(url));
     if (member.access.standby.role.kind === "demoted") return "continue";
-    if (roles.sites.some(isAt) && replaces(other, own())) return "stop";
+    if (roles.sites.some(isAt) && hasReplaced(other, own())) return "stop";
     return isAt(roles.flaggedSite) && adopts(other, own()) ? "follow" : "continue";
   }
 

@@ -11,7 +11,7 @@ import {
   derivedTimelineId,
   isDerived,
   isRelated,
-  type Restorable,
+  type RestorableSeries,
   SeveralSeries,
   supersedes,
   timelinesOf,
@@ -25,9 +25,9 @@ export interface StandbyStore extends History {
 /** The series whose log continues the store; undefined if the directory lacks it. Errors: SeveralSeries. */
 export function followedSeries(
   own: StandbyStore,
-  all: readonly Restorable[],
+  all: readonly RestorableSeries[],
   location: BackupLocation,
-): Restorable | undefined {
+): RestorableSeries | undefined {
   const last = own.timelines.at(-1);
   if (last === undefined) return undefined;
   const named = all.find(({ ids }) => ids.includes(last.series ?? ""));
@@ -45,9 +45,9 @@ export function followedSeries(
 /** The series to resync from; undefined if all are of other clusters. Errors: those of `chooseSeries`. */
 export function nextSeries(
   own: StandbyStore,
-  all: readonly Restorable[],
+  all: readonly RestorableSeries[],
   location: BackupLocation,
-): Restorable | undefined {
+): RestorableSeries | undefined {
   const [first] = own.timelines;
   if (first === undefined || all.length === 0) return chooseSeries(all, location);
   // A cluster that has never followed a directory could roll back to its own old backups.
@@ -68,9 +68,9 @@ export function nextSeries(
 
 /** The timelines of `series` as the standby stores them. Those that it has already keep their ids, although the primary has named one since. */
 export function storedTimelines(
-  series: Restorable,
+  series: RestorableSeries,
   own: History,
-  followed: Restorable | undefined,
+  followed: RestorableSeries | undefined,
 ): Timeline[] {
   const sharedDepth =
     followed === series ? own.timelines.length - 1 : followed && depthIn(series.timelines, followed);
@@ -88,8 +88,8 @@ export function storedTimelines(
 /** For a store that release 0.3.0 or an earlier one has filled or fed. An empty restart begins after all that the standby has read. */
 function possibleSources(
   { timelines, revision, logPosition: { timeMs } }: StandbyStore,
-  all: readonly Restorable[],
-): Restorable[] {
+  all: readonly RestorableSeries[],
+): RestorableSeries[] {
   const alike = all.filter(
     (series) =>
       timelines[0]!.id === derivedTimelineId(series.clusterId!) &&

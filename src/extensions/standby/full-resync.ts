@@ -16,7 +16,7 @@ import {
   type StoreRevision,
 } from "../../gen/quorate.js";
 import type { KeptLog, StandbyPorts } from "./ports.js";
-import type { Followed, Source } from "./source.js";
+import type { FollowedBatch, Source } from "./source.js";
 
 export interface Progress {
   takenBytes: number;
@@ -82,7 +82,7 @@ export class FullResync {
   }
 
   /** What the log had meanwhile, from the position of the store on. */
-  async *later(): AsyncGenerator<Followed> {
+  async *later(): AsyncGenerator<FollowedBatch> {
     for await (const part of this.log?.parts() ?? []) {
       const { entries, revision } = StandbyFollowResponse.decode(part);
       yield { entries, revision: Number(revision), awaitedRevision: 0 };

@@ -8,15 +8,15 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { LogPosition } from "../../core/timelines/role.js";
 import { leavesTimeline, storeEntryKind } from "../../core/timelines/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
-import { lastPlain, writerKey } from "../backups/log-order.js";
+import { lastPlaintextBackup, writerKey } from "../backups/log-order.js";
 import type { Archive, SegmentObject } from "../backups/storage/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../backups/storage/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../backups/storage/segment-format.js";
 import { isUnfinished, type SegmentPosition, type SegmentReader } from "../backups/storage/segment-reader.js";
-import { type Followed, LogGone } from "./source.js";
+import { type FollowedBatch, LogGone } from "./source.js";
 
 /** How far a segment was read. */
-interface Reading {
+interface ReadProgress {
   position: SegmentPosition;
   /** True once the last known entry was found in it, or just before it. */
   follows: boolean;
@@ -33,7 +33,7 @@ export class LogTail {
   /** True once the primary has left the timeline. It then saves a new snapshot, and only that one helps. */
   private hasEnded = false;
   /** By path: of the segments that may have the next entry. */
-  private readonly readings = new Map<string, Reading>();
+  private readonly readings = new Map<string, ReadProgress>();
   /** By the name of a backup that may have the next entry: the last of its objects that continued the log. */
   private readonly cursors = new Map<string, SegmentObject>();
 
@@ -82,7 +82,7 @@ export class LogTail {
     if (!this.mayGoOn(newestFirst(backups).find(({ segments }) => segments.length > 0))) throw this.gone();
   }
 
-  followed({ timeMs, revision, entries }: Batch): Followed {
+  followed({ timeMs, revision, entries }: Batch): FollowedBatch {
     this.revision = revision ?? this.revision;
     const sent: FollowedEntry[] = [];
     for (const entry of entries) {
@@ -102,7 +102,7 @@ export class LogTail {
   /**
    * The backups that may have the next entry, with their segments up to it. That is the newest backup that begins early enough, because a restored cluster begins
    * another one. When the network between the members was broken, two of them write the same log for a moment, and then either of them continues. So
-   * the last segment of each writer counts. Backups that are dated ahead may be newer or older than that one, and a rollback continues the `lastPlain`.
+   * the last segment of each writer counts. Backups that are dated ahead may be newer or older than that one, and a rollback continues the `lastPlaintextBackup`.
    */
   private backupsNow(backups: readonly BackupFiles[]): readonly BackupFiles[] {
     const inTime = newestFirst(backups)
@@ -112,7 +112,7 @@ export class LogTail {
         segments: files.segments.filter((segment) => this.beginsInTime(segment)),
       }))
       .filter(({ segments }) => segments.length > 0);
-    const plain = lastPlain(inTime.toReversed());
+    const plain = lastPlaintextBackup(inTime.toReversed());
     return inTime.filter((files, at) => at === 0 || files.isDatedAhead || files === plain);
   }
 
@@ -177,7 +177,7 @@ export class LogTail {
   }
 
   /** Errors: LogGone. */
-  private async readingOf(segment: SegmentReader, path: string): Promise<Reading> {
+  private async readingOf(segment: SegmentReader, path: string): Promise<ReadProgress> {
     const before = this.readings.get(path);
     if (before !== undefined && (await segment.goOn(before.position))) return before;
     const reading = { position: segment.position, follows: this.isLast(segment.head.previous) };

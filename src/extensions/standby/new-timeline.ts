@@ -11,7 +11,7 @@ import type { TimelineStarted } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { standbyLimits } from "./limits.js";
-import { clientUrlsOf, refused, writeRoleStep, writeSite, writeStep } from "./steps.js";
+import { clientUrlsOf, refusalError, writeRoleStep, writeSite, writeStep } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;
@@ -47,7 +47,10 @@ export async function promoteByForce(
   // The fence may have demoted it just before that entry.
   if (!isRecorded() && member.access.standby.isDemoted) await promoteWithGap(deps, history, known, caller);
   if (!isRecorded())
-    throw refused("FailedPrecondition", "the role of this cluster has changed meanwhile; repeat the command");
+    throw refusalError(
+      "FailedPrecondition",
+      "the role of this cluster has changed meanwhile; repeat the command",
+    );
 }
 
 /**
@@ -57,7 +60,7 @@ export async function promoteByForce(
 export async function continueAbove(deps: TimelineDeps, revision: Revision, caller: Caller): Promise<void> {
   const { member, clock, random, logger } = deps;
   if (revision > standbyLimits.reportedRevisionMax)
-    throw refused("InvalidArgument", `revision ${revision} is too large`);
+    throw refusalError("InvalidArgument", `revision ${revision} is too large`);
   await member.requests.linearize(caller);
   if (member.access.standby.isReadOnly || member.header().revision > revision) return;
   const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));

@@ -13,7 +13,7 @@ import type { StandbyPorts } from "./ports.js";
 /** A command waits this long for a member that is down. */
 const surveyMsMax = 800;
 
-export interface Answer {
+export interface SiteAnswer {
   readonly url: string;
   readonly status: StandbyStatusResponse;
   /** On this member's wall clock. */
@@ -32,7 +32,7 @@ export interface SurveyDeps extends Pick<StandbyPorts, "connect"> {
 }
 
 /** Asks all URLs once, and returns the answers that come in time. */
-async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readonly Answer[]> {
+async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readonly SiteAnswer[]> {
   const outcomes = [...new Set(urls)].map(async (url) => {
     let client: QuorateClient | undefined;
     const open = (): QuorateClient => {
@@ -47,7 +47,7 @@ async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readon
 }
 
 /** The same for the other members of the own cluster. Another cluster may answer at one of their URLs. */
-export async function surveyMembers(member: Member, deps: SurveyDeps): Promise<readonly Answer[]> {
+export async function surveyMembers(member: Member, deps: SurveyDeps): Promise<readonly SiteAnswer[]> {
   const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
   const answers = await survey(
     others.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
@@ -62,7 +62,7 @@ export async function askStatus(
   open: () => QuorateClient,
   { clock }: SurveyDeps,
   options: CallOptions,
-): Promise<Answer | Failure> {
+): Promise<SiteAnswer | Failure> {
   const asked = { askedMs: clock.nowMs(), askedMonotonicMs: clock.monotonicMs() };
   try {
     const status = await open().standby.status(options);
@@ -94,11 +94,12 @@ export function currentSites(sites: readonly (readonly string[])[]): readonly (r
  * cluster that has stopped.
  */
 export function otherPrimaryAmong(
-  answers: readonly Pick<Answer, "url" | "status">[],
+  answers: readonly Pick<SiteAnswer, "url" | "status">[],
   own: readonly Timeline[],
 ): readonly string[] {
   const forks = answers.filter(({ status }) => isOtherTimeline(status.histories, own));
-  const timelineOf = ({ status }: Pick<Answer, "status">): string | undefined => status.histories.at(-1)?.id;
+  const timelineOf = ({ status }: Pick<SiteAnswer, "status">): string | undefined =>
+    status.histories.at(-1)?.id;
   const demoted = forks.filter(({ status }) => status.role === "handed over").map(timelineOf);
   const active = forks.filter((one) => one.status.role === "active" && !demoted.includes(timelineOf(one)));
   return active.filter((one) => timelineOf(one) === timelineOf(active[0]!)).map(({ url }) => url);

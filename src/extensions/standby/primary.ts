@@ -21,9 +21,9 @@ import { Confirmations } from "./confirmations.js";
 import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";
 import { continueAbove, type TimelineDeps } from "./new-timeline.js";
 import { writeSite, writeStep } from "./steps.js";
-import { lackingIn } from "./store-sender.js";
+import { missingRecords } from "./store-sender.js";
 
-interface LeftStandby {
+interface DepartedStandby {
   readonly endpoints: readonly string[];
   /** ReplicationState.arrivalsOf when it left. */
   readonly arrivals: number;
@@ -31,7 +31,7 @@ interface LeftStandby {
 }
 
 /** A standby that fetches the store. */
-interface Taker {
+interface ResyncingStandby {
   readonly request: StandbyTakeRequest;
   takenBytes: number;
   readonly wholeBytes: number;
@@ -48,9 +48,9 @@ export interface PrimaryDeps extends TimelineDeps {
 
 export class Primary {
   private readonly readers = new Set<LogReader>();
-  private readonly takers = new Set<Taker>();
+  private readonly takers = new Set<ResyncingStandby>();
   /** Standbys that have replicated from this member, by their endpoints. */
-  private readonly left = new Map<string, LeftStandby>();
+  private readonly left = new Map<string, DepartedStandby>();
   private readonly confirmations: Confirmations;
 
   constructor(private readonly deps: PrimaryDeps) {
@@ -96,7 +96,7 @@ export class Primary {
   }
 
   /** False if it has connected to another member, has come back with other members, or was forgotten. */
-  private isAway({ endpoints, arrivals, atMs }: LeftStandby): boolean {
+  private isAway({ endpoints, arrivals, atMs }: DepartedStandby): boolean {
     const { member, clock } = this.deps;
     const { standby } = member.access;
     const newest = standby.relatedSites.findLast((one) =>
@@ -169,7 +169,7 @@ export class Primary {
         const taker = { request, takenBytes: 0, wholeBytes: storeBytes };
         this.takers.add(taker);
         try {
-          for await (const part of lackingIn(view, request, { timeMs, storeBytes })) {
+          for await (const part of missingRecords(view, request, { timeMs, storeBytes })) {
             for (const { keyValue } of part.revisions) taker.takenBytes += keyValue.length;
             if (!sink.write(part)) await sink.drained();
           }

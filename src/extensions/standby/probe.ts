@@ -14,9 +14,9 @@ import type { Member } from "../../member/contract.js";
 import { administration } from "../../net/api/call-row.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
-import { type Fence, replaces, type SiteState } from "./fence.js";
+import { type Fence, hasReplaced, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
-import { type Answer, askStatus, currentSites, isOtherTimeline, siteOf } from "./other-site.js";
+import { askStatus, currentSites, isOtherTimeline, type SiteAnswer, siteOf } from "./other-site.js";
 import type { Access, StandbyPorts } from "./ports.js";
 import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -61,7 +61,7 @@ export class Probe {
   }
 
   /** Returns what the other sites say from now on: as soon as each has answered, and at the latest after `fenceMsMax`. */
-  async ask(signal?: AbortSignal): Promise<readonly Pick<Answer, "url" | "status">[]> {
+  async ask(signal?: AbortSignal): Promise<readonly Pick<SiteAnswer, "url" | "status">[]> {
     const { clock, conditions, roles, risks } = this.deps;
     // The clock makes it differ from those before a restart.
     this.round = BigInt(Math.max(Number(this.round) + 1, Math.round(clock.nowMs())));
@@ -126,7 +126,7 @@ export class Probe {
   }
 
   /** Asks again with a login if the site may testify for a third one, and has hidden which. Where that fails, the first answer stands. */
-  private async withAddresses(link: Link, answer: Answer): Promise<StandbyStatusResponse> {
+  private async withAddresses(link: Link, answer: SiteAnswer): Promise<StandbyStatusResponse> {
     const { member, risks } = this.deps;
     const { status } = answer;
     const { follows, timelines } = member.access.standby;
@@ -151,7 +151,7 @@ export class Probe {
   }
 
   /** A failure needs no report of its own: risks.ts has the login and the split brain. The next status repeats the call. */
-  private async tell(link: Link, answer: Answer): Promise<void> {
+  private async tell(link: Link, answer: SiteAnswer): Promise<void> {
     const { member, risks } = this.deps;
     const own = this.deps.own();
     const theirs = answer.status;
@@ -160,7 +160,7 @@ export class Probe {
     const isAsked = round !== link.answeredRound && member.cluster.leader !== 0n;
     const isRival = own.status.role === "active" && isOtherTimeline(theirs.histories, own.status.histories);
     const mustKnow =
-      theirs.role === "active" && (isRival || replaces(own, { status: theirs, urls: link.urls }));
+      theirs.role === "active" && (isRival || hasReplaced(own, { status: theirs, urls: link.urls }));
     if (!(isAsked || mustKnow) || !risks.mayLogIn(answer)) return;
     const client = this.clientOf(link, theirs.authRevision === 0n ? "anonymous" : "replication");
     const request = { status: own.status, endpoints: [...own.urls], round: isAsked ? round : 0n };

@@ -35,10 +35,10 @@ import {
 import { FullResync, type Progress } from "./full-resync.js";
 import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
-import { type Followed, LogGone, type Source } from "./source.js";
+import { type FollowedBatch, LogGone, type Source } from "./source.js";
 import { clientUrlsOf, type StandbyStep, writeRoleStep } from "./steps.js";
-import { StoreTaker } from "./store-receiver.js";
-import { type Answers, headOf, historyIn, recordsOf } from "./take-answers.js";
+import { StoreReceiver } from "./store-receiver.js";
+import { headOf, historyIn, recordsOf, type TakeResponses } from "./take-answers.js";
 
 const caller = "extras/standby";
 const retryMs = 500;
@@ -46,7 +46,7 @@ const retryMs = 500;
 const reconnectMs = 50;
 
 /** The disks of this standby have no space for more data. */
-class NoRoom extends Error {}
+class NoSpaceError extends Error {}
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
@@ -104,7 +104,7 @@ export class Replicator {
   private async pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
     const { conditions, member } = this.deps;
     do await conditions.sleep(isDiskFull(error) ? diskFullRetryMs : retryMs, signal);
-    while (error instanceof NoRoom && !signal.aborted && member.upkeep.diskShortage(0) !== undefined);
+    while (error instanceof NoSpaceError && !signal.aborted && member.upkeep.diskShortage(0) !== undefined);
   }
 
   /** Another object after the store was replaced. */
@@ -183,12 +183,12 @@ export class Replicator {
       : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
     const answers = await this.checkOffer(historyIn(head), rest);
     if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, answers, signal);
-    await new StoreTaker((steps) => this.write(steps), random).take(head, answers);
+    await new StoreReceiver((steps) => this.write(steps), random).take(head, answers);
     this.noteStore();
   }
 
   /** Returns the same answers if they may replace the store, and ends them otherwise. Errors: the objection, and those of the source. */
-  private async checkOffer(theirs: History, answers: Answers): Promise<Answers> {
+  private async checkOffer(theirs: History, answers: TakeResponses): Promise<TakeResponses> {
     const { member, source } = this.deps;
     try {
       this.checkReplacement(theirs);
@@ -222,7 +222,7 @@ export class Replicator {
   }
 
   /** All members get the new store, and switch to it together. The old one serves until then. */
-  private async switchTo(head: StandbyTakeHead, answers: Answers, signal: AbortSignal): Promise<void> {
+  private async switchTo(head: StandbyTakeHead, answers: TakeResponses, signal: AbortSignal): Promise<void> {
     const { member, source, conditions, random, openLog } = this.deps;
     const { stores, upkeep } = member;
     const id = this.nextId;
@@ -299,7 +299,7 @@ export class Replicator {
     );
   }
 
-  /** Resolves when all have an outcome. An error of the primary's log is one, too. Errors: NoRoom. */
+  /** Resolves when all have an outcome. An error of the primary's log is one, too. Errors: NoSpaceError. */
   private async write(steps: readonly StandbyStep[]): Promise<void> {
     const { requests, upkeep } = this.deps.member;
     const outcomes: PromiseLike<unknown>[] = [];
@@ -317,11 +317,11 @@ export class Replicator {
         ignoreAnswer(error);
       }
     }
-    if (outcomes.length < steps.length) throw new NoRoom(shortage);
+    if (outcomes.length < steps.length) throw new NoSpaceError(shortage);
   }
 
   /** Somebody at the primary waits until a revision is on the disks here. What is applied is on those of a majority. */
-  private async confirm({ awaitedRevision }: Followed): Promise<void> {
+  private async confirm({ awaitedRevision }: FollowedBatch): Promise<void> {
     const { revision } = this.deps.member.header();
     if (awaitedRevision === 0 || revision < awaitedRevision) return;
     const history = this.standby.timelines.at(-1)!.id;

@@ -15,11 +15,11 @@ import type { TroubleKind } from "../../net/api/maintenance/troubles.js";
 import { objectionTo } from "./divergence.js";
 import type { SiteState } from "./fence.js";
 import {
-  type Answer,
   currentSites,
   type Failure,
   isOtherTimeline,
   otherPrimaryAmong,
+  type SiteAnswer,
   tryLogin,
   withRemedy,
 } from "./other-site.js";
@@ -53,7 +53,7 @@ interface Login {
 
 export class Risks {
   /** The last one at each URL. */
-  private readonly outcomes = new Map<string, Answer | Failure>();
+  private readonly outcomes = new Map<string, SiteAnswer | Failure>();
   private readonly logins = new Map<string, Login>();
   /** The timelines of this cluster when it asked. An answer from before a promotion would look like split brain. */
   private timelines: readonly Timeline[] = [];
@@ -139,12 +139,12 @@ export class Risks {
   }
 
   /** False where a login has failed, and for an unrelated cluster, which must not get the password. */
-  mayLogIn(answer: Answer): boolean {
+  mayLogIn(answer: SiteAnswer): boolean {
     return this.isRelated(answer) && (this.logins.get(answer.url)?.error ?? "") === "";
   }
 
   /** `timelines`: of this cluster when it asked. */
-  note(outcome: Answer | Failure, timelines: readonly Timeline[]): void {
+  note(outcome: SiteAnswer | Failure, timelines: readonly Timeline[]): void {
     const { member, roles } = this.deps;
     if (timelines !== member.access.standby.timelines) return;
     this.noteTimelines();
@@ -181,13 +181,13 @@ export class Risks {
     this.otherPrimaryUrls = [];
   }
 
-  relatedAt(urls: readonly string[]): readonly Answer[] {
+  relatedAt(urls: readonly string[]): readonly SiteAnswer[] {
     const outcomes = [...new Set(urls)].flatMap((url) => this.outcomes.get(url) ?? []);
     return outcomes.filter((one) => "status" in one).filter((answer) => this.isRelated(answer));
   }
 
   /** An unrelated cluster may have got an old address. One without a timeline is a standby before its first data. */
-  private isRelated({ status }: Answer): boolean {
+  private isRelated({ status }: SiteAnswer): boolean {
     const own = this.deps.member.timelines.history;
     return (
       (status.role === "standby" && status.histories.length === 0) ||
@@ -197,7 +197,7 @@ export class Risks {
   }
 
   /** One member that answers is enough, but a TLS error is a mistake of the setup wherever it occurs. */
-  private unreachable(urls: readonly string[], related: readonly Answer[]): readonly TroubleKind[] {
+  private unreachable(urls: readonly string[], related: readonly SiteAnswer[]): readonly TroubleKind[] {
     const failures = urls.flatMap((url) => this.outcomes.get(url) ?? []).filter((one) => "error" in one);
     const tls = failures.filter(({ error }) => error instanceof TlsError && error.isFinal);
     if (tls.length > 0)
@@ -212,7 +212,7 @@ export class Risks {
     return [risk("unreachable", urls, failures[0]?.error.message ?? "an unrelated cluster answers there")];
   }
 
-  private noteClocks(related: readonly Answer[]): void {
+  private noteClocks(related: readonly SiteAnswer[]): void {
     if (related.length === 0) return;
     const primary = related.filter(({ status }) => status.role !== "standby");
     const offsets = primary.map(({ status, askedMonotonicMs }) => Number(status.nowMs) - askedMonotonicMs);
@@ -220,7 +220,7 @@ export class Risks {
     this.primaryClockOffsetMs = differs ? Math.max(...offsets) : undefined;
   }
 
-  private async checkLogin(answer: Answer): Promise<void> {
+  private async checkLogin(answer: SiteAnswer): Promise<void> {
     const { clock, connect } = this.deps;
     const [authRevision, atMs] = [Number(answer.status.authRevision), clock.monotonicMs()];
     const { url } = answer;
@@ -246,7 +246,7 @@ export function followsDemoted(member: Member): boolean {
 }
 
 /** A site that is down names no successor, nor does one with authentication (status.ts). */
-function followsDemotedRisk(related: readonly Answer[], member: Member): TroubleKind {
+function followsDemotedRisk(related: readonly SiteAnswer[], member: Member): TroubleKind {
   const own = clientUrlsOf(member);
   const successors = related.flatMap(({ status }) => (status.role === "handed over" ? status.others : []));
   const promote = "complete the switchover with 'quorate standby promote'";
@@ -258,27 +258,27 @@ function followsDemotedRisk(related: readonly Answer[], member: Member): Trouble
 }
 
 /** After a switchover or a failback, the former primary replicates nothing until an operator says so. */
-function demotedRisk(related: readonly Answer[], member: Member): readonly TroubleKind[] {
+function demotedRisk(related: readonly SiteAnswer[], member: Member): readonly TroubleKind[] {
   if (related.length === 0 || related.some(({ status }) => status.role !== "handed over")) return [];
   const urls = related.map(({ url }) => url);
   const command = shell`quorate standby follow ${clientUrlsOf(member).join(",")} --endpoints=${urls.join(",")}`;
   return [risk("standby", urls, `demoted, and replicates nothing until you run: ${command}`)];
 }
 
-function waitingRisk(related: readonly Answer[]): readonly TroubleKind[] {
+function waitingRisk(related: readonly SiteAnswer[]): readonly TroubleKind[] {
   const urls = related.filter(({ status }) => status.waits === true).map(({ url }) => url);
   const state = "waiting for an operator, because it has writes that its primary lacks";
   return urls.length === 0 ? [] : [risk("standby", urls, state)];
 }
 
 /** How far the other member's clock is at least ahead, or behind if negative. 0 if they agree. */
-function clockAheadMs({ status, askedMs, answeredMs }: Answer): number {
+function clockAheadMs({ status, askedMs, answeredMs }: SiteAnswer): number {
   const theirsMs = Number(status.nowMs);
   const aheadMs = theirsMs - Math.min(Math.max(theirsMs, askedMs), answeredMs);
   return Math.abs(aheadMs) > clocksDifferMsMax ? aheadMs : 0;
 }
 
-function clockRisk(related: readonly Answer[]): readonly TroubleKind[] {
+function clockRisk(related: readonly SiteAnswer[]): readonly TroubleKind[] {
   const differing = related.filter((answer) => clockAheadMs(answer) !== 0);
   if (differing.length === 0) return [];
   const aheadMs = clockAheadMs(differing[0]!);
@@ -288,7 +288,7 @@ function clockRisk(related: readonly Answer[]): readonly TroubleKind[] {
 }
 
 /** Equal quotas are no risk of a failover: the store is then equally full at both sites. */
-function quotaRisk(related: readonly Answer[], { upkeep }: Member): readonly TroubleKind[] {
+function quotaRisk(related: readonly SiteAnswer[], { upkeep }: Member): readonly TroubleKind[] {
   const { quotaBytes, storeBytesInUse } = upkeep.status();
   const limitOf = (bytes: number): number => (bytes > 0 ? bytes : Number.POSITIVE_INFINITY);
   const own = limitOf(quotaBytes);

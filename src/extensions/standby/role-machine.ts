@@ -14,11 +14,11 @@ import { isUrl } from "./steps.js";
 import {
   type Effect,
   type Event,
-  type Flag,
-  initial,
+  initialTransition,
   type Leader,
+  type SourceKind,
   type State,
-  type Stored,
+  type StoredRole,
   type Task,
   type Timer,
   type Transition,
@@ -67,7 +67,7 @@ export class RoleMachine {
 
   /** `urls`: those of --standby-of. */
   constructor(
-    private readonly options: { readonly flag: Flag; readonly urls: readonly string[] },
+    private readonly options: { readonly flag: SourceKind; readonly urls: readonly string[] },
     private readonly deps: RoleMachineDeps,
   ) {}
 
@@ -131,7 +131,7 @@ export class RoleMachine {
     this.tasks = tasks;
     this.record = this.standby.record;
     this.noteNamedPrimary();
-    this.enter(initial(this.stored(), this.options.flag));
+    this.enter(initialTransition(this.stored(), this.options.flag));
     this.turned();
   }
 
@@ -183,7 +183,7 @@ export class RoleMachine {
   }
 
   /** Also updates `sites` and `probedSites`. */
-  private stored(): Stored {
+  private stored(): StoredRole {
     const { role, relatedSites, timelines, others, isReadOnly } = this.standby;
     const listed = [...relatedSites.map(({ endpoints }) => endpoints), isReadOnly ? others : []];
     this.sites = listed.map((urls) => urls.filter(isUrl)).filter((urls) => urls.length > 0);

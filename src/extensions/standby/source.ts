@@ -1,7 +1,7 @@
 /** Where a standby gets the log and the store of the primary. */
 import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
-import { GrpcCode, QuorateClientError, unsent } from "../../client/errors.js";
+import { GrpcCode, QuorateClientError, unsentError } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { supersedes } from "../../core/timelines/precedence.js";
 import type { LogPosition } from "../../core/timelines/role.js";
@@ -19,7 +19,7 @@ export class LogGone extends Error {
   override readonly name = "LogGone";
 }
 
-export interface Followed {
+export interface FollowedBatch {
   readonly entries: readonly FollowedEntry[];
   /** Of the primary. */
   readonly revision: Revision;
@@ -28,7 +28,7 @@ export interface Followed {
 }
 
 /** The primary as the store of the standby remembers it (core/timelines/state.ts). */
-export interface Remembered {
+export interface RememberedPrimary {
   /** Where it was. */
   readonly urls: readonly string[];
   /** Of its data; empty if this cluster has none of them. */
@@ -51,7 +51,7 @@ export interface Source {
   follow(
     from: LogPosition & { readonly history: string; readonly endpoints: readonly string[] },
     signal: AbortSignal,
-  ): AsyncIterable<Followed>;
+  ): AsyncIterable<FollowedBatch>;
   /** `revision`: the last one in common. `lastRevision`: of this store, if it has diverged writes after that. */
   take(
     own: {
@@ -74,7 +74,7 @@ export interface Source {
 export type SourceSettings = Pick<StandbySettings, "urls" | "connect" | "isPractice">;
 
 export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
-  readonly remembered: () => Remembered;
+  readonly remembered: () => RememberedPrimary;
   readonly clock: Clock;
 }
 
@@ -172,7 +172,7 @@ export class ClusterSource implements Source {
   async *follow(
     { history, index, term, endpoints }: Parameters<Source["follow"]>[0],
     signal: AbortSignal,
-  ): AsyncGenerator<Followed> {
+  ): AsyncGenerator<FollowedBatch> {
     const { isPractice } = this.settings;
     const request = {
       history,
@@ -222,7 +222,7 @@ export class ClusterSource implements Source {
       }
     } catch (error) {
       if (!silence.signal.aborted) throw error;
-      throw unsent(
+      throw unsentError(
         GrpcCode.DeadlineExceeded,
         `the primary has sent no store for ${firstAnswerMsMax / 1_000} s`,
       );

@@ -31,7 +31,7 @@ export async function writeSite(
   await member.requests.propose(RequestField.Site, SiteEntry.encode({ step }).finish(), caller);
 }
 
-interface Followed {
+interface FollowedPrimary {
   readonly endpoints: readonly string[];
   /** Its timelines; undefined for a new standby without any data. */
   readonly theirs?: readonly StoreHistory[];
@@ -42,7 +42,7 @@ interface Followed {
 /** Makes this cluster follow another one. Errors: as of `writeRoleStep`. */
 export async function beginToFollow(
   { member, clock }: { readonly member: Member; readonly clock: Clock },
-  { endpoints, theirs, chosenTimeline }: Followed,
+  { endpoints, theirs, chosenTimeline }: FollowedPrimary,
   caller: Caller,
 ): Promise<void> {
   const own = member.timelines.history;
@@ -69,7 +69,7 @@ export function isUrl(name: string): boolean {
   return name.includes("://") ? !/^s3:/i.test(name) : !name.includes("/");
 }
 
-export function refused(status: keyof typeof GrpcCode, reason: string): StoreError {
+export function refusalError(status: keyof typeof GrpcCode, reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
 
@@ -80,5 +80,8 @@ export function checkUrlLists(request: unknown): void {
   if (!Array.isArray(request) || typeof request[0] !== "string")
     Object.values(request).forEach(checkUrlLists);
   else if (request.join().length > urlsCharactersMax)
-    throw refused("InvalidArgument", `the URLs of a site have more than ${urlsCharactersMax} characters`);
+    throw refusalError(
+      "InvalidArgument",
+      `the URLs of a site have more than ${urlsCharactersMax} characters`,
+    );
 }

@@ -8,7 +8,7 @@ import type { StandbyStep } from "./steps.js";
 /** Sorts after all keys of records, which are ASCII. */
 const endOfKeys = "\x7f";
 
-export class StoreTaker {
+export class StoreReceiver {
   private part: bigint;
   private readonly records: StoreRecord[][] = [];
   private hasRevisions = false;

@@ -19,7 +19,7 @@ const nothing: StandbyTakeResponse = { head: undefined, records: [], revisions: 
 /**
  * `timeMs`: the view has everything that was written until then. `storeBytes`: of the whole store, about. Errors: DamageError.
  */
-export async function* lackingIn(
+export async function* missingRecords(
   view: StoreView,
   { history, revision }: Pick<StandbyTakeRequest, "history" | "revision">,
   { timeMs, storeBytes }: { readonly timeMs: EpochMs; readonly storeBytes: number },

@@ -23,7 +23,7 @@ import { followsDemoted } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 import { ClusterSource, type Source } from "./source.js";
 import { lackingWrites, type StandbyStatus } from "./status.js";
-import { clientUrlsOf, refused, writeStep } from "./steps.js";
+import { clientUrlsOf, refusalError, writeStep } from "./steps.js";
 
 const retryMs = 1_000;
 /** For each call to the primary. */
@@ -54,7 +54,10 @@ export class Switchover {
   async demotePrimary(caller: Caller): Promise<boolean> {
     const { member, source, random } = this.deps;
     if (!(source instanceof ClusterSource))
-      throw refused("FailedPrecondition", "a cluster that is followed by its backups cannot end its writes");
+      throw refusalError(
+        "FailedPrecondition",
+        "a cluster that is followed by its backups cannot end its writes",
+      );
     await this.checkSpace();
     const primary = await source.openPrimary().catch(beforeAnyChange);
     try {
@@ -75,7 +78,7 @@ export class Switchover {
         if (!(await cancel(primary, id))) void this.cancelLater(source, id);
         const text =
           "the switchover was aborted, and the primary accepts writes again, at the latest when it can be reached";
-        throw refused("FailedPrecondition", `${text}: ${withRemedy(error as Error)}`);
+        throw refusalError("FailedPrecondition", `${text}: ${withRemedy(error as Error)}`);
       }
     } finally {
       await primary.close();
@@ -88,7 +91,7 @@ export class Switchover {
     const advice = clientUrlsOf(this.deps.member).some((url) => others.includes(url))
       ? "to this standby; if no other site was promoted since, complete the switchover: quorate standby promote"
       : shell`to another site; to replicate that one: quorate standby follow ${others.join(",")}`;
-    return refused("FailedPrecondition", `the primary has handed over already, ${advice}`);
+    return refusalError("FailedPrecondition", `the primary has handed over already, ${advice}`);
   }
 
   /** At the primary: resumes writes, because the standby has not completed the switchover in time. */
@@ -122,7 +125,7 @@ export class Switchover {
       : member.upkeep.shortage(0);
     if (reason === undefined) return;
     const text = `this standby could not accept writes after a switchover: ${reason}`;
-    throw refused("FailedPrecondition", `${text}; the primary still accepts them`);
+    throw refusalError("FailedPrecondition", `${text}; the primary still accepts them`);
   }
 
   /** The primary must not wait long. Any member can check this, also one that does not replicate itself. */
@@ -135,7 +138,7 @@ export class Switchover {
     const reason = replicator.problem === "" ? "" : `: ${replicator.problem}`;
     const text = `this standby is ${(ageMs / 1_000).toFixed(1)} s and ${behind} revisions behind, which is too much for a switchover`;
     const state = role === "active" ? "still accepts writes" : "has stopped its writes";
-    throw refused("FailedPrecondition", `${text}; the primary ${state}${reason}`);
+    throw refusalError("FailedPrecondition", `${text}; the primary ${state}${reason}`);
   }
 
   private async awaitEntry(index: number, { untilMs }: Caller): Promise<void> {
@@ -167,5 +170,5 @@ function cancel(primary: QuorateClient, id: string): Promise<boolean> {
 }
 
 function beforeAnyChange(error: unknown): never {
-  throw error instanceof StoreError ? error : refused("FailedPrecondition", withRemedy(error as Error));
+  throw error instanceof StoreError ? error : refusalError("FailedPrecondition", withRemedy(error as Error));
 }

@@ -3,11 +3,11 @@
 import type { History } from "../../core/timelines/timelines.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord } from "../../gen/quorate.js";
 
-export type Answers = AsyncIterable<StandbyTakeResponse>;
+export type TakeResponses = AsyncIterable<StandbyTakeResponse>;
 
 export async function headOf(
-  answers: Answers,
-): Promise<{ readonly head: StandbyTakeHead; readonly rest: Answers }> {
+  answers: TakeResponses,
+): Promise<{ readonly head: StandbyTakeHead; readonly rest: TakeResponses }> {
   const iterator = answers[Symbol.asyncIterator]();
   const first = await iterator.next();
   const head = first.done === true ? undefined : first.value.head;
@@ -21,8 +21,8 @@ export function historyIn({ histories, revision }: StandbyTakeHead): History {
 
 /** Reads ahead to the end of the records. `all` repeats what was read, and continues. */
 export async function recordsOf(
-  answers: Answers,
-): Promise<{ readonly records: StoreRecord[]; readonly all: Answers }> {
+  answers: TakeResponses,
+): Promise<{ readonly records: StoreRecord[]; readonly all: TakeResponses }> {
   const iterator = answers[Symbol.asyncIterator]();
   const recordsIn = (answer: IteratorResult<StandbyTakeResponse>): StoreRecord[] =>
     answer.done === true ? [] : answer.value.records;

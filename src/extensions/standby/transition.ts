@@ -12,7 +12,7 @@ import { assert, unreachable } from "../../base/assert.js";
 import { acceptsWrites, type Role } from "../../core/timelines/role.js";
 
 /** What the store says. */
-export interface Stored {
+export interface StoredRole {
   readonly role: Role;
   /** It had a standby, or was one, or was restored and has --standby-of. */
   readonly hasOtherSite: boolean;
@@ -23,15 +23,15 @@ export interface Stored {
 export type Leader = "self" | "other" | "none";
 
 /** What --standby-of names. */
-export type Flag = "nothing" | "urls" | "directory";
+export type SourceKind = "nothing" | "urls" | "directory";
 
 export interface State {
   readonly role: Role;
-  readonly stored: Stored;
+  readonly stored: StoredRole;
   readonly leader: Leader;
   /** False after a start and after a long time without a leader, until the stored role is known to be current. */
   readonly isVerified: boolean;
-  readonly flag: Flag;
+  readonly flag: SourceKind;
   /** True once it is known whether the flag names a related cluster. */
   readonly isFlagChecked: boolean;
   /** True if the standby has not completed the current switchover in time. */
@@ -66,7 +66,7 @@ export type Task =
   | "probe";
 
 export type Event =
-  | { readonly type: "stored"; readonly stored: Stored }
+  | { readonly type: "stored"; readonly stored: StoredRole }
   | { readonly type: "leader"; readonly leader: Leader }
   | { readonly type: "verified" }
   /** The process has not run for a long time, so it could not notice that it had no leader. */
@@ -87,7 +87,7 @@ export interface Transition {
 }
 
 /** A member that has just started. It knows no leader yet, and has verified nothing. */
-export function initial(stored: Stored, flag: Flag): Transition {
+export function initialTransition(stored: StoredRole, flag: SourceKind): Transition {
   const facts = { stored, flag, leader: "none", isVerified: false, isFlagChecked: false } as const;
   const state = withRole({
     ...facts,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, expect, test } from "vitest";
-import { compressed, decompressed } from "../../../src/cli/exchange/gzip.js";
+import { gunzipIfCompressed, gzipParts } from "../../../src/cli/exchange/gzip.js";
 import { readAll } from "../../../src/cli/standard-input.js";
 import { startQuorate } from "../one-quorate.js";
 import { linesOf, numbered, Site } from "./site.js";
@@ -52,7 +52,7 @@ test("gzip is recognized in a pipe that delivers single bytes, and files can fol
   async function* bytes() {
     for (const byte of Buffer.concat([zipped, zipped])) yield Uint8Array.of(byte);
   }
-  expect(String(await readAll(decompressed(bytes())))).toBe(linesOf({ a: "1" }).repeat(2));
+  expect(String(await readAll(gunzipIfCompressed(bytes())))).toBe(linesOf({ a: "1" }).repeat(2));
 });
 
 test.each([
@@ -71,7 +71,7 @@ test("an export that fails does not end as a complete gzip file", async () => {
     yield Uint8Array.of(1);
     throw new Error("compacted");
   }
-  await expect(readAll(compressed(failing()))).rejects.toThrow("compacted");
+  await expect(readAll(gzipParts(failing()))).rejects.toThrow("compacted");
 });
 
 test("the keys and values of get -w json are refused before any write, and the named flag imports them", async () => {

@@ -2,7 +2,7 @@
 import "../../support/vitest/own-modules.js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { KeyRange } from "../../../src/client/bytes.js";
-import { GrpcCode, unsent } from "../../../src/client/errors.js";
+import { GrpcCode, unsentError } from "../../../src/client/errors.js";
 import { LiveCopies } from "../../../src/client/live/live-copies.js";
 import type {
   LiveSource,
@@ -31,7 +31,7 @@ class FakeMember implements LiveSource {
     _key: Uint8Array,
     { revision = this.revision, minModRevision = 0n }: SourceRead,
   ): Promise<SourceAnswer> {
-    if (revision > this.revision) throw unsent(GrpcCode.OutOfRange, "a future revision");
+    if (revision > this.revision) throw unsentError(GrpcCode.OutOfRange, "a future revision");
     const isWanted = revision >= minModRevision;
     return { header: this.header, kvs: isWanted ? [this.pairAt(revision)] : [], more: false, count: 1n };
   }
@@ -50,7 +50,7 @@ class FakeMember implements LiveSource {
       },
       async *[Symbol.asyncIterator]() {
         while (!isOver) {
-          if (member.isCut) throw unsent(GrpcCode.Unavailable, "cut");
+          if (member.isCut) throw unsentError(GrpcCode.Unavailable, "cut");
           const batch = member.batches.shift();
           if (batch !== undefined) yield batch;
           else await new Promise<void>((resolve) => Object.assign(member, { wake: resolve }));

@@ -13,7 +13,7 @@ import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
 import { decodeReplicationRecord, replicationKey } from "../../../src/core/timelines/record.js";
 import { newTimeline } from "../../../src/core/timelines/timelines.js";
-import { StoreTaker } from "../../../src/extensions/standby/store-receiver.js";
+import { StoreReceiver } from "../../../src/extensions/standby/store-receiver.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import {
   FollowedEntry,
@@ -202,7 +202,7 @@ test("a resync takes the rights that the primary has taken, before it brings the
     yield newMessage(StandbyTakeResponse, { revisions: [pair("secret", 3), pair("more", 4)] });
   }
   const write = async (steps: readonly Step[]) => apply(state, steps[0]!);
-  const taken = new StoreTaker(write, seededRandom(1)).take(
+  const taken = new StoreReceiver(write, seededRandom(1)).take(
     headOf({ revision: 9n, fromRevision: 1n }),
     cutShort(),
   );

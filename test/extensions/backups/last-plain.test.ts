@@ -8,7 +8,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { Candidates, type RestoreTarget } from "../../../src/extensions/backups/candidates.js";
 import { Catalog } from "../../../src/extensions/backups/catalog.js";
 import { ClusterBackups } from "../../../src/extensions/backups/cluster-backups.js";
-import { lastPlain } from "../../../src/extensions/backups/log-order.js";
+import { lastPlaintextBackup } from "../../../src/extensions/backups/log-order.js";
 import type { BackupFiles } from "../../../src/extensions/backups/storage/backup-files.js";
 
 // The log of the backup "first" reaches furthest.
@@ -26,7 +26,7 @@ const first = backup("first", 1, "plain");
 const seriesOf = (...backups: BackupFiles[]) => ({ backups, ids: [], timelines: [] });
 
 test("release 0.3 continues no backup without a log", () => {
-  expect(lastPlain([first, { ...backup("second", 2, "plain"), segments: [] }])).toBe(first);
+  expect(lastPlaintextBackup([first, { ...backup("second", 2, "plain"), segments: [] }])).toBe(first);
 });
 
 const time: RestoreTarget = { kind: "time", timeMs: 9 };

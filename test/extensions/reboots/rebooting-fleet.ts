@@ -13,7 +13,7 @@ import {
   type Change,
   type Plan,
   returnSlot,
-  type Surroundings,
+  type SlotContext,
   takeSlot,
 } from "../../../src/extensions/reboots/rules/slots.js";
 
@@ -35,7 +35,7 @@ export class RebootingFleet {
     return readGroup(groupName, this.pairs, undefined)!;
   }
 
-  get around(): Surroundings {
+  get around(): SlotContext {
     const { nowMs, pairs, voters, heldForMs } = this;
     return { nowMs, pairs, voters, heldForMs };
   }

@@ -14,7 +14,7 @@ import {
   RebootDataError,
   withHolder,
 } from "../../../src/extensions/reboots/rules/semaphore.js";
-import { isOpen, windowProblem } from "../../../src/extensions/reboots/rules/windows.js";
+import { isWindowOpen, windowProblem } from "../../../src/extensions/reboots/rules/windows.js";
 import { findProgram } from "../../support/processes/server-binary.js";
 
 describe("keys and values", () => {
@@ -85,7 +85,7 @@ describe("windows", () => {
     ["sun 03:00-05:00", "2026-03-29T00:59:00Z", false],
     ["03:00-05:00", "2026-03-31T01:30:00Z", true],
   ])("%s at %s in Berlin: %s", (window, at, open) => {
-    expect(isOpen([window], "Europe/Berlin", Date.parse(at))).toBe(open);
+    expect(isWindowOpen([window], "Europe/Berlin", Date.parse(at))).toBe(open);
   });
 
   test("say what is wrong with them", () => {
@@ -100,6 +100,6 @@ describe("windows", () => {
       "Mon 1:00-2:00",
     ];
     for (const text of wrong) expect(windowProblem(text), text).toBeDefined();
-    expect(isOpen([], "UTC", 0)).toBe(true);
+    expect(isWindowOpen([], "UTC", 0)).toBe(true);
   });
 });

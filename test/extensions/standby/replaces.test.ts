@@ -8,7 +8,7 @@ import {
   unpromotedId,
 } from "../../../src/core/timelines/precedence.js";
 import { branch, newTimeline, type Timeline } from "../../../src/core/timelines/timelines.js";
-import { adopts, replaces, type SiteState } from "../../../src/extensions/standby/fence.js";
+import { adopts, hasReplaced, type SiteState } from "../../../src/extensions/standby/fence.js";
 import { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 
 type Timelines = readonly Timeline[];
@@ -44,8 +44,8 @@ test("a primary stops for a later promotion, and for no restore or forced cluste
   const all = ranks.flatMap((row, rank) => row.map((timelines) => ({ timelines, rank })));
   for (const one of all)
     for (const other of all)
-      expect(replaces(site(one.timelines), here(other.timelines))).toBe(one.rank > other.rank);
-  expect(replaces(site(failedOver), here([newTimeline("unrelated")]))).toBe(false);
+      expect(hasReplaced(site(one.timelines), here(other.timelines))).toBe(one.rank > other.rank);
+  expect(hasReplaced(site(failedOver), here([newTimeline("unrelated")]))).toBe(false);
 });
 
 test("a promotion counts as later than those that the site knows, although its clock is late", () => {
@@ -61,9 +61,9 @@ test("a primary that release 0.2 has resumed or repaired stops only for a promot
   const id = "1".repeat(16);
   const lost = branch({ timelines: first, revision: 7 }, newTimeline("2".repeat(16)), 100);
   const resumed = repaired(first, id, 7, 1_000);
-  expect(replaces(site(lost), here(resumed))).toBe(false);
-  expect(replaces(site(failedOver), here(resumed))).toBe(true);
-  expect(replaces(site(lost), here(repaired(first, unpromotedId(id))))).toBe(true);
+  expect(hasReplaced(site(lost), here(resumed))).toBe(false);
+  expect(hasReplaced(site(failedOver), here(resumed))).toBe(true);
+  expect(hasReplaced(site(lost), here(repaired(first, unpromotedId(id))))).toBe(true);
 });
 
 test.for([
@@ -125,5 +125,5 @@ test.for([
     false,
   ],
 ] as const)("whether a primary is stopped by %s", ([, other, own, stops]) => {
-  expect(replaces(other, own)).toBe(stops);
+  expect(hasReplaced(other, own)).toBe(stops);
 });

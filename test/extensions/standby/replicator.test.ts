@@ -13,7 +13,7 @@ import { newTimeline } from "../../../src/core/timelines/timelines.js";
 import { Conditions } from "../../../src/extensions/standby/conditions.js";
 import type { KeptLog } from "../../../src/extensions/standby/ports.js";
 import { Replicator } from "../../../src/extensions/standby/replicator.js";
-import type { Followed, Source } from "../../../src/extensions/standby/source.js";
+import type { FollowedBatch, Source } from "../../../src/extensions/standby/source.js";
 import { InternalAuthenticateRequest } from "../../../src/gen/etcdserver.js";
 import { StandbyEntry, StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
 import type { Member } from "../../../src/member/contract.js";
@@ -79,7 +79,7 @@ test("the log of a standby has each kind of failure once, and again after a succ
     lost(3),
   ];
   const ended = new AbortController();
-  const follow = async function* (): AsyncGenerator<Followed> {
+  const follow = async function* (): AsyncGenerator<FollowedBatch> {
     const outcome = outcomes.shift();
     if (outcome === undefined) ended.abort();
     else if (outcome !== "works") throw outcome;
@@ -116,7 +116,7 @@ test("the switch to a new store is proposed again after the leader has refused i
       yield newMessage(StandbyTakeResponse, { head });
       yield newMessage(StandbyTakeResponse, { isLast: true });
     },
-    follow: async function* (): AsyncGenerator<Followed> {
+    follow: async function* (): AsyncGenerator<FollowedBatch> {
       if (standby.switchedTo !== "") ended.abort();
       yield* [];
     },
@@ -155,7 +155,7 @@ test.for([
     encodeRaftRequest({ id: 1n, identity: anonymous, field, body }),
   );
   const ended = new AbortController();
-  const follow = async function* (): AsyncGenerator<Followed> {
+  const follow = async function* (): AsyncGenerator<FollowedBatch> {
     const entries = [login!, other!].map((data) => ({ after: 8n, index: 9n, term: 1n, timeMs: 0n, data }));
     yield { entries, revision: 5, awaitedRevision: 0 };
     ended.abort();

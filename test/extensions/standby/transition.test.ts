@@ -6,32 +6,32 @@ import {
   activitiesOf,
   type Effect,
   type Event,
-  type Flag,
-  initial,
+  initialTransition,
+  type SourceKind,
   type State,
-  type Stored,
+  type StoredRole,
   transition,
 } from "../../../src/extensions/standby/transition.js";
 
-const alone: Stored = { role: { kind: "primary" }, hasOtherSite: false, isEmpty: false };
-const empty: Stored = { ...alone, isEmpty: true };
-const primary: Stored = { ...alone, hasOtherSite: true };
-const switching = (switchoverId: string): Stored => ({
+const alone: StoredRole = { role: { kind: "primary" }, hasOtherSite: false, isEmpty: false };
+const empty: StoredRole = { ...alone, isEmpty: true };
+const primary: StoredRole = { ...alone, hasOtherSite: true };
+const switching = (switchoverId: string): StoredRole => ({
   ...primary,
   role: { kind: "switching", switchoverId, sinceMs: 0 },
 });
-const demoted: Stored = { ...primary, role: { kind: "demoted", switchoverId: "", sinceMs: 0 } };
-const standby: Stored = { ...alone, role: newStandby(false, 0) };
+const demoted: StoredRole = { ...primary, role: { kind: "demoted", switchoverId: "", sinceMs: 0 } };
+const standby: StoredRole = { ...alone, role: newStandby(false, 0) };
 
-const stored = (role: Stored): Event => ({ type: "stored", stored: role });
+const stored = (role: StoredRole): Event => ({ type: "stored", stored: role });
 const leads: Event = { type: "leader", leader: "self" };
 const follows: Event = { type: "leader", leader: "other" };
 const noLeader: Event = { type: "leader", leader: "none" };
 const verified: Event = { type: "verified" };
 
 /** One line for the start and for each event: the role, and what stops (-) and starts (+). */
-function story(role: Stored, flag: Flag, events: readonly Event[]): readonly string[] {
-  const steps = [initial(role, flag)];
+function story(role: StoredRole, flag: SourceKind, events: readonly Event[]): readonly string[] {
+  const steps = [initialTransition(role, flag)];
   for (const event of events) steps.push(transition(steps.at(-1)!.state, event));
   const shown = (effect: Effect): string =>
     effect.type === "withdrawRequests"
@@ -125,7 +125,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
   const states = new Map<string, State>();
   const reach = (state: State): unknown => states.set(inspect(state, { depth: null, sorted: true }), state);
   for (const flag of ["nothing", "urls", "directory"] as const)
-    for (const role of roles) reach(initial(role, flag).state);
+    for (const role of roles) reach(initialTransition(role, flag).state);
   for (const before of states.values()) {
     const timers = (["leaderless", "pulse", "switchover", "silence"] as const).filter((timer) =>
       activitiesOf(before).includes(timer),

@@ -1,7 +1,7 @@
 /** Known mistakes of the client library, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
 
 import { GrpcConnection } from "../../../src/client/connection/grpc-connection.js";
-import { GrpcCode, isClientError, unsent } from "../../../src/client/errors.js";
+import { GrpcCode, isClientError, unsentError } from "../../../src/client/errors.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
@@ -127,7 +127,9 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
         (usual) =>
           function (this: never, ...call: never[]) {
             return (usual.apply(this, call) as Promise<unknown>).catch((error: unknown) => {
-              throw isClientError(error, GrpcCode.Unavailable) ? unsent(error.code, error.message) : error;
+              throw isClientError(error, GrpcCode.Unavailable)
+                ? unsentError(error.code, error.message)
+                : error;
             });
           },
       );

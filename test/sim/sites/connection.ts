@@ -7,7 +7,13 @@ import { toClientError } from "../../../src/client/connection/call-error.js";
 import type { CallTarget } from "../../../src/client/connection/call-target.js";
 import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection/connection.js";
 import type { ClientMethod } from "../../../src/client/connection/method.js";
-import { GrpcCode, QuorateClientError, refusingRole, TlsError, unsent } from "../../../src/client/errors.js";
+import {
+  GrpcCode,
+  QuorateClientError,
+  refusingRole,
+  TlsError,
+  unsentError,
+} from "../../../src/client/errors.js";
 import type { EndpointCallOptions } from "../../../src/client/options.js";
 import { LostStatus } from "../../../src/http2/client/client-call.js";
 import { type RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
@@ -110,7 +116,7 @@ export class SimulatedConnection implements Connection {
       {},
       {
         received: (response) => handlers.onMessage(response),
-        ended: (error) => handlers.onEnd(error ?? unsent(GrpcCode.Unavailable, "the stream ended")),
+        ended: (error) => handlers.onEnd(error ?? unsentError(GrpcCode.Unavailable, "the stream ended")),
       },
     );
     return {
@@ -216,7 +222,7 @@ export class SimulatedConnection implements Connection {
     }
     if (endpoints.every((url) => this.wires.faultTo(this.seat, url) === "certificate"))
       throw new TlsError(GrpcCode.Unavailable, "remote error: tls: expired certificate", "handshake", true);
-    throw unsent(GrpcCode.Unavailable, `no connection to ${endpoints.join(", ")}`);
+    throw unsentError(GrpcCode.Unavailable, `no connection to ${endpoints.join(", ")}`);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Known mistakes of the fence. They change code that all members share, for one run. */
 
-import { Fence, replaces, type SiteState } from "../../../src/extensions/standby/fence.js";
+import { Fence, hasReplaced, type SiteState } from "../../../src/extensions/standby/fence.js";
 import { standbyLimits } from "../../../src/extensions/standby/limits.js";
 import { Probe } from "../../../src/extensions/standby/probe.js";
 import { Replicator } from "../../../src/extensions/standby/replicator.js";
@@ -37,7 +37,7 @@ export const fenceBugs = {
         other.status.histories.at(-2)?.id === own.status.histories.at(-1)?.id,
     ),
   /** A promotion counts although its site is not on the list. */
-  "unlisted-demotes": () => stopAlso((other, own) => own.status.role === "active" && replaces(other, own)),
+  "unlisted-demotes": () => stopAlso((other, own) => own.status.role === "active" && hasReplaced(other, own)),
   /** A site that was restored to be a standby stays a primary. */
   "seed-stays": () => learnOnly((_other, own) => !own.status.yields),
   /** `promote --force` starts a timeline like a repair. */

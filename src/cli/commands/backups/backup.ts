@@ -12,7 +12,7 @@ import { loggerOf } from "../../global-flags.js";
 import type { Rows } from "../../printers/printable.js";
 import { loadPrinter } from "../../printers/printer.js";
 import { backupAgeMsMax } from "./restore-flags.js";
-import { explain, ScratchMember } from "./scratch-member.js";
+import { ScratchMember, throwBackupFailure } from "./scratch-member.js";
 
 const ageTexts = {
   old: "that is older than --max-age, so later writes may be missing. To check backups of any age, pass --max-age 0",
@@ -29,7 +29,7 @@ $ quorate backup list s3://bucket/prefix`,
   async run(context) {
     const location = onlyArgument(context.positional, "backup list requires one directory or URL");
     const print = await printerOf(context);
-    const all = await listRestorable(location, Date.now()).catch(explain);
+    const all = await listRestorable(location, Date.now()).catch(throwBackupFailure);
     if (all.length === 0) throw failure(`${location} has no backup that can be restored`);
     const header = ["backups", "from", "revision", "to", "revision", "note"];
     print({ header, rows: all.flatMap(rowsOf) }, { series: all.map(dataOf) });
@@ -65,9 +65,9 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     if (ageMsMax < 0) throw badArguments("--max-age must not be negative");
     const startedMs = Date.now();
     backupThread.sizeForCommand();
-    const found = await findRestore(location, { kind: "newest" }, options).catch(explain);
+    const found = await findRestore(location, { kind: "newest" }, options).catch(throwBackupFailure);
     using scratch = new ScratchMember();
-    const state = await found.restore(scratch.flags).catch(explain);
+    const state = await found.restore(scratch.flags).catch(throwBackupFailure);
     const { verified } = state;
     const restored = `revision ${state.revision} of ${pointOf(state).time} was restored`;
     if (found.warning !== undefined) throw failure(`only ${restored}: ${found.warning}`);

@@ -65,7 +65,7 @@ export class ScratchMember implements Disposable {
 }
 
 /** Throws an error of reading backups, or of a restore into a `ScratchMember`, as a CliFailure unless it is a bug. */
-export function explain(error: unknown): never {
+export function throwBackupFailure(error: unknown): never {
   // A bucket has quotas too.
   if (isDiskFull(error) && !(error instanceof BucketError)) throw unusable("it is full");
   throw isRestoreFailure(error) ? new CliFailure(ExitCode.Error, error.message) : error;

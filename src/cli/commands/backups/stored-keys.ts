@@ -23,7 +23,7 @@ import { log, loggerOf } from "../../global-flags.js";
 import type { CliHost } from "../../host.js";
 import { withSnapshotFile } from "../../snapshot-file.js";
 import type { RestoreChoices } from "./restore-flags.js";
-import { explain, ScratchMember } from "./scratch-member.js";
+import { ScratchMember, throwBackupFailure } from "./scratch-member.js";
 
 export interface StoredRange extends RestoreChoices {
   /** A snapshot file, a backup directory or a URL. */
@@ -49,7 +49,7 @@ export async function withStoredKeys<Result>(
 ): Promise<Result> {
   const { location, span, until } = range;
   using scratch = new ScratchMember();
-  const isFile = await restore(range, scratch.flags, host).catch(explain);
+  const isFile = await restore(range, scratch.flags, host).catch(throwBackupFailure);
   let isOpen = false;
   return await withClosedStore(scratch.store, silentLogger, async (store) => {
     isOpen = true;
@@ -60,7 +60,7 @@ export async function withStoredKeys<Result>(
     const open = () => mvcc.openRange({ ...wholeRange, ...span, revision });
     return await use({ revision, count: open().count, pages: () => pagesOf(open()) });
     // Opening a store writes to it. A disk that `use` finds full is another one.
-  }).catch((error: unknown) => (isOpen ? Promise.reject(error) : explain(error)));
+  }).catch((error: unknown) => (isOpen ? Promise.reject(error) : throwBackupFailure(error)));
 }
 
 /** Returns true for a snapshot file, which is restored whole. */

@@ -44,7 +44,7 @@ const tickMs = 5;
 const keyBytes = 256;
 const value = new Uint8Array(1_024);
 
-export interface Measured {
+export interface LoadResult {
   readonly seconds: number;
   /** Of the writes that succeeded, in seconds. */
   readonly latencies: readonly number[];
@@ -67,7 +67,7 @@ keys are deleted afterwards.`,
     if (host.errorIsTerminal) host.error(`Writing for ${durationMs / 1_000} seconds…\n`);
     const measured = await measure(client, { ...load, prefix, durationMs, signal: host.untilInterrupted() });
     await tidyUp(session, host, flags);
-    const { lines, isFast } = judge(measured, load);
+    const { lines, isFast } = judgeLoad(measured, load);
     host.out(`${lines.join("\n")}\n`);
     if (!isFast) throw new CliExit(ExitCode.Error);
   },
@@ -77,7 +77,7 @@ keys are deleted afterwards.`,
 export async function measure(
   client: QuorateClient,
   options: Load & { readonly prefix: string; readonly durationMs: number; readonly signal: AbortSignal },
-): Promise<Measured> {
+): Promise<LoadResult> {
   const latencies: number[] = [];
   const errors = new Map<string, number>();
   const running = new Set<Promise<void>>();
@@ -108,8 +108,8 @@ export async function measure(
 }
 
 /** Returns what etcdctl prints. Its limits are 90 % of the load, half a second, and a deviation of 0.1 s. */
-export function judge(
-  { seconds, latencies, errors }: Measured,
+export function judgeLoad(
+  { seconds, latencies, errors }: LoadResult,
   { perSecond }: Load,
 ): { readonly lines: readonly string[]; readonly isFast: boolean } {
   const rate = latencies.length / seconds;

@@ -5,8 +5,8 @@ import { assignment } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import type { MemberAddResponse, QuorateClient } from "../../../client/index.js";
 import {
-  patiently,
   peerUrlProblem,
+  retryWhileLeaderIsNew,
   startSettings,
   successorName,
 } from "../../../client/services/member-steps.js";
@@ -143,13 +143,15 @@ receives all data, and gets its vote again. If the process has exited, start it 
     // The member itself comes last: it ends before it could answer.
     const endpoints = [...others.flatMap(({ clientURLs }) => clientURLs), ...session.endpoints];
     const client = session.client(endpoints);
-    const response = await patiently(() => client.cluster.memberRepair(id, session.startClock()()));
+    const response = await retryWhileLeaderIsNew(() =>
+      client.cluster.memberRepair(id, session.startClock()()),
+    );
     session.printer.print({ kind: "memberAdd", response });
     if (flags.bool("wait")) await untilRebuilt(response.member!.ID, { client, session, host });
   },
 };
 
-interface Watched {
+interface MemberCommandDeps {
   /** Of the other members. */
   readonly client: QuorateClient;
   readonly session: Session;
@@ -157,7 +159,7 @@ interface Watched {
 }
 
 /** Errors: CliFailure if the member was removed meanwhile, or keeps its data. */
-async function untilRebuilt(id: bigint, { client, session, host }: Watched): Promise<void> {
+async function untilRebuilt(id: bigint, { client, session, host }: MemberCommandDeps): Promise<void> {
   const name = `Member ${id.toString(16)}`;
   const say = (text: string): void => host.error(`${name} ${text}\n`);
   const progress = new Progress(host);
@@ -198,7 +200,7 @@ async function checkNotForeign(id: bigint, client: QuorateClient, session: Sessi
 
 async function showReceived(
   own: QuorateClient,
-  { client, session }: Pick<Watched, "client" | "session">,
+  { client, session }: Pick<MemberCommandDeps, "client" | "session">,
   progress: Progress,
 ): Promise<void> {
   try {

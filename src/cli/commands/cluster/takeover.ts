@@ -10,10 +10,10 @@ import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "..
 import type { CliHost } from "../../host.js";
 import type { Session } from "../../session.js";
 import { differingHash } from "../../takeover/hashes.js";
-import { lookAt, Transfer } from "../../takeover/newcomer.js";
+import { fetchJoinProgress, Transfer } from "../../takeover/newcomer.js";
 import {
-  type Comer,
-  hasCome,
+  isJoiningMember,
+  type JoiningMember,
   lateVoter,
   nextStep,
   type Plan,
@@ -78,7 +78,7 @@ function readPlan(flags: FlagValues): Plan {
 }
 
 /** "q1=http://a:2380,q1=http://b:2380" is one member with two URLs, as in --initial-cluster. */
-function readComers(words: readonly string[]): readonly Comer[] {
+function readComers(words: readonly string[]): readonly JoiningMember[] {
   const urls = new Map<string, string[]>();
   for (const word of words) {
     const [, name, url] = /^([^=]+)=(.+)$/.exec(word.trim()) ?? [];
@@ -178,8 +178,8 @@ class Takeover {
   }
 
   /** False if the new member has not started, as far as this command can see. */
-  private async showTransfer(comer: Comer, { members }: Survey): Promise<boolean> {
-    const found = await lookAt(comer, this.deps.session);
+  private async showTransfer(comer: JoiningMember, { members }: Survey): Promise<boolean> {
+    const found = await fetchJoinProgress(comer, this.deps.session);
     if (found === undefined) return false;
     const { name } = comer;
     const transfer = this.transfers.get(name) ?? new Transfer(name);
@@ -220,7 +220,7 @@ class Takeover {
     const { session } = this.deps;
     const staying = members.filter((member) => member !== leaver);
     const isNew = (member: SurveyedMember): boolean =>
-      this.plan.comers.some((one) => hasCome(member, one, this.plan));
+      this.plan.comers.some((one) => isJoiningMember(member, one, this.plan));
     if (this.comparedFor !== leaver.ID && !isEtcdLeader(leaver)) {
       const calm = staying.filter((member) => !isEtcdLeader(member));
       const fresh = calm.filter((member) => isNew(member) && !this.compared.has(member.ID));

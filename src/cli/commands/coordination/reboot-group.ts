@@ -24,8 +24,8 @@ import { airlockFolder, locksmithPrefix } from "../../../extensions/reboots/rule
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 import {
-  change,
   clusterStore,
+  commitChange,
   everyGroup,
   groupFlag,
   groupNamed,
@@ -85,7 +85,7 @@ const setCommand: Subcommand = {
   async run({ positional, flags, session, host }) {
     const name = oneGroup(positional);
     const client = (await session()).client();
-    await change(client, everyGroup, (pairs) => {
+    await commitChange(client, everyGroup, (pairs) => {
       const group = readGroup(name, pairs, undefined) ?? readGroup(name, pairs, newSlots)!;
       const settings = changedSettings(group, flags);
       const problem = settingsProblem(settings);
@@ -117,7 +117,7 @@ const deleteCommand: Subcommand = {
   async run({ positional, session, host }) {
     const name = oneGroup(positional);
     const client = (await session()).client();
-    await change(client, everyGroup, (pairs) => {
+    await commitChange(client, everyGroup, (pairs) => {
       const group = groupNamed(name, pairs);
       const { semaphore } = group;
       if (semaphore.holders.length > 0)
@@ -149,12 +149,12 @@ export const rebootSetMaxCommand: CommandSpec = {
     const client = (await session()).client();
     const name = flags.string("group");
     const { old } = await (flags.bool("locksmith")
-      ? change(client, locksmithPrefix, (pairs) => {
+      ? commitChange(client, locksmithPrefix, (pairs) => {
           const group = readLocksmith(name, pairs);
           const { semaphore } = group;
           return { old: semaphore.slots, change: changeLocksmith(group, { ...semaphore, slots }) };
         })
-      : change(client, everyGroup, (pairs) => {
+      : commitChange(client, everyGroup, (pairs) => {
           const group = groupNamed(name, pairs);
           const settings = { ...group.settings, slots };
           return { old: group.semaphore.slots, change: changeSettings(group, settings, pairs, Date.now()) };

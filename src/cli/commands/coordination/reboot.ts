@@ -26,22 +26,22 @@ import {
   type Plan,
   returnSlot,
   roundedDuration,
-  type Surroundings,
+  type SlotContext,
   takeSlot,
 } from "../../../extensions/reboots/rules/slots.js";
 import { type MachineStatus, machinesOf } from "../../../extensions/reboots/rules/status.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "../../failure.js";
 import {
-  change,
   clusterStore,
+  commitChange,
   everyGroup,
   groupFlag,
   groupNamed,
+  loadSlotContext,
   locksmithFlag,
   machineOf,
   readIfAllowed,
-  surroundings,
 } from "../../reboot-client.js";
 import type { Session } from "../../session.js";
 
@@ -88,8 +88,8 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
 };
 
 async function takeFromGroup(session: Session, name: string, id: string, isAnyTime: boolean): Promise<Plan> {
-  const around: Omit<Surroundings, "pairs"> = await surroundings(session);
-  return change(session.client(), everyGroup, (pairs) => {
+  const around: Omit<SlotContext, "pairs"> = await loadSlotContext(session);
+  return commitChange(session.client(), everyGroup, (pairs) => {
     const group = groupNamed(name, pairs);
     const settings = isAnyTime ? { ...group.settings, pauseMs: 0, windows: [] } : group.settings;
     return takeSlot({ ...group, settings }, id, { ...around, pairs });
@@ -101,7 +101,7 @@ async function takeFromLocksmith(
   name: string,
   id: string,
 ): Promise<Pick<Plan, "change" | "refusal">> {
-  return change(client, locksmithPrefix, (pairs): Pick<Plan, "change" | "refusal"> => {
+  return commitChange(client, locksmithPrefix, (pairs): Pick<Plan, "change" | "refusal"> => {
     const group = readLocksmith(name, pairs);
     const { slots, holders } = group.semaphore;
     if (holders.includes(id)) return { change: undefined, refusal: undefined };
@@ -142,11 +142,13 @@ async function free(
   for (const { name, semaphore, waiters } of groups) {
     const isHolder = semaphore.holders.includes(id);
     if (!isHolder && !waiters.some((waiter) => waiter.id === id)) continue;
-    await change(client, everyGroup, (pairs) => returnSlot(groupNamed(name, pairs), id, kind, Date.now()));
+    await commitChange(client, everyGroup, (pairs) =>
+      returnSlot(groupNamed(name, pairs), id, kind, Date.now()),
+    );
     if (isHolder) freed.push(`group ${name}`);
   }
   for (const name of locksmithGroups(await readIfAllowed(client, locksmithPrefix))) {
-    const { change: changed } = await change(client, locksmithPrefix, (pairs) => {
+    const { change: changed } = await commitChange(client, locksmithPrefix, (pairs) => {
       const group = readLocksmith(name, pairs);
       const isHolder = group.semaphore.holders.includes(id);
       return { change: isHolder ? changeLocksmith(group, withoutHolder(group.semaphore, id)) : undefined };
@@ -174,7 +176,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
     const session = await open();
     const client = session.client();
     const pairs = await clusterStore(client).read(everyGroup);
-    const around = { ...(await surroundings(session)), pairs };
+    const around = { ...(await loadSlotContext(session)), pairs };
     const { groups, problems } = readGroups(pairs);
     const locksmith = locksmithStatus(await readIfAllowed(client, locksmithPrefix));
     const wanted = flags.string("group");
@@ -192,7 +194,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
   },
 };
 
-function fleetLockStatus(group: Group, around: Surroundings): GroupStatus {
+function fleetLockStatus(group: Group, around: SlotContext): GroupStatus {
   const { name, semaphore } = group;
   const free = Math.max(0, semaphore.slots - semaphore.holders.length);
   return { name, kind: "fleetlock", slots: semaphore.slots, free, machines: machinesOf(group, around) };

@@ -13,7 +13,7 @@ import type { CommandContext, CommandSpec } from "../../command.js";
 import { messageBytes } from "../../exchange/calls.js";
 import { clusterKeys, type ExportedKeys } from "../../exchange/cluster-keys.js";
 import { formatOfName } from "../../exchange/file-name.js";
-import { compressed } from "../../exchange/gzip.js";
+import { gzipParts } from "../../exchange/gzip.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
 import type { CliHost } from "../../host.js";
 import { Progress } from "../../progress.js";
@@ -54,7 +54,7 @@ With --from, it reads a snapshot or continuous backups, and needs no member. TMP
       // On one terminal, the bar would be in the midst of the keys.
       const hasBar = output !== undefined || host.screen === undefined;
       const text = chunksOf(prefix, keys, format, (done) => hasBar && progress.show(done, keys.count));
-      const chunks = isCompressed ? compressed(text) : text;
+      const chunks = isCompressed ? gzipParts(text) : text;
       try {
         if (output !== undefined) await save(output, chunks, host);
         else for await (const chunk of chunks) await host.outAndWait(chunk);

@@ -1,7 +1,7 @@
 /** What `setup apply` prints about its plan and its steps. */
 import { type Host, memberAt } from "../plan.js";
-import type { Action, HostState, Seen, Wanted, WantedHost } from "./state.js";
-import { changedFiles, getsDataBack, isForeign, isOutdated, isOwn, needsPackage } from "./view.js";
+import type { Action, HostState, ObservedState, WantedHost, WantedState } from "./state.js";
+import { changedFiles, getsDataBack, hasOwnFiles, isForeign, isOutdated, needsPackage } from "./view.js";
 
 const phaseTexts = {
   trust: "trust the old and the new CAs",
@@ -10,7 +10,7 @@ const phaseTexts = {
 } as const;
 
 /** A line for each host, with its state and what it still needs, and lines for the cluster. */
-export function planText(wanted: Wanted, seen: Seen): string {
+export function planText(wanted: WantedState, seen: ObservedState): string {
   const { hosts, leaving, rotation, dropsOldCa } = wanted;
   const line = (host: Host, needs: readonly string[]): string =>
     `${nameOf(host)}: ${stateText(seen.hosts.get(host.address)!)}${needs.map((need) => `\n    ${need}`).join("")}`;
@@ -39,7 +39,11 @@ function stateText(state: HostState): string {
   return state.hasData ? "stopped" : "empty";
 }
 
-function needsOf(wanted: Wanted, { hosts, cluster }: Seen, host: WantedHost): readonly string[] {
+function needsOf(
+  wanted: WantedState,
+  { hosts, cluster }: ObservedState,
+  host: WantedHost,
+): readonly string[] {
   const state = hosts.get(host.address)!;
   if (state.kind !== "seen") return [];
   const files = changedFiles({ host, state });
@@ -61,10 +65,10 @@ function needsOf(wanted: Wanted, { hosts, cluster }: Seen, host: WantedHost): re
   ].filter((need) => need !== false);
 }
 
-function departureOf(wanted: Wanted, { hosts, cluster }: Seen, host: Host): readonly string[] {
+function departureOf(wanted: WantedState, { hosts, cluster }: ObservedState, host: Host): readonly string[] {
   const state = hosts.get(host.address)!;
   const isInService =
-    state.kind === "seen" && isOwn(wanted, { host, state }) && (state.isRunning || state.isEnabled);
+    state.kind === "seen" && hasOwnFiles(wanted, { host, state }) && (state.isRunning || state.isEnabled);
   return [
     isInService && "stop and disable its service; its data stay",
     cluster.kind === "seen" && memberAt(cluster.members, host) !== undefined && "remove it from the cluster",
@@ -72,7 +76,7 @@ function departureOf(wanted: Wanted, { hosts, cluster }: Seen, host: Host): read
 }
 
 /** Undefined for a step that only changes the plan. */
-export function stepText(step: Action, { rotation }: Wanted): string | undefined {
+export function stepText(step: Action, { rotation }: WantedState): string | undefined {
   switch (step.kind) {
     case "claim":
     case "confirm":

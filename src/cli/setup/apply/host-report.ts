@@ -5,12 +5,12 @@ import { readCertificates } from "../../../tls/pem.js";
 import { clusterIdOf, digestOf, generationFile, historyFile } from "../history.js";
 import { withoutMemberList } from "../install-script.js";
 import { settingIn } from "../settings.js";
-import type { SeenHost, Trial } from "./state.js";
+import type { ObservedHost, Trial } from "./state.js";
 
 const printedLengthMax = 400;
 
 export interface HostReport {
-  readonly state: Omit<SeenHost, "leavesData" | "objection" | "notes" | "ownBackups">;
+  readonly state: Omit<ObservedHost, "leavesData" | "objection" | "notes" | "ownBackups">;
   /** Where its present settings keep them. */
   readonly hasPresentData: boolean;
   /** Of its running member, or 0. */

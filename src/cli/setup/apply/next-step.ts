@@ -13,24 +13,24 @@ import { quorumOf } from "../../../base/quorum.js";
 import { type Host, memberAt } from "../plan.js";
 import { refusalOf } from "./refusals.js";
 import { awaitsRestore, proveRestore } from "./restore-steps.js";
-import type { Seen, SeenCluster, Step, Wanted } from "./state.js";
+import type { ObservedCluster, ObservedState, Step, WantedState } from "./state.js";
 import { installation, judgeTrial, reload } from "./trial.js";
 import {
   changedFiles,
   findingAt,
   getsDataBack,
   hasOwnData,
+  hasOwnFiles,
   isForeign,
+  isFormerMember,
   isInService,
   isOfCluster,
   isOutdated,
-  isOutside,
-  isOwn,
   isReady,
   keepsQuorum,
   mayRestart,
   needsPackage,
-  type Reached,
+  type ReachedHost,
   readyCountOf,
   restartFiles,
   type View,
@@ -38,7 +38,7 @@ import {
   voterCountOf,
 } from "./view.js";
 
-export function nextStep(wanted: Wanted, seen: Seen): Step {
+export function nextStep(wanted: WantedState, seen: ObservedState): Step {
   const reason = refusalOf(wanted, seen);
   if (reason !== undefined) return { kind: "refuse", reason };
   const view = viewOf(wanted, seen);
@@ -76,7 +76,7 @@ function clear(view: View): Step | undefined {
   if (foreign !== undefined) {
     const { host, state } = foreign;
     assert(wanted.setAside.includes(host.address) || state.isUnserved, "only the admin gives data up");
-    const generation = isOwn(wanted, foreign) ? state.generation : undefined;
+    const generation = hasOwnFiles(wanted, foreign) ? state.generation : undefined;
     return { kind: "set aside", host, withFiles: !isOfCluster(wanted, state), generation };
   }
   const emptied = hosts.find((one) => getsDataBack(wanted, one));
@@ -120,7 +120,7 @@ function converge(view: View): Step | undefined {
   // Its new files may be the remedy.
   const broken = outdated.find(({ host, state }) => !state.isReady && (isDown || mayRestart(view, host)));
   if (broken !== undefined) return installation(view, "restart", broken);
-  const isExpected = ({ host, state }: Reached): boolean =>
+  const isExpected = ({ host, state }: ReachedHost): boolean =>
     cluster.kind === "seen"
       ? memberAt(cluster.members, host) !== undefined
       : state.hasData || !hosts.some(isReady);
@@ -132,7 +132,7 @@ function converge(view: View): Step | undefined {
     return { kind: "wait", reason: `${late.host.name} is not ready: ${late.state.reason}${advice}` };
   }
   // Adding it would undo a `member remove`.
-  const outsider = hosts.find((one) => isOutside(view, one));
+  const outsider = hosts.find((one) => isFormerMember(view, one));
   if (outsider !== undefined) {
     const reason = `${outsider.host.name} is no member. If it shall stay out, use "quorate setup remove-host". It says: ${outsider.state.reason}`;
     return resize(view) ?? { kind: "wait", reason };
@@ -145,7 +145,7 @@ function converge(view: View): Step | undefined {
   return { kind: "wait", reason: `the cluster does not answer this host: ${cluster.reason}` };
 }
 
-function guardedRestart(view: View, one: Reached): Step {
+function guardedRestart(view: View, one: ReachedHost): Step {
   // "undo" leaves a host's own settings as they are, so each run would take a bad one to a further member.
   const [lockout] = view.hosts.flatMap((other) =>
     isOutdated(view.wanted, other) ? [] : (findingAt(view, "client", other.host) ?? []),
@@ -158,7 +158,7 @@ function guardedRestart(view: View, one: Reached): Step {
 }
 
 /** Only the hosts that a command has removed. Each is stopped first, because a leader of 0.7.0 admits a removed member again. */
-function remove(view: View, { members }: SeenCluster): Step | undefined {
+function remove(view: View, { members }: ObservedCluster): Step | undefined {
   const { wanted, former } = view;
   const isComplete = wanted.hosts.every((host) => memberAt(members, host)?.isLearner === false);
   const isReplacing = wanted.hosts.some((host) => memberAt(members, host)?.isLearner === true);
@@ -188,7 +188,7 @@ function noQuorum({ name }: Host, action: string): Step {
   };
 }
 
-function add({ hosts }: View, { members }: SeenCluster): Step | undefined {
+function add({ hosts }: View, { members }: ObservedCluster): Step | undefined {
   const missing = hosts.find(({ host }) => memberAt(members, host) === undefined);
   return missing && { kind: "add member", host: missing.host };
 }

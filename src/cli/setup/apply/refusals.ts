@@ -5,21 +5,21 @@ import { staleAdvice, unknownMemberText } from "../history.js";
 import { type Host, memberAt } from "../plan.js";
 import { recipientsFile } from "../settings.js";
 import { awaitsRestore } from "./restore-steps.js";
-import type { Seen, SeenHost, Wanted } from "./state.js";
+import type { ObservedHost, ObservedState, WantedState } from "./state.js";
 import {
   getsDataBack,
   hasOwnData,
+  hasOwnFiles,
   isForeign,
   isOfCluster,
-  isOwn,
-  type Reached,
+  type ReachedHost,
   readyCountOf,
   type View,
   viewOf,
   voterCountOf,
 } from "./view.js";
 
-export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
+export function refusalOf(wanted: WantedState, seen: ObservedState): string | undefined {
   for (const host of [...wanted.hosts, ...wanted.leaving]) {
     const state = seen.hosts.get(host.address);
     if (state?.kind === "refused") return `${host.address}: ${state.reason}`;
@@ -41,7 +41,7 @@ export function refusalOf(wanted: Wanted, seen: Seen): string | undefined {
   );
 }
 
-function isAhead(wanted: Wanted, state: SeenHost): boolean {
+function isAhead(wanted: WantedState, state: ObservedHost): boolean {
   const { history, hosts } = wanted;
   if (!isOfCluster(wanted, state)) return false;
   // Besides the members, 0.6.0 could only add backups, and recorded no version.
@@ -52,7 +52,7 @@ function isAhead(wanted: Wanted, state: SeenHost): boolean {
 
 /** What looks like other data is then a healthy member, under a wrong SSH name. */
 function otherMachine({ wanted, hosts }: View): string | undefined {
-  for (const one of hosts.filter((each) => isOfCluster(wanted, each.state) && !isOwn(wanted, each))) {
+  for (const one of hosts.filter((each) => isOfCluster(wanted, each.state) && !hasOwnFiles(wanted, each))) {
     const other = wanted.hosts.find(({ name }) => name === one.state.name);
     if (other !== undefined)
       return (
@@ -93,8 +93,8 @@ function otherData({ wanted, hosts, former }: View): string | undefined {
   const foreign = hosts.filter(
     (one) => isForeign(wanted, one) && (one.state.isRunning || !one.state.isUnserved),
   );
-  const mayStop = (one: Reached): boolean =>
-    !one.state.isRunning || isOwn(wanted, one) || wanted.origin === "restore";
+  const mayStop = (one: ReachedHost): boolean =>
+    !one.state.isRunning || hasOwnFiles(wanted, one) || wanted.origin === "restore";
   const serving = foreign.find((one) => !mayStop(one));
   if (serving !== undefined)
     return (
@@ -161,7 +161,7 @@ function unknownMember({ wanted: { hosts, leaving, rotation }, cluster }: View):
 /** Two changes that no order of steps makes while the cluster serves. */
 function needsDowntime({ wanted, hosts: reached, cluster }: View): string | undefined {
   const { hosts, leaving, rotation } = wanted;
-  const hasOtherKey = ({ host, state }: Reached): boolean => {
+  const hasOtherKey = ({ host, state }: ReachedHost): boolean => {
     const key = host.files.get("peer.key");
     return state.isRunning && state.hasData && key !== undefined && state.files.get("peer.key") !== key;
   };
@@ -179,6 +179,6 @@ function needsDowntime({ wanted, hosts: reached, cluster }: View): string | unde
   return `the last but one member cannot be stopped. ${remedy}, or add a host again`;
 }
 
-function addressesOf(hosts: readonly Reached<Host>[]): readonly string[] {
+function addressesOf(hosts: readonly ReachedHost<Host>[]): readonly string[] {
   return hosts.map(({ host }) => host.address);
 }

@@ -10,10 +10,10 @@ import { generationName, type HostReport, readHostReport } from "./host-report.j
 import { dataDirOf, type Environment, HostSettings, hasOneDataDir, logDirOf } from "./host-settings.js";
 import { HostError, type Inputs, type Session } from "./session.js";
 import { asHostError } from "./sessions.js";
-import type { HostState, HostStep, SeenHost, Wanted } from "./state.js";
+import type { HostState, HostStep, ObservedHost, WantedState } from "./state.js";
 import { needsPackage } from "./view.js";
 
-type Forecast = Pick<SeenHost, "objection" | "notes">;
+type Forecast = Pick<ObservedHost, "objection" | "notes">;
 
 export class RemoteHost {
   /** Both are those of the last look. */
@@ -31,7 +31,7 @@ export class RemoteHost {
     private readonly waitMs: number,
   ) {}
 
-  async look(wanted: Wanted): Promise<HostState> {
+  async look(wanted: WantedState): Promise<HostState> {
     const isWanted = wanted.hosts.some(({ address }) => address === this.host.address);
     try {
       return await this.observe(wanted, isWanted);
@@ -44,7 +44,7 @@ export class RemoteHost {
   }
 
   /** `journal`: what the host's journal records. Resolves to the output. Errors: HostError. */
-  take(step: HostStep, wanted: Wanted, restore: Restore | undefined, journal: string): Promise<string> {
+  take(step: HostStep, wanted: WantedState, restore: Restore | undefined, journal: string): Promise<string> {
     const run = (verb: Verb, inputs: Inputs = {}): Promise<string> =>
       this.request(verb, {
         ...inputs,
@@ -94,7 +94,7 @@ export class RemoteHost {
     );
   }
 
-  private async observe(wanted: Wanted, isWanted: boolean): Promise<SeenHost> {
+  private async observe(wanted: WantedState, isWanted: boolean): Promise<ObservedHost> {
     const { host } = this;
     const texts = await this.request("settings");
     const settings = new HostSettings(texts, this.draft, host);
@@ -116,7 +116,7 @@ export class RemoteHost {
   }
 
   /** The member's own parser judges the new settings, with the host's clock, addresses and paths. Errors: HostError. */
-  private async check(wanted: Wanted, state: Pick<SeenHost, "package">): Promise<Forecast> {
+  private async check(wanted: WantedState, state: Pick<ObservedHost, "package">): Promise<Forecast> {
     const { faults, overridden } = this.settings!;
     const notes = overridden.map((name) => `note: its /etc/default/quorate overrides ${name}`);
     if (faults.length > 0 || (state.package === "none" && wanted.package === undefined))

@@ -8,7 +8,7 @@ import { nameOf, planText, stepText } from "./describe.js";
 import { nextStep } from "./next-step.js";
 import { HostBusyError, HostError } from "./session.js";
 import type { Site } from "./site.js";
-import type { Action, HostStep, Seen, Wait } from "./state.js";
+import type { Action, HostStep, ObservedState, Wait } from "./state.js";
 
 /** Hosts send no events. */
 const lookAgainMs = 300;
@@ -57,7 +57,7 @@ export class Run {
   }
 
   /** Resolves to false if it has taken no step. Errors: CliFailure, with the state of each host. */
-  async untilDone(first: Seen): Promise<boolean> {
+  async untilDone(first: ObservedState): Promise<boolean> {
     const { site, decide, interrupted } = this.deps;
     for (let seen = first; ; seen = await site.look()) {
       const step = decide(site.wanted, seen);
@@ -93,7 +93,7 @@ export class Run {
     return undefined;
   }
 
-  private async take(step: Action, seen: Seen): Promise<void> {
+  private async take(step: Action, seen: ObservedState): Promise<void> {
     if (step.kind === "undo") return this.undo(step, seen);
     if (step.kind === "confirm") return void (await this.attempt(step));
     const { site } = this.deps;
@@ -122,7 +122,7 @@ export class Run {
     }
   }
 
-  private async undo(step: Extract<HostStep, { kind: "undo" }>, seen: Seen): Promise<void> {
+  private async undo(step: Extract<HostStep, { kind: "undo" }>, seen: ObservedState): Promise<void> {
     const { host } = step;
     const failure = step.failure + (await this.exitLog(host, seen));
     if (!(await this.attempt(step))) return;
@@ -135,7 +135,7 @@ export class Run {
   }
 
   /** "" unless the member has exited. */
-  private async exitLog(host: Host, { hosts }: Seen): Promise<string> {
+  private async exitLog(host: Host, { hosts }: ObservedState): Promise<string> {
     const state = hosts.get(host.address);
     if (state?.kind !== "seen" || state.isRunning) return "";
     return `. Its log ends with:\n${await this.deps.site.logOf(host)}`;

@@ -18,11 +18,11 @@ import { findingsOf } from "./findings.js";
 import { RemoteHost } from "./remote-host.js";
 import { readRestoreReport, restoredText, withoutProgress } from "./restore-report.js";
 import type { Sessions } from "./sessions.js";
-import type { ClusterStep, HostStep, PreparedRestore, Seen, Wanted } from "./state.js";
+import type { ClusterStep, HostStep, ObservedState, PreparedRestore, WantedState } from "./state.js";
 import { isOfCluster } from "./view.js";
 
 export class Site {
-  wanted: Wanted;
+  wanted: WantedState;
   /** By address. */
   private readonly remotes: ReadonlyMap<string, RemoteHost>;
   private earlierRevision: number | undefined;
@@ -46,7 +46,7 @@ export class Site {
     return new Map([...this.remotes].map(([address, { report }]) => [address, report?.homeCopies ?? []]));
   }
 
-  async look(): Promise<Seen> {
+  async look(): Promise<ObservedState> {
     const { wanted, prepared } = this;
     const all = [...this.plan.hosts, ...this.plan.leaving];
     const states = await Promise.all(all.map((host) => this.remoteOf(host).look(wanted)));
@@ -117,7 +117,7 @@ export class Site {
     return Math.max(0, ...earlier.map(({ revision }) => revision));
   }
 
-  private readWanted({ packageDigest: digest }: Version): Wanted {
+  private readWanted({ packageDigest: digest }: Version): WantedState {
     const { draft, plan } = this;
     const { flags } = this.context;
     const { restore } = plan;
@@ -142,7 +142,7 @@ export class Site {
     };
   }
 
-  private async lookAtCluster(ready: readonly Host[]): Promise<Seen["cluster"]> {
+  private async lookAtCluster(ready: readonly Host[]): Promise<ObservedState["cluster"]> {
     if (ready.length === 0) return { kind: "unreachable", reason: "no member is ready" };
     try {
       return await this.withClient(ready, async (client) => ({

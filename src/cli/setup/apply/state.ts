@@ -11,7 +11,7 @@ export interface Folder {
 
 export interface WantedHost extends Host, Folder {}
 
-export interface Wanted {
+export interface WantedState {
   readonly hosts: readonly WantedHost[];
   /** Former hosts, which may still run or vote. */
   readonly leaving: readonly Host[];
@@ -39,7 +39,7 @@ export interface Wanted {
   readonly setAside: readonly string[];
 }
 
-export interface SeenHost extends Folder {
+export interface ObservedHost extends Folder {
   readonly kind: "seen";
   /** The first and the last line of its history. Undefined without files, and for the files of another cluster of 0.6.0. */
   readonly history: { readonly cluster: string; readonly version: string } | undefined;
@@ -90,9 +90,9 @@ export interface Trial {
 }
 
 /** "refused": the host is locked or gives no rights, or its session has ended during the run. */
-export type HostState = SeenHost | { readonly kind: "unreachable" | "refused"; readonly reason: string };
+export type HostState = ObservedHost | { readonly kind: "unreachable" | "refused"; readonly reason: string };
 
-export interface SeenCluster {
+export interface ObservedCluster {
   readonly kind: "seen";
   readonly members: readonly {
     readonly name: string;
@@ -124,10 +124,10 @@ export interface PreparedRestore {
   readonly warnings: readonly string[];
 }
 
-export interface Seen {
+export interface ObservedState {
   /** By address, for the wanted hosts and the leaving ones. */
   readonly hosts: ReadonlyMap<string, HostState>;
-  readonly cluster: SeenCluster | { readonly kind: "unreachable"; readonly reason: string };
+  readonly cluster: ObservedCluster | { readonly kind: "unreachable"; readonly reason: string };
   readonly findings: readonly Finding[];
   /** The newest revision of the members from before the restore, when the run began; 0 if none ran. */
   readonly earlierRevision: number;

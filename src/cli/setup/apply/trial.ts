@@ -10,18 +10,18 @@ import type { Finding, HostStep, Step, Trial } from "./state.js";
 import {
   changedFiles,
   hasOwnData,
+  isFormerMember,
   isOutdated,
-  isOutside,
   mayRestart,
   needsPackage,
   outageOf,
-  type Reached,
+  type ReachedHost,
   readyCountOf,
   type View,
 } from "./view.js";
 
 /** Installs the whole folder, and starts the member. */
-export function installation(view: View, kind: "start" | "restart", one: Reached): Step {
+export function installation(view: View, kind: "start" | "restart", one: ReachedHost): Step {
   const withPackage = needsPackage(view.wanted, one.state);
   const isChange = kind === "restart" || withPackage || changedFiles(one).length > 0;
   return change(view, one, {
@@ -32,7 +32,7 @@ export function installation(view: View, kind: "start" | "restart", one: Reached
   });
 }
 
-export function reload(view: View, one: Reached, files: readonly string[]): Step {
+export function reload(view: View, one: ReachedHost, files: readonly string[]): Step {
   // If it does not serve, its restart may be the remedy, and that is on trial.
   const isFirstHalf = outageOf(view, one) !== undefined && isOutdated(view.wanted, one);
   return change(view, one, {
@@ -43,13 +43,14 @@ export function reload(view: View, one: Reached, files: readonly string[]): Step
   });
 }
 
-function trialOf(view: View, one: Reached): Trial | undefined {
-  if (readyCountOf(view) === 0 || !hasOwnData(view.wanted, one) || isOutside(view, one)) return undefined;
+function trialOf(view: View, one: ReachedHost): Trial | undefined {
+  if (readyCountOf(view) === 0 || !hasOwnData(view.wanted, one) || isFormerMember(view, one))
+    return undefined;
   return { before: outageOf(view, one) === undefined ? view.findings.map(({ id }) => id) : undefined };
 }
 
 /** An election or one lost connection must not pass for an outage, after which only clients would be tried. */
-function change(view: View, one: Reached, step: Extract<HostStep, { trial: unknown }>): Step {
+function change(view: View, one: ReachedHost, step: Extract<HostStep, { trial: unknown }>): Step {
   assert(
     step.trial === undefined || view.hosts.every(({ state }) => state.trial === undefined),
     "one trial at a time",

@@ -4,7 +4,7 @@ import type { LogSummary, SnapshotSummary } from "./object-names.js";
 import type { SegmentHead } from "./segment-format.js";
 
 /** How often a location is used. */
-export interface Pace {
+export interface WriteSchedule {
   /** The least time between two writes of the log, unless `writeBytes` wait. */
   readonly writeMs: number;
   readonly writeBytes: number;
@@ -21,19 +21,19 @@ export interface LogChunk extends LogSummary {
   readonly batches: readonly Uint8Array[];
 }
 
-export interface Written {
+export interface WriteCost {
   /** The part of the write's time that went to compression and encryption. */
   readonly codecMs: number;
 }
 
 export interface LogWriter {
   /** Each chunk continues the one before. `isBehind`: as many entries as it has are waiting after it. */
-  write(chunk: LogChunk, backlog: { readonly isBehind: boolean }): Promise<Written>;
+  write(chunk: LogChunk, backlog: { readonly isBehind: boolean }): Promise<WriteCost>;
   close(): Promise<void>;
 }
 
 export interface ArchiveWriter {
-  readonly pace: Pace;
+  readonly pace: WriteSchedule;
   /** Returns the name of a new backup; undefined if it is taken. Other clusters have the same member names. */
   reserve(member: string, savedMs: EpochMs, series: string): Promise<string | undefined>;
   /** Returns its path. */

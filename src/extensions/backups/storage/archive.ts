@@ -33,7 +33,10 @@ import { isUnfinished, readAt, SegmentReader, TruncatedSegment } from "./segment
 export type SegmentObject = ArchiveSegment & Span;
 
 /** Sees the bytes of a long transfer. */
-export type Watch = (chunks: AsyncIterable<Uint8Array>, sizeBytes: number) => AsyncIterable<Uint8Array>;
+export type TransferObserver = (
+  chunks: AsyncIterable<Uint8Array>,
+  sizeBytes: number,
+) => AsyncIterable<Uint8Array>;
 
 /** The log of a day has 21,600 objects, and a bucket takes tens of milliseconds for each. The SDK opens up to 50 connections. */
 const readAhead = { objectsMax: 48, bytesMax: 16 * 1024 * 1024 } as const;
@@ -174,7 +177,11 @@ export class Archive implements Disposable {
   }
 
   /** An object is first copied to the path `scratch`, whose space is free again when the file is closed. Errors: SnapshotError, BackupKeyError. */
-  async openSnapshot({ snapshot, summary }: BackupFiles, scratch: string, watch: Watch): Promise<EtcdFile> {
+  async openSnapshot(
+    { snapshot, summary }: BackupFiles,
+    scratch: string,
+    watch: TransferObserver,
+  ): Promise<EtcdFile> {
     assert(snapshot !== undefined, "the backup has a snapshot");
     if (summary === undefined) return new EtcdFile(snapshot);
     await rm(scratch, { force: true });

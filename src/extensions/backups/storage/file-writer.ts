@@ -6,7 +6,7 @@ import { concatBytes } from "../../../base/bytes.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { unfinishedEnding } from "../../../storage/replace-file.js";
 import type { Archive } from "./archive.js";
-import type { ArchiveWriter, LogChunk, LogWriter, Pace, Written } from "./archive-writer.js";
+import type { ArchiveWriter, LogChunk, LogWriter, WriteCost, WriteSchedule } from "./archive-writer.js";
 import type { BackupDisk, GrowingFile } from "./backup-disk.js";
 import { backupName, segmentName, snapshotEnding } from "./backup-files.js";
 import { type EntryId, encodeSegmentStart } from "./segment-format.js";
@@ -14,7 +14,7 @@ import { type EntryId, encodeSegmentStart } from "./segment-format.js";
 type Stopwatch = Pick<Clock, "monotonicMs">;
 
 /** A disk that has failed is mostly full, and stays so for a while. */
-const pace: Pace = { writeMs: 0, writeBytes: 0, idleMs: 10_000, listMs: 0, retryMs: 600_000 };
+const pace: WriteSchedule = { writeMs: 0, writeBytes: 0, idleMs: 10_000, listMs: 0, retryMs: 600_000 };
 const syncMs = 10_000;
 /** A file that has reached this size takes no more, so that it can be copied elsewhere. */
 const segmentBytes = 64 * 1024 * 1024;
@@ -66,7 +66,7 @@ class GrowingLog implements LogWriter {
     private readonly clock: Stopwatch,
   ) {}
 
-  async write({ batches, last, sizeBytes }: LogChunk): Promise<Written> {
+  async write({ batches, last, sizeBytes }: LogChunk): Promise<WriteCost> {
     if (this.sizeBytes >= segmentBytes) await this.close();
     this.file ??= await this.create(this.last);
     await this.file.writeFile(concatBytes(batches));

@@ -2,7 +2,7 @@
 import { crc32c } from "../../../base/crc32c.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { Archive } from "./archive.js";
-import type { ArchiveWriter, Pace } from "./archive-writer.js";
+import type { ArchiveWriter, WriteSchedule } from "./archive-writer.js";
 import { backupName } from "./backup-files.js";
 import { CompressionChoice, type ObjectCost } from "./compression-choice.js";
 import { headObjectName, segmentObjectName, snapshotObjectName } from "./object-names.js";
@@ -10,7 +10,7 @@ import { streamOf } from "./object-store.js";
 import { encodeSegmentStart } from "./segment-format.js";
 
 /** Requests cost money: these times give 15 a minute under load, and less than one without. An upload has 6 of the 10 s that may be lost. */
-const pace: Pace = {
+const pace: WriteSchedule = {
   writeMs: 4_000,
   writeBytes: 8 * 1024 * 1024,
   idleMs: 70_000,

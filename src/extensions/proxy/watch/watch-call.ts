@@ -24,17 +24,17 @@ import {
 import { metadataOf } from "../../../net/api/routing/relay.js";
 import { deniedReason } from "../../../net/api/watch/lost-watches.js";
 import type { Translation } from "../forward.js";
-import { decoded } from "../namespace.js";
+import { decodeMessage } from "../namespace.js";
 import { ClientWatch, type WatchClient } from "./client-watch.js";
 import { noWatchId } from "./member-watch.js";
 import type { WatchHub } from "./watch-hub.js";
 
-type Encoded = Uint8Array | readonly Uint8Array[];
+type EncodedResponse = Uint8Array | readonly Uint8Array[];
 
 export function watchMethod(
   hub: WatchHub,
   watches: Translation | undefined,
-): BidiMethod<Uint8Array, Encoded> {
+): BidiMethod<Uint8Array, EncodedResponse> {
   return {
     kind: "bidi",
     path: pathOf(WatchDefinition, "watch"),
@@ -62,7 +62,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
 
   constructor(
     private readonly call: CallContext,
-    private readonly sink: ResponseSink<Encoded>,
+    private readonly sink: ResponseSink<EncodedResponse>,
     private readonly deps: { readonly hub: WatchHub; readonly watches: Translation | undefined },
   ) {
     this.metadata = metadataOf(call, performance.now());
@@ -86,7 +86,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
   }
 
   take(bytes: Uint8Array): Promise<void> | undefined {
-    const { requestUnion: request } = decoded(WatchRequest, this.deps.watches?.request(bytes) ?? bytes);
+    const { requestUnion: request } = decodeMessage(WatchRequest, this.deps.watches?.request(bytes) ?? bytes);
     switch (request?.$case) {
       case "createRequest":
         return this.create(request.value);
@@ -101,7 +101,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     }
   }
 
-  send(response: Encoded): boolean {
+  send(response: EncodedResponse): boolean {
     return this.sink.write(response);
   }
 

@@ -16,7 +16,7 @@ import type { ClusterLink } from "../../../net/api/routing/cluster-link.js";
 import { cannotServe, isLoginEnded } from "../../../net/api/routing/relay.js";
 import type { Translation } from "../forward.js";
 import { proxyLimits } from "../limits.js";
-import { decoded } from "../namespace.js";
+import { decodeMessage } from "../namespace.js";
 import type { ClientWatch } from "./client-watch.js";
 import { MemberWatch, type WatchOwner } from "./member-watch.js";
 
@@ -55,7 +55,7 @@ export class WatchHub implements WatchOwner {
 
   read(bytes: Uint8Array): readonly [WatchResponse, Uint8Array] {
     const seen = this.deps.watches?.response(bytes) ?? bytes;
-    return [decoded(WatchResponse, seen), seen];
+    return [decodeMessage(WatchResponse, seen), seen];
   }
 
   advanced(source: MemberWatch): void {

@@ -21,7 +21,7 @@ import {
 } from "./group.js";
 import { isMemberMachine, memberRebootKey, quorumProblem, type Voter } from "./quorum.js";
 import { airlockKey, airlockValue, type Semaphore, withHolder, withoutHolder } from "./semaphore.js";
-import { isOpen } from "./windows.js";
+import { isWindowOpen } from "./windows.js";
 
 /** Writes that happen together, if the keys of `unchanged` still have these revisions (0: do not exist). */
 export interface Change {
@@ -45,7 +45,7 @@ export interface Plan {
   readonly expired: readonly string[];
 }
 
-export interface Surroundings {
+export interface SlotContext {
   readonly nowMs: number;
   /** The keys below `quorumPrefix`. For the machine of a member, also the semaphores of all groups. */
   readonly pairs: readonly Pair[];
@@ -63,7 +63,7 @@ const recordedMs = 5 * 60_000;
 const forgottenMs = 60 * 60_000;
 
 /** A machine wants to reboot. It may ask again at any time, also with its slot. */
-export function takeSlot(group: Group, id: string, around: Surroundings): Plan {
+export function takeSlot(group: Group, id: string, around: SlotContext): Plan {
   const { semaphore, record } = group;
   const { nowMs, voters, pairs } = around;
   if (semaphore.holders.includes(id)) return { change: undefined, refusal: undefined, expired: [] };
@@ -112,7 +112,7 @@ export function changeSlots(group: Group, slots: number, nowMs: number): Change 
 }
 
 /** Returns the reason why a machine without a slot would not get one now. Errors: RebootDataError. */
-export function refusalOf(group: Group, id: string, around: Surroundings): Refusal | undefined {
+export function refusalOf(group: Group, id: string, around: SlotContext): Refusal | undefined {
   const { semaphore, settings } = group;
   const { nowMs, voters, pairs } = around;
   if (isFull(semaphore) && expiredHolders(group, around).length === 0)
@@ -123,7 +123,7 @@ export function refusalOf(group: Group, id: string, around: Surroundings): Refus
       reason: "pause",
       text: `a machine has just come back, and the pause lasts ${roundedDuration(pauseMs)} more`,
     };
-  if (!isOpen(settings.windows, settings.timeZone, nowMs)) {
+  if (!isWindowOpen(settings.windows, settings.timeZone, nowMs)) {
     const text = `machines reboot only at these times: ${settings.windows.join(", ")} (${settings.timeZone})`;
     return { reason: "window", text };
   }
@@ -152,7 +152,7 @@ function isFull({ slots, holders }: Semaphore): boolean {
 }
 
 /** The holders whose slots make room for one more machine; none if that is not enough. */
-function expiredHolders({ semaphore, settings }: Group, { heldForMs }: Surroundings): readonly string[] {
+function expiredHolders({ semaphore, settings }: Group, { heldForMs }: SlotContext): readonly string[] {
   if (!settings.freeOverdue) return [];
   const needed = semaphore.holders.length - semaphore.slots + 1;
   const expired = semaphore.holders.filter((id) => heldForMs(id) > settings.overdueMs);

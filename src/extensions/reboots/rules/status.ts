@@ -1,6 +1,6 @@
 /** The machines of a reboot group that reboot or wait, and the reason for waiting. */
 import { type Group, heldSinceMs } from "./group.js";
-import { currentWaiters, overdueHolders, refusalOf, type Surroundings } from "./slots.js";
+import { currentWaiters, overdueHolders, refusalOf, type SlotContext } from "./slots.js";
 
 export interface MachineStatus {
   readonly machine: string;
@@ -11,7 +11,7 @@ export interface MachineStatus {
   readonly reason?: string;
 }
 
-export function machinesOf(group: Group, around: Surroundings): readonly MachineStatus[] {
+export function machinesOf(group: Group, around: SlotContext): readonly MachineStatus[] {
   const overdue = overdueHolders(group, around.nowMs);
   const holders = group.semaphore.holders.map(
     (machine): MachineStatus => ({

@@ -32,7 +32,7 @@ export function isTimeZone(name: string): boolean {
 }
 
 /** True if one of the windows is open, or if there are none. A text that is no window is never open. */
-export function isOpen(windows: readonly string[], timeZone: string, nowMs: number): boolean {
+export function isWindowOpen(windows: readonly string[], timeZone: string, nowMs: number): boolean {
   if (windows.length === 0) return true;
   const { day, minute } = localTime(timeZone, nowMs);
   const dayBefore = (day + 6) % 7;

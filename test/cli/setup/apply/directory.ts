@@ -1,5 +1,5 @@
 /** A model of the admin's directory. A file's digest is its content, such as "1,2" for a bundle with the first and the second CA. */
-import type { ClusterStep, Wanted } from "../../../../src/cli/setup/apply/state.js";
+import type { ClusterStep, WantedState } from "../../../../src/cli/setup/apply/state.js";
 import { type Host, type RotationPhase, rotationPhases } from "../../../../src/cli/setup/plan.js";
 
 export const hostAt = (number: number, name = `m${number}`): Host => ({
@@ -8,7 +8,7 @@ export const hostAt = (number: number, name = `m${number}`): Host => ({
   port: 2379,
 });
 
-export type Flags = Partial<Pick<Wanted, "dropsOldCa" | "setAside">>;
+export type Flags = Partial<Pick<WantedState, "dropsOldCa" | "setAside">>;
 
 /** What a member does with each content of members.env, besides working. Only the first is seen by the check before a change. */
 export const badSettings = {
@@ -79,7 +79,7 @@ export class Directory {
     ]);
   }
 
-  wanted({ dropsOldCa = "not yet", setAside = [] }: Flags): Wanted {
+  wanted({ dropsOldCa = "not yet", setAside = [] }: Flags): WantedState {
     const hosts = this.hosts.map((host) => {
       const files = this.filesOf(host);
       return { ...host, files, settings: settingsIn(files) };

@@ -1,6 +1,11 @@
 /** A model of hosts, their self-managed members, their clients and their backups. It knows nothing of how steps are chosen. */
 import { quorumOf } from "../../../../src/base/quorum.js";
-import type { ClusterStep, Finding, HostState, Seen } from "../../../../src/cli/setup/apply/state.js";
+import type {
+  ClusterStep,
+  Finding,
+  HostState,
+  ObservedState,
+} from "../../../../src/cli/setup/apply/state.js";
 import { type Host, urlOf } from "../../../../src/cli/setup/plan.js";
 import type { Dice } from "../../../support/dice.js";
 import { type Directory, settingsIn } from "./directory.js";
@@ -103,7 +108,7 @@ export class World {
     for (const machine of machines) machine.data = cluster;
   }
 
-  look(directory: Directory): Pick<Seen, "hosts" | "cluster" | "findings"> {
+  look(directory: Directory): Pick<ObservedState, "hosts" | "cluster" | "findings"> {
     const all = [...directory.hosts, ...directory.leaving];
     const cluster = this.clusterOf(directory);
     const members = cluster?.members.map(({ host, isLearner }) => ({

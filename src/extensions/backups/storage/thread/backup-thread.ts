@@ -18,7 +18,7 @@ export interface JobOptions {
   readonly toError: (sent: SentError) => Error;
 }
 
-interface Running {
+interface RunningWorker {
   readonly worker: Worker;
   /** Resolves with the reason. */
   readonly exited: Promise<SentError>;
@@ -31,7 +31,7 @@ interface Running {
 const youngGenerationMb = { member: 3, command: 48 } as const;
 
 export class BackupThread {
-  private running: Running | undefined;
+  private running: RunningWorker | undefined;
   private user: keyof typeof youngGenerationMb = "member";
 
   /** The thread gets a copy of `environment` when it starts. */
@@ -84,7 +84,7 @@ export class BackupThread {
     await this.running?.worker.terminate();
   }
 
-  private start(): Running {
+  private start(): RunningWorker {
     const file = builtFile("server/backups/backup-worker.js");
     if (file === undefined) throw new Error("buckets and encryption need quorate's folder dist/bundle");
     const worker = new Worker(file, {
