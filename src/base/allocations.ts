@@ -7,7 +7,7 @@ import { limits } from "./limits.js";
 let listener: ((bytes: number) => void) | undefined;
 
 /** For the composition root. */
-export function hearAllocations(hear: (bytes: number) => void): void {
+export function setAllocationListener(hear: (bytes: number) => void): void {
   listener = hear;
 }
 

@@ -4,16 +4,16 @@
  * terms or revisions a second, 2^53 of them last 285 years.
  */
 declare const flavor: unique symbol;
-type Flavored<Name extends string> = number & { readonly [flavor]?: Name };
+type FlavoredNumber<Name extends string> = number & { readonly [flavor]?: Name };
 
 /** Raft term, from 0 (before any election). Raft thesis, section 3.3. */
-export type Term = Flavored<"term">;
+export type Term = FlavoredNumber<"term">;
 /** Raft log index; the first entry has index 1, 0 means none. */
-export type Index = Flavored<"index">;
+export type Index = FlavoredNumber<"index">;
 /** Main revision of the store. An empty store is at revision 1, and each writing transaction adds one. */
-export type Revision = Flavored<"revision">;
+export type Revision = FlavoredNumber<"revision">;
 /** Milliseconds since the Unix epoch, from the injected clock. */
-export type EpochMs = Flavored<"epochMs">;
+export type EpochMs = FlavoredNumber<"epochMs">;
 
 /** Id of a cluster member: 64 bits, never 0. */
 export type MemberId = bigint;

@@ -1,6 +1,6 @@
 /** Asks each member by itself how it does, so that the answer does not depend on a majority. */
 
-import { safe } from "../base/go/format.js";
+import { printableName } from "../base/go/format.js";
 import { TlsError } from "../client/errors.js";
 import type {
   BusyName,
@@ -190,7 +190,7 @@ export class ClusterReader {
       (kind: BusyCaller["kind"]) =>
       ({ name, requestsPerSecond }: BusyName): BusyCaller => ({
         kind,
-        name: safe(name),
+        name: printableName(name),
         bytes: name,
         requestsPerSecond,
       });

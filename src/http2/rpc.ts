@@ -120,11 +120,11 @@ export interface UnaryMethod<Request, Response> extends MethodBase<Request, Resp
   handle(
     request: Request,
     call: CallContext,
-  ): Response | Promise<Answered<Response>> | Later<Response | Promise<Answered<Response>>>;
+  ): Response | Promise<HandlerResponse<Response>> | Later<Response | Promise<HandlerResponse<Response>>>;
 }
 
 /** A response, or a long one that is already encoded. The transport closes it. */
-export type Answered<Response> = Response | LongMessage;
+export type HandlerResponse<Response> = Response | LongMessage;
 
 export interface ServerStreamMethod<Request, Response> extends MethodBase<Request, Response> {
   readonly kind: "serverStream";

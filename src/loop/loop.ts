@@ -6,7 +6,7 @@ import { Handshakes } from "./handshakes.js";
 import type { LoopPort, LoopReadings, LoopSource } from "./port.js";
 import { Samples } from "./samples.js";
 import { SlowReads } from "./slow-reads.js";
-import { TimeShare, type Waiting } from "./time-share.js";
+import { TimeShare, type WorkQueue } from "./time-share.js";
 
 const atOnce = Promise.resolve();
 
@@ -86,7 +86,7 @@ export class Loop implements LoopPort {
     return !this.calls.isOpen || (this.requests.size === 0 && this.leftMs > 0);
   }
 
-  private get requests(): Waiting {
+  private get requests(): WorkQueue {
     return this.calls.queues[1];
   }
 

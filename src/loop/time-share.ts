@@ -7,11 +7,11 @@ import { FairQueue } from "./fair-queue.js";
 import { loopFigures } from "./figures.js";
 import type { LoopSource } from "./port.js";
 
-export type Waiting = FairQueue<() => void>;
+export type WorkQueue = FairQueue<() => void>;
 
 export class TimeShare {
   /** The first of them begins. */
-  readonly queues: readonly [Waiting, Waiting] = [new FairQueue(), new FairQueue()];
+  readonly queues: readonly [WorkQueue, WorkQueue] = [new FairQueue(), new FairQueue()];
   /** The time that the work which runs now has begun at. Undefined while none of this share runs. */
   runningSinceMs: number | undefined;
   /** What the last work has taken. */
@@ -62,7 +62,7 @@ export class TimeShare {
     this.isOpen = false;
   }
 
-  private async serveNext(queue: Waiting): Promise<void> {
+  private async serveNext(queue: WorkQueue): Promise<void> {
     const { source } = this;
     const startedMs = source.nowMs();
     const link = queue.next()!;

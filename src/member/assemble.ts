@@ -54,8 +54,8 @@ import type { AssembleOptions, MemberIdentity } from "./settings.js";
 import { DiskIntake } from "./space/disk-intake.js";
 import { QuorumSpace } from "./space/quorum-space.js";
 import { hurryFirstElection } from "./start/first-election.js";
-import { Joining } from "./start/joining.js";
-import { load } from "./start/load.js";
+import { JoinProgress } from "./start/joining.js";
+import { loadState } from "./start/load.js";
 import { makeCore } from "./start/make-core.js";
 import { Publisher } from "./start/publisher.js";
 import { restoreState } from "./start/restore-state.js";
@@ -80,7 +80,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const { clock, observer, fail } = ports;
   const sessions = new SessionTable({ ttlMs: options.sessionTtlMs, nowMs: clock.monotonicMs() });
   const rebuild = stateBuilder(options, ports, sessions);
-  const loaded = await load(options, ports, rebuild);
+  const loaded = await loadState(options, ports, rebuild);
   const { log, identity: ids, knownPeers } = loaded;
   const own = { ...options, ...ids };
 
@@ -102,7 +102,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const context = { ...ports, ...observer, ...linked, log, peers };
 
   // The store and the log.
-  const joining = new Joining(core, knownPeers);
+  const joining = new JoinProgress(core, knownPeers);
   const backlog = new LogBacklog();
   const space = new QuorumSpace(own, { ...context, pendingBytes: (): number => requests.pendingBytes });
   const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, space, rebuild });

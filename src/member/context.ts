@@ -33,7 +33,7 @@ export interface MemberPeers extends PeerTransport, PeerAsker {
 }
 
 /** The ports that parts use as they are. */
-export interface Surroundings {
+export interface SharedPorts {
   readonly memory: MemoryPort;
   readonly headroom: DiskHeadroom;
   readonly nextStores: NextStores;
@@ -55,19 +55,19 @@ export interface Surroundings {
 }
 
 /** What a hash covers: the keys up to a revision, or the whole store. */
-export type Hashed = "keys" | "store";
+export type HashScope = "keys" | "store";
 
 /** Where parts report their work. */
 export interface Meters {
   readonly apply: ApplyObserver;
   readonly requestTimes: RequestTimes;
   readonly leaseMetrics: LeaseMetrics;
-  hashed(what: Hashed, durationMs: number): void;
+  hashed(what: HashScope, durationMs: number): void;
   /** As leader, this member refused to promote a learner. */
   promotionRefused(code: ChangeRefusal): void;
 }
 
-interface WholeContext extends Surroundings, Meters {
+interface WholeContext extends SharedPorts, Meters {
   readonly core: MemberCore;
   readonly driver: Driver;
   readonly log: DurableLog;

@@ -9,13 +9,13 @@ import type { PartContext } from "./context.js";
 import { News } from "./news.js";
 import type { OutputPorts } from "./raft-output.js";
 
-type Done = Promise<void> | undefined;
+type Completion = Promise<void> | undefined;
 
 export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver">): OutputPorts {
   const { core, driver, log, peers, snapshots } = ports;
-  let sleep: Done;
+  let sleep: Completion;
 
-  const pauseAt = (name: FailpointName): Done => {
+  const pauseAt = (name: FailpointName): Completion => {
     const over = sleepAt(name);
     if (over === undefined) return undefined;
     driver.pauseUntil(over);
@@ -29,7 +29,7 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
     else failpoints.raftBeforeFollowerSend?.();
   };
   const beforeAdvance = (): undefined => void failpoints.raftBeforeAdvance?.();
-  const afterSave = (): Done => after(pauseAt("raftAfterSave"), beforeAdvance);
+  const afterSave = (): Completion => after(pauseAt("raftAfterSave"), beforeAdvance);
   const append: OutputPorts["log"]["append"] = (appends, options) => {
     const isSet = (failpoints.raftAfterSave ?? failpoints.raftBeforeAdvance) !== undefined;
     const written = log.append(appends, options);
@@ -76,7 +76,7 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
 }
 
 /** Runs `next` when `first` has resolved, and at once without it. */
-function after(first: Done, next: () => Done): Done {
+function after(first: Completion, next: () => Completion): Completion {
   return first === undefined ? next() : first.then(next);
 }
 

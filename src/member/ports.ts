@@ -12,7 +12,7 @@ import type { DurableLog, RecoveredLog } from "../core/ports/durable-log.js";
 import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
 import type { SelfManagedPort } from "../core/ports/self-managed.js";
-import type { MemberPeers, Meters, Surroundings } from "./context.js";
+import type { MemberPeers, Meters, SharedPorts } from "./context.js";
 import type { MemberParts } from "./member.js";
 import type { MemberIdentity } from "./settings.js";
 import type { InitialMember } from "./start/bootstrap.js";
@@ -50,7 +50,7 @@ export interface SavedMember
       MemberParts,
       "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines" | "hashes" | "identity"
     >,
-    Pick<Surroundings, "random">,
+    Pick<SharedPorts, "random">,
     Pick<OpenedLog, "knownPeers"> {}
 
 /** Sees what a member does and changes nothing: metrics of a server, checks of the simulator. */
@@ -64,7 +64,7 @@ export interface MemberObserver extends Meters {
 }
 
 /** `Peers`: the links may offer more than a member uses. */
-export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Surroundings {
+export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends SharedPorts {
   /** Open. */
   readonly store: RevisionStore;
   /** May still be opening: the keys are loaded meanwhile. */

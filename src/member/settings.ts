@@ -78,6 +78,6 @@ export type Timers = Settings<"heartbeatMs" | "electionTicks">;
  * A wait for other members that takes `defaultMs` with the default election timeout of 1 s. It grows with a longer timeout, which
  * operators set for a slow network. It does not shrink with a shorter one, because a busy process answers no sooner for that.
  */
-export function stretched(defaultMs: number, { heartbeatMs, electionTicks }: Timers): number {
+export function scaledWaitMs(defaultMs: number, { heartbeatMs, electionTicks }: Timers): number {
   return Math.round(defaultMs * Math.max(1, (heartbeatMs * electionTicks) / 1_000));
 }

@@ -19,14 +19,14 @@ interface ReservationsDeps {
   readonly began: (bytes: number) => void;
 }
 
-interface Waiting {
+interface PendingReservation {
   readonly bytes: number;
   readonly reserved: Promise<void>;
   readonly begin: () => void;
 }
 
 interface Queue {
-  readonly jobs: Map<object, Waiting>;
+  readonly jobs: Map<object, PendingReservation>;
   /** The value of `sharedBytes` at which its first job would end. The lowest is next. */
   dueBytes: number;
 }

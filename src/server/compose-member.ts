@@ -27,7 +27,7 @@ import type { Bootstrap } from "./start/discovery/bootstrap.js";
 const headroomCheckMs = 500;
 
 /** What all steps of a start use. */
-export type Common = Omit<MemberPortsDeps, "applyObserver"> &
+export type StartContext = Omit<MemberPortsDeps, "applyObserver"> &
   Pick<ExtensionContext, "clock" | "measured"> & {
     readonly bootstrap: Bootstrap;
     /** Makes the process start this member again, once, with --force-new-cluster. */
@@ -41,7 +41,11 @@ interface OpenedMember extends OpenedPart {
   readonly storeDeps: RevisionStoreDeps;
 }
 
-export async function openMember(config: ServerConfig, start: Start, deps: Common): Promise<OpenedMember> {
+export async function openMember(
+  config: ServerConfig,
+  start: Start,
+  deps: StartContext,
+): Promise<OpenedMember> {
   const { host, clock, logger, registry } = deps;
   const { memory } = host;
   const headroom = openHeadroom(config, logger);
@@ -101,10 +105,10 @@ export async function checkData(config: ServerConfig, member: RunningMember, log
   if (!config.features.InitialCorruptCheck || member.parts.core.applied === 0) return;
   await member.parts.links.checked();
   await member.parts.checks.checkAtStart().catch((error: unknown) => {
-    throw withAdvice(error, knownTo(member));
+    throw withAdvice(error, clusterKnownTo(member));
   });
 }
 
-export function knownTo(member: RunningMember): KnownCluster {
+export function clusterKnownTo(member: RunningMember): KnownCluster {
   return { members: member.cluster.members().length, own: member };
 }

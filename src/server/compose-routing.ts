@@ -13,9 +13,9 @@ import { tokenOf, useToken } from "../net/api/auth/identification.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import { reportDegradation } from "../net/api/maintenance/degradation.js";
 import { DegradedPolicy } from "../net/api/routing/degraded.js";
-import { ForwardedCall, namesClient, unvouched } from "../net/api/routing/forwarded.js";
+import { ForwardedCall, namesClient, unvouchedError } from "../net/api/routing/forwarded.js";
 import { Forwarder } from "../net/api/routing/forwarder.js";
-import { handBackUnlessServing, handedBack } from "../net/api/routing/hand-back.js";
+import { handBackError, handBackUnlessServing } from "../net/api/routing/hand-back.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
 import { StoppingPolicy } from "../net/api/routing/stopping.js";
 import { refusesAsLearner, type ServiceMethod } from "../net/api/service.js";
@@ -123,12 +123,12 @@ export function admitFromPeer(
     const caller = readCaller(call);
     await checkPeer(caller, "member", deps);
     if (needsProof && !(await proof.proves(call.certificate, caller.from ?? noMember)))
-      throw unvouched(
+      throw unvouchedError(
         "member",
         "it calls over mutual TLS, with a key that the server at its peer URL confirms",
       );
     if (!config.clientTls.clientCertAuth && dependsOnName(call, row, member))
-      throw unvouched("member", "the called member has --client-cert-auth");
+      throw unvouchedError("member", "the called member has --client-cert-auth");
     return new ForwardedCall(call, needsProof || !namesClient(call), account);
   };
 }
@@ -141,7 +141,7 @@ export function admitFromClient(
   return (call, row) => {
     // Not the greeting: after a refusal of that, the standby would take the member for unreachable.
     if (row.needs.permissions !== "none") {
-      if (refusesAsLearner(member.cluster)) throw handedBack();
+      if (refusesAsLearner(member.cluster)) throw handBackError();
       handBackUnlessServing(member);
     }
     const { auth } = member.access;
@@ -151,7 +151,7 @@ export function admitFromClient(
       auth.enabled &&
       isAdmin(auth, { kind: "user", name, authRevision: auth.revision });
     if (!isTrusted && dependsOnName(call, row, member))
-      throw unvouched(
+      throw unvouchedError(
         "standby",
         "the primary has --client-cert-auth and --standby-cert-file names a user with the role root",
       );

@@ -19,14 +19,14 @@ import { Identification, identityOf, isKnownToken } from "../net/api/auth/identi
 import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import { refusalLog } from "../net/api/http/certificate-login.js";
-import { gated } from "../net/api/http/gated.js";
+import { gatedEndpoints } from "../net/api/http/gated.js";
 import { createHttpHandler, createMetricsHandler } from "../net/api/http/handler.js";
 import { createGateway, rpcPaths } from "../net/api/json/gateway.js";
 import { LeaderLoss } from "../net/api/leader-loss.js";
 import { apiMethods } from "../net/api/methods.js";
 import { reflectionMethods } from "../net/api/reflection.js";
 import type { Router } from "../net/api/routing/router.js";
-import { type ServiceMethod, served } from "../net/api/service.js";
+import { type ServiceMethod, withStandardChecks } from "../net/api/service.js";
 import { sharingTime } from "../net/api/shared-time.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { etcdPeerHandler } from "../net/etcd-peer/handler.js";
@@ -95,7 +95,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
       : undefined,
     sites,
     certificateLogin,
-    endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gated(endpoints, member.gate)])),
+    endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...gatedEndpoints(endpoints, member.gate)])),
     prepareMetrics,
     refreshMetrics,
     refusal,
@@ -120,7 +120,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     port(config.listenMetricsUrls, httpAlone(new Map())),
     ...allHooks
       .flatMap(({ ownPort }) => ownPort ?? [])
-      .map(({ urls, endpoints }) => port(urls, httpAlone(gated(endpoints, member.gate)))),
+      .map(({ urls, endpoints }) => port(urls, httpAlone(gatedEndpoints(endpoints, member.gate)))),
   ];
 }
 
@@ -169,7 +169,7 @@ function clientMethods(
     ),
   );
   const byCertificate = config.clientTls.clientCertAuth;
-  const services = served(wrapped, {
+  const services = withStandardChecks(wrapped, {
     member,
     identification: new Identification({ byCertificate }, { member, tokens }),
     clock,

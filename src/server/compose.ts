@@ -14,12 +14,12 @@ import { SharedSessions } from "../member/access/shared-sessions.js";
 import { formatId } from "../member/cluster/ids.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
-import { stretched } from "../member/settings.js";
+import { scaledWaitMs } from "../member/settings.js";
 import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
-import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
+import { checkData, clusterKnownTo, openMember, type StartContext } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { withAdvice } from "./data-dir/damage-advice.js";
@@ -105,7 +105,7 @@ export async function startServer(
 async function openAll(
   config: ServerConfig,
   opened: OpenedParts,
-  { host, logger }: Pick<Common, "host" | "logger">,
+  { host, logger }: Pick<StartContext, "host" | "logger">,
   restart: Restart | undefined,
 ): Promise<RunningServer> {
   const { clock, memory } = host;
@@ -118,7 +118,8 @@ async function openAll(
   const requestTimes = new LoggedRequestTimes({ slowMs: config.warningUnaryRequestMs }, { registry, logger });
   const fail = (error: unknown): void => failure.resolve(error);
   const removed = (): void => removal.resolve();
-  const restartForced: Common["restartForced"] = (peerUrls) => forcing.resolve({ kind: "forced", peerUrls });
+  const restartForced: StartContext["restartForced"] = (peerUrls) =>
+    forcing.resolve({ kind: "forced", peerUrls });
   const mapError = damageStops(errorMapper(logger), fail);
   const instances: ExtensionInstance[] = [];
   const context = {
@@ -172,7 +173,7 @@ async function openAll(
   context.certificates.addTrials(
     peerTrials(config.peerTls, { ...dialers, linked: () => linkedPeers(member), nowMs: Date.now }),
   );
-  const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
+  const failed = failure.then((error) => asError(withAdvice(error, clusterKnownTo(member))));
   // A failure or a stop ends a wait; the caller handles both.
   const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
   // Its first answer must tell the others, which may have the same flag, that they are removed.
@@ -226,7 +227,7 @@ async function openAll(
       routing.redirectCalls();
       member.refuseNewRequests();
       // The others have sent the last answers, and end their links.
-      clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
+      clock.after(scaledWaitMs(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
       return afterRemoval(config, member, common);
     }),
     stop: async () => {

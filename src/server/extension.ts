@@ -67,7 +67,7 @@ export function opener({ configure, metrics = {} }: Extension, values: FlagValue
 export interface ExtensionContext {
   readonly clock: Clock;
   readonly memory: MemoryPort & Pick<Memory, "copiedBytes">;
-  /** Waits for other members derive from them (`stretched`). */
+  /** Waits for other members derive from them (`scaledWaitMs`). */
   readonly timers: Timers;
   /** Gives other numbers at each start. Not for secrets. */
   readonly random: Random;
@@ -126,7 +126,7 @@ export interface ExtensionInstance {
   wrapTokens?(tokens: Tokens, member: Member): Tokens;
   /** Sends the calls that this cluster cannot serve to another one. */
   readonly routingPolicy?: RoutingPolicy;
-  /** Called for each method of the API. The result replaces it. It may see or refuse the calls: `heard`, net/api/hear.ts. */
+  /** Called for each method of the API. The result replaces it. It may see or refuse the calls: `withRequestListener`, net/api/hear.ts. */
   wrapMethod?(method: ServiceMethod, member: Member): ServiceMethod;
   /**
    * The calls that the extension adds to the API. They are asked for without a running member too, so this starts nothing: `join` does. A
@@ -142,7 +142,7 @@ export interface ExtensionInstance {
 export interface ExtensionHooks {
   /** They stand beside `join`. */
   readonly methods?: never;
-  /** By path, at the client URLs. They wait at the member's gate unless they are `ungated`, as those of `ownPort` do. */
+  /** By path, at the client URLs. They wait at the member's gate unless they are among the `ungatedEndpoints`, as those of `ownPort` do. */
   readonly endpoints?: Endpoints;
   /** URLs that have only these endpoints, beside /metrics and the health endpoints. */
   readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };

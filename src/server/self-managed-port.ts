@@ -1,7 +1,7 @@
 /** The port of self-managed membership (core/ports/self-managed.ts) in a server. */
 import { readFile } from "node:fs/promises";
 import type { SelfManagedPort } from "../core/ports/self-managed.js";
-import { stretched } from "../member/settings.js";
+import { scaledWaitMs } from "../member/settings.js";
 import { survey } from "../member/start/survey.js";
 import { askAt } from "../net/peer/ask.js";
 import type { ServerConfig } from "./flags/server-config.js";
@@ -11,7 +11,7 @@ import { ownUrlTest } from "./start/discovery/own-urls.js";
 import { peerCalls, surveyOptions } from "./start/peer-calls.js";
 import { peerPortRisk } from "./tls/peer-exposure.js";
 
-/** For a name lookup, a TLS handshake and one RPC, ms, before it is `stretched`. */
+/** For a name lookup, a TLS handshake and one RPC, ms, before `scaledWaitMs`. */
 const callbackMs = 3_000;
 
 /** Undefined without --initial-cluster-state=auto. */
@@ -24,7 +24,11 @@ export function selfManagedPort(
 ): SelfManagedPort | undefined {
   const { state, token, sizeFile } = config.bootstrap;
   if (state !== "auto") return undefined;
-  const asking = { connect: dialers.connect, metadata: {}, timeoutMs: stretched(callbackMs, config.member) };
+  const asking = {
+    connect: dialers.connect,
+    metadata: {},
+    timeoutMs: scaledWaitMs(callbackMs, config.member),
+  };
   const options = surveyOptions(config);
   const listed = options.initialMembers.find(({ name }) => name === config.name);
   return {

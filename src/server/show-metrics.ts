@@ -11,7 +11,7 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import type { ApplyObserver } from "../core/apply/applier.js";
 import {
-  type Measured,
+  type MeasuredRequest,
   noticedMs,
   type RequestName,
   RequestTimes,
@@ -78,7 +78,12 @@ export class LoggedRequestTimes extends RequestTimes implements Measurements {
     super((type, success) => deps.registry.histogram("etcd_server_request_duration_seconds", type, success));
   }
 
-  override observe(name: RequestName, success: boolean, durationMs: number, measured?: Measured): void {
+  override observe(
+    name: RequestName,
+    success: boolean,
+    durationMs: number,
+    measured?: MeasuredRequest,
+  ): void {
     super.observe(name, success, durationMs);
     if (durationMs >= noticedMs && measured !== undefined)
       this.slowest.add(name, !success, durationMs, measured);

@@ -17,7 +17,7 @@ export interface Space {
   readonly totalBytes: number;
 }
 
-type Figures = Pick<StatsFs, "type" | "bsize" | "blocks" | "bavail"> & { readonly frsize?: number };
+type FileSystemStats = Pick<StatsFs, "type" | "bsize" | "blocks" | "bavail"> & { readonly frsize?: number };
 
 /** FUSE_SUPER_MAGIC of Linux, also for virtiofs. */
 const fuseType = 0x65735546;
@@ -31,7 +31,7 @@ const known = new Map<string, number>();
 export async function spaceOf(directory: string): Promise<Space> {
   const figures = await statfs(directory);
   const key = keyOf(directory, figures);
-  if (mustAsk(figures) && !known.has(key)) {
+  if (isFragmentSizeUnknown(figures) && !known.has(key)) {
     const answer = promisify(execFile)("stat", questionFor(directory), { timeout: answerMsMax });
     note(key, (await answer.catch(() => ({ stdout: "" }))).stdout);
   }
@@ -39,17 +39,17 @@ export async function spaceOf(directory: string): Promise<Space> {
 }
 
 /** True if `bsize` may not be the size of a fragment, and Node.js does not show that. */
-export function mustAsk({ frsize, type, bsize }: Figures): boolean {
+export function isFragmentSizeUnknown({ frsize, type, bsize }: FileSystemStats): boolean {
   return frsize === undefined && process.platform === "linux" && (type === fuseType || bsize !== pageBytes);
 }
 
 /** `fragmentBytes`: what `stat` says, if it was asked. */
-export function spaceIn({ bsize, frsize, blocks, bavail }: Figures, fragmentBytes?: number): Space {
+export function spaceIn({ bsize, frsize, blocks, bavail }: FileSystemStats, fragmentBytes?: number): Space {
   const unitBytes = frsize || fragmentBytes || bsize;
   return { freeBytes: bavail * unitBytes, totalBytes: blocks * unitBytes };
 }
 
-function keyOf(directory: string, { type, bsize }: Figures): string {
+function keyOf(directory: string, { type, bsize }: FileSystemStats): string {
   return `${type} ${bsize} ${directory}`;
 }
 

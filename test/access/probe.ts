@@ -1,7 +1,7 @@
 /** Looks into members: which handlers are entered, for whom, and which routes the extensions register. */
 import type { Caller } from "../../src/core/auth/caller.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
-import { heard } from "../../src/net/api/hear.js";
+import { withRequestListener } from "../../src/net/api/hear.js";
 import type { Extension, ExtensionInstance } from "../../src/server/extension.js";
 import { extensions } from "../../src/server/extensions.js";
 import { sampleOf } from "./calls.js";
@@ -32,7 +32,10 @@ export class Probe {
   extensionsOf(member: string): readonly Extension[] {
     const instance: ExtensionInstance = {
       wrapMethod: (method) =>
-        heard(method, (_request, caller, call) => void this.note(member, method.path, caller, call)),
+        withRequestListener(
+          method,
+          (_request, caller, call) => void this.note(member, method.path, caller, call),
+        ),
     };
     return [{ configure: () => () => instance }, ...extensions.map((one) => this.notingRoutes(one))];
   }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { jsonFormat, type Reading } from "../../src/base/exchange/format.js";
 import { readPairs } from "../../src/base/exchange/reader.js";
-import { escaped } from "../../src/base/exchange/readings.js";
+import { escapeCell } from "../../src/base/exchange/readings.js";
 import { tableFormat } from "../../src/base/exchange/rows.js";
 import { exportedFile } from "../support/exported-file.js";
 
@@ -86,9 +86,9 @@ test("what a spreadsheet would run or convert gets an apostrophe, and other text
     "$5",
     " 5",
   ];
-  expect(changed.map((text) => escaped(Buffer.from(text)))).toEqual(changed.map((text) => `'${text}`));
+  expect(changed.map((text) => escapeCell(Buffer.from(text)))).toEqual(changed.map((text) => `'${text}`));
   const kept = ["", "0", "8080", "30s", "app/1", "may", "[1,2]", "http://10.0.0.1:2379"];
-  expect(kept.map((text) => escaped(Buffer.from(text)))).toEqual(kept);
+  expect(kept.map((text) => escapeCell(Buffer.from(text)))).toEqual(kept);
 });
 
 test("an exported table keeps its bytes and leases when it is saved with other separators and line ends", async () => {

@@ -1,7 +1,7 @@
 /** If these fail, leases end late or never. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { MinHeap, type Ranked } from "../../src/base/collections/min-heap.js";
+import { type HeapItem, MinHeap } from "../../src/base/collections/min-heap.js";
 
 const step = fc.oneof(
   fc.record({ kind: fc.constant("add" as const), rank: fc.integer({ min: 0, max: 50 }) }),
@@ -12,9 +12,9 @@ const step = fc.oneof(
 test("the first item has the earliest wake time, after any additions and removals", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const queue = new MinHeap<Ranked>();
-      const asleep = new Set<Ranked>();
-      const remove = (sleeper: Ranked | undefined): void => {
+      const queue = new MinHeap<HeapItem>();
+      const asleep = new Set<HeapItem>();
+      const remove = (sleeper: HeapItem | undefined): void => {
         if (sleeper === undefined) return;
         queue.remove(sleeper);
         asleep.delete(sleeper);
@@ -36,7 +36,7 @@ test("the first item has the earliest wake time, after any additions and removal
 });
 
 test("clearing removes all items, and they can be added again", () => {
-  const queue = new MinHeap<Ranked>();
+  const queue = new MinHeap<HeapItem>();
   const sleepers = [3, 1, 2].map((rank) => ({ rank, queuePosition: -1 }));
   for (const sleeper of sleepers) queue.add(sleeper);
   queue.clear();

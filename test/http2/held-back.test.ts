@@ -1,10 +1,10 @@
 /** Clients that were sent to another server. If this fails, they come back at once, or never. */
 import { connect, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { HeldBack } from "../../src/http2/server/held-back.js";
+import { HeldBackAddresses } from "../../src/http2/server/held-back.js";
 
 test("a new connection waits while its address is held back, and later ones do not", async () => {
-  const heldBack = new HeldBack();
+  const heldBack = new HeldBackAddresses();
   const accepted: Socket[] = [];
   const opened: Socket[] = [];
   const server = createServer((socket) => {

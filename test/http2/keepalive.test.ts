@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GrpcChannel } from "../../src/http2/client/client.js";
-import { type AcrossCuts, Keepalive } from "../../src/http2/connection/keepalive.js";
+import { Keepalive, type OutageTolerance } from "../../src/http2/connection/keepalive.js";
 import { frame } from "../support/network/grpc-server.js";
 
 const hourMs = 3_600_000;
@@ -77,7 +77,7 @@ describe("our own pings", () => {
       for (const socket of sockets) socket.destroy();
     });
     const address = { host: "127.0.0.1", port: (silent.address() as AddressInfo).port };
-    const timedOut = async (more: { readonly acrossCuts?: AcrossCuts }): Promise<Socket> => {
+    const timedOut = async (more: { readonly acrossCuts?: OutageTolerance }): Promise<Socket> => {
       const socket = connect(address);
       sockets.push(socket);
       const times = { connectTimeoutMs: hourMs, keepaliveIntervalMs: 1, keepaliveTimeoutMs: 1 };

@@ -1,7 +1,7 @@
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { mustAsk, spaceIn, spaceOf } from "../../src/storage/disk-space.js";
+import { isFragmentSizeUnknown, spaceIn, spaceOf } from "../../src/storage/disk-space.js";
 
 const fuse = 0x65735546;
 const ext4 = 0xef53;
@@ -21,10 +21,10 @@ test("the space is counted in fragments, so a member sees that a disk is full be
 
 test("another program is asked only where Node.js does not show the size of a fragment, and it can differ", () => {
   const isLinux = process.platform === "linux";
-  expect(mustAsk(virtiofs)).toBe(isLinux);
-  expect(mustAsk({ ...virtiofs, bsize: 4_096 })).toBe(isLinux);
-  expect(mustAsk({ ...virtiofs, frsize: 4_096 })).toBe(false);
-  expect(mustAsk({ type: ext4, bsize: 4_096, blocks: 1, bavail: 1 })).toBe(false);
+  expect(isFragmentSizeUnknown(virtiofs)).toBe(isLinux);
+  expect(isFragmentSizeUnknown({ ...virtiofs, bsize: 4_096 })).toBe(isLinux);
+  expect(isFragmentSizeUnknown({ ...virtiofs, frsize: 4_096 })).toBe(false);
+  expect(isFragmentSizeUnknown({ type: ext4, bsize: 4_096, blocks: 1, bavail: 1 })).toBe(false);
 });
 
 test("a file system of this machine has the size that the system says", async () => {

@@ -92,10 +92,10 @@ export class Later<Value> implements PromiseLike<Value> {
 }
 
 /** Hears how work has ended. `error`: undefined after a success. */
-export type Ended = (error: unknown, value?: unknown) => void;
+export type EndListener = (error: unknown, value?: unknown) => void;
 
 /** Does the work and returns its result. `ended` is called when that is known, also if it comes later. */
-export function followed<Result>(work: () => Result, ended: Ended): Result {
+export function runWithEndListener<Result>(work: () => Result, ended: EndListener): Result {
   let result: Result;
   try {
     result = work();
@@ -110,7 +110,7 @@ export function followed<Result>(work: () => Result, ended: Ended): Result {
   }
   const passed = new Later<unknown>();
   result.settle({
-    resolve: (value) => passed.resolve(followed(() => value, ended)),
+    resolve: (value) => passed.resolve(runWithEndListener(() => value, ended)),
     reject: (error) => {
       passed.reject(error);
       ended(error);
@@ -119,7 +119,7 @@ export function followed<Result>(work: () => Result, ended: Ended): Result {
   return passed as Result;
 }
 
-async function followedPromise(result: Promise<unknown>, ended: Ended): Promise<unknown> {
+async function followedPromise(result: Promise<unknown>, ended: EndListener): Promise<unknown> {
   try {
     const value = await result;
     ended(undefined, value);

@@ -6,14 +6,14 @@
  */
 import { assert } from "../assert.js";
 
-export interface Ranked {
+export interface HeapItem {
   /** It may change only while the item is in no queue. */
   rank: number;
   /** Index in the heap; −1 outside. Only the queue writes it. */
   queuePosition: number;
 }
 
-export class MinHeap<Item extends Ranked> {
+export class MinHeap<Item extends HeapItem> {
   private readonly heap: Item[] = [];
 
   get size(): number {

@@ -112,7 +112,7 @@ export const tooManyRequests = storeError("RequestTooManyRequests");
 export const canceled = storeError("Canceled");
 
 /** The failure `code`, with the reason after etcd's text. */
-export function explained(code: PlainErrorCode, reason: string): StoreError {
+export function errorWithReason(code: PlainErrorCode, reason: string): StoreError {
   const [status, text] = failures[code];
   return new StoreError({ code: "Other", status, text: `${text}: ${reason}` });
 }

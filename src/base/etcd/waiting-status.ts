@@ -7,9 +7,9 @@ const infoType = "type.googleapis.com/google.rpc.ErrorInfo";
 const domain = "start.quorate";
 
 /** `code`: of core/start/reasons.ts. */
-export type Waiting = Readonly<Record<"code" | "name" | "text" | "advice", string>>;
+export type WaitingReason = Readonly<Record<"code" | "name" | "text" | "advice", string>>;
 
-export function waitingStatus({ code, name, text, advice }: Waiting) {
+export function waitingStatus({ code, name, text, advice }: WaitingReason) {
   // Clients of release 0.4 take this message apart.
   const message = `etcdserver: this member serves no data: ${text}. Advice: ${advice}`;
   const pair = (first: string, second: Uint8Array) =>
@@ -25,7 +25,7 @@ export function waitingStatus({ code, name, text, advice }: Waiting) {
 export function readWaiting(status: {
   message: string;
   details?: Uint8Array | undefined;
-}): Waiting | undefined {
+}): WaitingReason | undefined {
   for (const detail of fields(status.details, 3)) {
     const [info] = fields(detail, 2);
     if (textIn(detail, 1) !== infoType || textIn(info, 2) !== domain) continue;

@@ -47,7 +47,7 @@ export class FormatError extends Error {
   }
 }
 
-export const wantedText =
+export const expectedFormatText =
   'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table whose first row names the columns key and value. Base64 belongs in keyBase64 and valueBase64 instead.';
 
 /** The text of an export, without line ends. */
@@ -122,14 +122,14 @@ export function checkNames(
   const unknown = names.find((name) => !known.includes(name));
   if (unknown === undefined) return;
   throw new FormatError(
-    `the ${what} ${shown(unknown)} is unknown, and may change what the others mean. Keep only ${known.join(", ")}, and check whether the file's keys or values are base64`,
+    `the ${what} ${quotedExcerpt(unknown)} is unknown, and may change what the others mean. Keep only ${known.join(", ")}, and check whether the file's keys or values are base64`,
   );
 }
 
 const shownLengthMax = 80;
 
 /** For a message. */
-export function shown(text: string): string {
+export function quotedExcerpt(text: string): string {
   return JSON.stringify(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}…` : text);
 }
 
@@ -137,7 +137,7 @@ function objectOf(line: string): Readonly<Record<string, unknown>> {
   try {
     if (line.startsWith("{")) return JSON.parse(line);
   } catch {}
-  throw new FormatError(`this is no complete JSON object. ${wantedText}`);
+  throw new FormatError(`this is no complete JSON object. ${expectedFormatText}`);
 }
 
 function fieldOf(name: string, object: Readonly<Record<string, unknown>>): Field {

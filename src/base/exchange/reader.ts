@@ -6,7 +6,14 @@ import { bytesToLatin1, compareBytes, concatBytes } from "../bytes.js";
 import { Utf8Converter } from "../text/given-text.js";
 import { strictText } from "../text/readable-text.js";
 import { Contents } from "./contents.js";
-import { type ExchangedPair, FormatError, fromLine, type Line, type Reading, wantedText } from "./format.js";
+import {
+  type ExchangedPair,
+  expectedFormatText,
+  FormatError,
+  fromLine,
+  type Line,
+  type Reading,
+} from "./format.js";
 import { namedSeparator, openCellText, RowReader } from "./rows.js";
 import { binaryFileText } from "./signatures.js";
 
@@ -97,7 +104,7 @@ export class ExchangeReader {
       this.parts.push(part);
       this.entry.bytes += part.length + 1;
       if (this.entry.bytes > entryBytesMax)
-        throw new FormatError(`it does not end within ${entryBytesMax} bytes. ${wantedText}`);
+        throw new FormatError(`it does not end within ${entryBytesMax} bytes. ${expectedFormatText}`);
       if (end < 0) break;
       at = end + 1;
       const text = this.textOf(this.parts.length === 1 ? part : concatBytes(this.parts));
@@ -148,7 +155,7 @@ function kindOf(firstLine: string, separator: string | undefined): "json" | RowR
   if (text.includes("\r"))
     throw new FormatError("the lines end with CR alone. Save the file with LF or CRLF");
   const found = text.startsWith("[") ? "a JSON array" : "neither JSON nor a table of keys";
-  throw new FormatError(`This is ${found}. ${wantedText}`);
+  throw new FormatError(`This is ${found}. ${expectedFormatText}`);
 }
 
 export function errorAt(line: number, text: string, choices: readonly Reading[] = []): FormatError {

@@ -10,7 +10,7 @@
  */
 import { base64Text, utf8Bytes } from "../bytes.js";
 import { readableText } from "../text/readable-text.js";
-import { type Field, FormatError, fromBase64, isBase64, type Reading, shown } from "./format.js";
+import { type Field, FormatError, fromBase64, isBase64, quotedExcerpt, type Reading } from "./format.js";
 
 /** Completes "if the keys and values are". */
 export const readingTexts: Readonly<Record<Reading, string>> = {
@@ -38,7 +38,7 @@ function needsApostrophe(text: string): boolean {
 }
 
 /** The cell of an exported table. Spreadsheets and git change line ends, so a carriage return counts as binary. */
-export function escaped(bytes: Uint8Array): string {
+export function escapeCell(bytes: Uint8Array): string {
   const text = readableText(bytes);
   if (text === undefined || text.includes("\r")) return `${bytesMark}${base64Text(bytes)}`;
   return needsApostrophe(text) ? `'${text}` : text;
@@ -79,7 +79,7 @@ export function readsAsBase64(field: Field): field is string {
 export function base64Ambiguity(key: string): FormatError {
   const decoded = readableText(fromBase64(key, "the key"));
   return new FormatError(
-    `All keys and values also read as base64, which etcd's JSON uses: the key ${shown(key)} could stand for ${decoded === undefined ? "binary data" : shown(decoded)}`,
+    `All keys and values also read as base64, which etcd's JSON uses: the key ${quotedExcerpt(key)} could stand for ${decoded === undefined ? "binary data" : quotedExcerpt(decoded)}`,
     ["text", "base64"],
   );
 }

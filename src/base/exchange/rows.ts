@@ -18,10 +18,10 @@ import {
   type Line,
   leaseOf,
   leaseText,
+  quotedExcerpt,
   type Reading,
-  shown,
 } from "./format.js";
-import { escaped } from "./readings.js";
+import { escapeCell } from "./readings.js";
 import { TableReader, tableMark, tableRow } from "./table.js";
 
 const columnNames = ["key", "value", "lease", "export"] as const;
@@ -37,9 +37,14 @@ export function tableFormat(separator: string): ExportFormat {
   const row = (...cells: readonly string[]): string => tableRow(cells, separator);
   return {
     begin: (prefix) =>
-      `${tableMark}${columnNames.join(separator)}\n${row("", escaped(prefix), "", beginMark)}`,
+      `${tableMark}${columnNames.join(separator)}\n${row("", escapeCell(prefix), "", beginMark)}`,
     pair: ({ key, value, lease }) =>
-      row(escaped(key), escaped(value), lease === 0n ? "" : escaped(utf8Bytes(leaseText(lease))), ""),
+      row(
+        escapeCell(key),
+        escapeCell(value),
+        lease === 0n ? "" : escapeCell(utf8Bytes(leaseText(lease))),
+        "",
+      ),
     end: (checksum) => row("", "", "", `end ${checksum}`),
   };
 }
@@ -126,7 +131,7 @@ export class RowReader {
     const reading = readingOfMark.get(mark);
     if (reading === undefined)
       throw new FormatError(
-        `the mark ${shown(mark)} is unknown: the export is damaged, or of a later release`,
+        `the mark ${quotedExcerpt(mark)} is unknown: the export is damaged, or of a later release`,
       );
     if (!names.includes("lease"))
       throw new FormatError("the export has lost its column lease, so keys with a lease would never expire");

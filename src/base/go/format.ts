@@ -86,7 +86,7 @@ export function hexId(id: bigint, digits = 0): string {
 }
 
 /** Names from clients could hold control characters for the terminal. */
-export function safe(name: Uint8Array | string): string {
+export function printableName(name: Uint8Array | string): string {
   return quoteBytes(typeof name === "string" ? Buffer.from(name) : name).slice(1, -1);
 }
 

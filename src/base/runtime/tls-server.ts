@@ -9,7 +9,7 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
-interface Internals {
+interface SocketInternals {
   readonly _parent?: Socket;
   readonly _handle?: {
     verifyError?(): { readonly code?: string } | null | undefined;
@@ -21,7 +21,7 @@ interface Internals {
 
 /** OpenSSL's code for refusing the client's chain; undefined if it accepts it. Without its verdict, the second verifier decides. */
 export function opensslRefusal(secure: TLSSocket): string | undefined {
-  const handle = (secure as unknown as Internals)._handle;
+  const handle = (secure as unknown as SocketInternals)._handle;
   if (handle?.verifyError === undefined) return "UNKNOWN";
   const error = handle.verifyError();
   return error ? (error.code ?? "UNKNOWN") : undefined;
@@ -29,20 +29,20 @@ export function opensslRefusal(secure: TLSSocket): string | undefined {
 
 /** The host name that the client has asked for, or "". The property `servername` is set only when the handshake has ended. */
 export function requestedServerName(secure: TLSSocket): string {
-  return (secure as unknown as Internals)._handle?.getServername?.() || "";
+  return (secure as unknown as SocketInternals)._handle?.getServername?.() || "";
 }
 
 /** Makes the socket emit "error" for TLS errors after the handshake too. */
 export function emitTlsErrors(secure: TLSSocket): void {
-  (secure as unknown as Internals)._releaseControl?.();
+  (secure as unknown as SocketInternals)._releaseControl?.();
 }
 
 /** True if the other side has closed the connection. The event "end" would come only after its bytes are read. */
 export function hasPeerClosed(socket: Socket): boolean {
-  return (socket as unknown as Internals)._readableState?.ended === true;
+  return (socket as unknown as SocketInternals)._readableState?.ended === true;
 }
 
 /** The connection below an accepted TLS connection. */
 export function acceptedSocket(secure: TLSSocket): Socket | undefined {
-  return (secure as unknown as Internals)._parent;
+  return (secure as unknown as SocketInternals)._parent;
 }

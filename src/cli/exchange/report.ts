@@ -1,7 +1,7 @@
 /** What an import prints: the list of a dry run and the totals on standard output, progress and warnings on standard error. */
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind, Verdict } from "../../base/exchange/verdict.js";
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import type { CliHost } from "../host.js";
 import { Progress } from "../progress.js";
 import type { Plan } from "./plan.js";
@@ -38,7 +38,7 @@ export class ImportReport {
   /** Collects a line of a dry run for `flush`. */
   list(verdict: Verdict, key: string): void {
     const word = listedAs[verdict];
-    if (this.isDryRun && word !== undefined) this.lines += `${word} ${safe(latin1ToBytes(key))}\n`;
+    if (this.isDryRun && word !== undefined) this.lines += `${word} ${printableName(latin1ToBytes(key))}\n`;
   }
 
   /** Waits for a slow reader, such as a pager. */

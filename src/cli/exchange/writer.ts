@@ -5,7 +5,7 @@
  */
 import { latin1ToBytes } from "../../base/bytes.js";
 import type { ChangeKind } from "../../base/exchange/verdict.js";
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import { compare, del, GrpcCode, isClientError, put, type TxnBuilder } from "../../client/index.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { QuotaGuard } from "../quota-guard.js";
@@ -169,6 +169,6 @@ export class Writer {
 
 function tooLarge({ key, value, line }: Change): CliFailure {
   const where = line === 0 ? "" : `Line ${line}: `;
-  const text = `${where}${safe(latin1ToBytes(key))} (${value?.length ?? 0} bytes) does not fit into one request. Raise --max-request-bytes at the members`;
+  const text = `${where}${printableName(latin1ToBytes(key))} (${value?.length ?? 0} bytes) does not fit into one request. Raise --max-request-bytes at the members`;
   return new CliFailure(ExitCode.InvalidInput, text);
 }

@@ -1,6 +1,6 @@
 /** The busiest prefixes and users, side by side if the window is wide enough. */
 
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import type { BusyName } from "../../client/index.js";
 import { rateText } from "./columns.js";
 import type { Line, Part } from "./lines.js";
@@ -31,7 +31,7 @@ function listOf(title: string, names: readonly BusyName[]): readonly Exclude<Par
     [`${"req/s".padStart(rateWidth)}  ${title}`, "bold"],
     ...names.map(
       ({ name, requestsPerSecond }) =>
-        [`${rateText(requestsPerSecond).padStart(rateWidth)}  ${safe(name)}`] as const,
+        [`${rateText(requestsPerSecond).padStart(rateWidth)}  ${printableName(name)}`] as const,
     ),
   ];
 }

@@ -1,6 +1,6 @@
 /** All that `top` knows of one member. */
 import { releaseText } from "../../base/etcd/version.js";
-import { hexId, safe } from "../../base/go/format.js";
+import { hexId, printableName } from "../../base/go/format.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
@@ -22,9 +22,9 @@ export function memberPage(member: TopMember, view: TopView, width: number): rea
   ];
   const busy = { prefixes: load?.busyPrefixes ?? [], users: load?.busyUsers ?? [] };
   return [
-    [[safe(shownName(member)), "bold"], `  ${roleOf(member)}`],
+    [[printableName(shownName(member)), "bold"], `  ${roleOf(member)}`],
     [],
-    ...rows.map(([label, value]): Line => [[label.padEnd(labelWidth), "dim"], safe(value)]),
+    ...rows.map(([label, value]): Line => [[label.padEnd(labelWidth), "dim"], printableName(value)]),
     [],
     ...busyLines(busy, width),
   ];

@@ -1,6 +1,6 @@
 /** `top` for scripts: the members as one table, and what is wrong. */
 
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import type { Problem } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
@@ -16,7 +16,7 @@ export function plainTable(view: TopView): string {
   const header = [...firstTitles, ...later.map(({ title }) => title)];
   const rows = view.members.map((member) => [
     ...firstTitles.map((title) => firstCell(title, member, view)),
-    ...later.map((column) => safe(column.text(member, view))),
+    ...later.map((column) => printableName(column.text(member, view))),
   ]);
   return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(problemsOf(view))}`;
 }
@@ -32,7 +32,7 @@ export function problemText(problems: readonly Problem[]): string {
 function firstCell(title: (typeof firstTitles)[number], member: TopMember, view: TopView): string {
   if (title === "version") return member.status?.version ?? "";
   if (title === "role") return roleOf(member);
-  return safe(columnOf(title).text(member, view));
+  return printableName(columnOf(title).text(member, view));
 }
 
 function columnOf(title: string): Column {

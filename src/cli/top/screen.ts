@@ -1,6 +1,6 @@
 /** What `top` shows, and what its keys do. Pure, so that tests need no terminal. */
 
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import { hasLeader } from "../../diagnosis/link-problems.js";
@@ -112,7 +112,7 @@ export function screenOf(state: TopState, size: ScreenSize): readonly Line[] {
 function waiting(failure: string | undefined): readonly Line[] {
   return failure === undefined
     ? [["Asking the members …"]]
-    : [[["No endpoint answers: ", "red"], safe(failure)]];
+    : [[["No endpoint answers: ", "red"], printableName(failure)]];
 }
 
 const helpPage: readonly Line[] = [
@@ -147,11 +147,11 @@ function headOf({ failure, isPaused }: TopState, view: TopView): Line {
     `  ${answering} of ${view.members.length} members answer  `,
     leader === undefined
       ? [hasLeader(view.members) ? "the leader does not answer" : "no leader", "red"]
-      : `leader ${safe(shownName(leader))}`,
+      : `leader ${printableName(shownName(leader))}`,
     `  revision ${view.revision}`,
-    view.awaited.length === 0 ? "" : [`  waiting for ${safe(view.awaited.join(", "))}`, "yellow"],
+    view.awaited.length === 0 ? "" : [`  waiting for ${printableName(view.awaited.join(", "))}`, "yellow"],
     isPaused ? ["  paused", "yellow"] : "",
-    failure === undefined ? "" : [`  ${safe(failure)}`, "red"],
+    failure === undefined ? "" : [`  ${printableName(failure)}`, "red"],
   ];
 }
 

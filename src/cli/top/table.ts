@@ -1,6 +1,6 @@
 /** The table of members for a terminal: as many columns as fit. */
 
-import { safe } from "../../base/go/format.js";
+import { printableName } from "../../base/go/format.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type Column, columns, sortedMembers } from "./columns.js";
 import type { Line, Part, Style } from "./lines.js";
@@ -42,7 +42,9 @@ export function memberTable(view: TopView, options: TableOptions): readonly Line
   // The chosen member stays in sight.
   const first = Math.min(Math.max(0, at - rowsMax + 1), Math.max(0, members.length - rowsMax));
   const rows = members.slice(first, first + rowsMax).map((member): Line => {
-    const cells = shown.map(({ column, width }) => aligned(safe(column.text(member, view)), width, column));
+    const cells = shown.map(({ column, width }) =>
+      aligned(printableName(column.text(member, view)), width, column),
+    );
     return [[cells.join(gap), ...stylesOf(member, member.id === chosen)]];
   });
   return [head, ...rows];
@@ -57,7 +59,7 @@ function stylesOf({ status, name }: TopMember, isChosen: boolean): readonly Styl
 function fitting(view: TopView, { sortedBy, isReversed, width }: TableOptions): readonly ShownColumn[] {
   let shown = columns.map((column): ShownColumn => {
     const title = column === sortedBy ? `${column.title}${isReversed ? "▲" : "▼"}` : column.title;
-    const cells = view.members.map((member) => safe(column.text(member, view)));
+    const cells = view.members.map((member) => printableName(column.text(member, view)));
     const least = column.isText === true ? 0 : numberWidthMin;
     return { column, title, width: Math.max(least, ...[title, ...cells].map((text) => [...text].length)) };
   });

@@ -1,5 +1,5 @@
 /** What processes say that are no members yet (--initial-cluster-state=auto). */
-import { readWaiting, type Waiting } from "../../base/etcd/waiting-status.js";
+import { readWaiting, type WaitingReason } from "../../base/etcd/waiting-status.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Session } from "../session.js";
 
@@ -8,7 +8,7 @@ export async function waitingProblems(
   { tls }: Pick<Session, "tls">,
   endpoints: readonly string[],
   options: { readonly timeoutMs: number; readonly signal: AbortSignal },
-): Promise<readonly Waiting[]> {
+): Promise<readonly WaitingReason[]> {
   const { connect } = await import("../../client/index.js");
   const ask = async (endpoint: string): Promise<void> => {
     const client = connect({ endpoints: [endpoint], tls });

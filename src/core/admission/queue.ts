@@ -8,7 +8,7 @@ import { clientOf, hostOf } from "../../loop/client.js";
 import { FairQueue, type Flow, type Link } from "../../loop/fair-queue.js";
 import type { Caller } from "../auth/caller.js";
 import { admissionFigures } from "./figures.js";
-import { type Deadline, type Misses, verdictOf } from "./verdict.js";
+import { type Deadline, type RefusalSeries, verdictOf } from "./verdict.js";
 
 export interface QueuedCall<Call> extends Deadline {
   readonly caller: Caller;
@@ -37,7 +37,7 @@ export interface QueueEvents<Call> {
 
 export class AdmissionQueue<Call extends QueuedCall<Call>> {
   private readonly queue = new FairQueue<Call>();
-  private readonly misses = new Map<unknown, Misses>();
+  private readonly misses = new Map<unknown, RefusalSeries>();
   /** Of the last call that had to wait. */
   private lastCost = 0;
   private passes = 0;

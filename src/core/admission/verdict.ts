@@ -22,7 +22,7 @@ export interface Deadline {
 }
 
 /** A series of refusals of one client. */
-export interface Misses {
+export interface RefusalSeries {
   readonly sinceMs: number;
   readonly marginMs: number;
   /** Until then, the margin also applies on arrival, and the client has a smaller share. */
@@ -31,7 +31,7 @@ export interface Misses {
   readonly untilMs: number;
 }
 
-export interface Outlook {
+export interface WaitForecast {
   readonly nowMs: number;
   /** The forecast for a call that has just arrived; 0 when it is first. */
   readonly waitMs: number;
@@ -39,7 +39,9 @@ export interface Outlook {
   readonly takesMs: number;
 }
 
-export type Verdict = { readonly kind: "serve" } | { readonly kind: "refuse"; readonly misses: Misses };
+export type Verdict =
+  | { readonly kind: "serve" }
+  | { readonly kind: "refuse"; readonly misses: RefusalSeries };
 
 /** The largest margin, as a part of the time for which a call could wait. A forecast gets it twice. */
 const marginPartMax = 3 / 8;
@@ -49,8 +51,8 @@ const serve: Verdict = { kind: "serve" };
 
 export function verdictOf(
   call: Deadline,
-  misses: Misses | undefined,
-  { nowMs, waitMs, takesMs }: Outlook,
+  misses: RefusalSeries | undefined,
+  { nowMs, waitMs, takesMs }: WaitForecast,
 ): Verdict {
   assert(waitMs >= 0 && takesMs >= 0, "a call starts and ends in the future");
   const series =

@@ -84,9 +84,9 @@ export interface ApplierDeps {
 }
 
 /** True if a client waits at this member for the answer to the request. Otherwise no pairs are read for it, as in etcd. */
-export type Awaited = (id: RequestId) => boolean;
+export type HasWaitingClient = (id: RequestId) => boolean;
 
-const always: Awaited = () => true;
+const always: HasWaitingClient = () => true;
 
 /** What the request of an entry leads to. */
 type Outcome = ApplyResult | Steps<ApplyResult>;
@@ -179,7 +179,7 @@ export class Applier {
     return new LongEntry({ id: request.id, field: request.field }, outcome);
   }
 
-  private dispatch(entry: RaftRequest, index: Index, awaited: Awaited): Outcome {
+  private dispatch(entry: RaftRequest, index: Index, awaited: HasWaitingClient): Outcome {
     const { body, identity, isFromEtcd } = entry;
     // The compiler then knows which request has no case here. One of a later release is refused at the end.
     const field = entry.field as RequestField;

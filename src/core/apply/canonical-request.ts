@@ -24,7 +24,7 @@ import { RequestField } from "./raft-request.js";
 
 /** A function returns the schema of a submessage. */
 type FieldType = "int64" | "enum" | "bool" | "bytes" | (() => Schema);
-type Declared = FieldType | readonly [FieldType, "oneof" | "repeated"];
+type FieldDeclaration = FieldType | readonly [FieldType, "oneof" | "repeated"];
 
 interface FieldSchema {
   readonly type: FieldType;
@@ -35,7 +35,7 @@ interface FieldSchema {
 type Schema = readonly (FieldSchema | undefined)[];
 
 /** `fields`: by field number. A test compares them with proto/. */
-function message(fields: Readonly<Record<number, Declared>>): () => Schema {
+function message(fields: Readonly<Record<number, FieldDeclaration>>): () => Schema {
   const schema: FieldSchema[] = [];
   for (const [number, declared] of Object.entries(fields)) {
     const [type, label] = typeof declared === "object" ? declared : ([declared, "singular"] as const);

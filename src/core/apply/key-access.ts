@@ -17,7 +17,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import { checkRead, checkWrite, grantsFor, isAdmin } from "../auth/access.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { Identity } from "../auth/caller.js";
-import { everything, type Grants } from "../auth/grants.js";
+import { fullGrants, type Grants } from "../auth/grants.js";
 import type { Lease } from "../lease/lease.js";
 import type { LeaseTable } from "../lease/lease-table.js";
 import type { KeyList } from "../mvcc/key-index/indexed-keys.js";
@@ -95,7 +95,7 @@ export class KeyAccess {
   /** Undefined for a caller who may read and write everything: most puts then cost nothing more. */
   private limitsOf(identity: Identity): Grants | undefined {
     const grants = grantsFor(this.deps.auth, identity);
-    return grants === everything ? undefined : grants;
+    return grants === fullGrants ? undefined : grants;
   }
 
   /** A new key shares the fate of all others of its lease, so the caller must be allowed to write them too. */

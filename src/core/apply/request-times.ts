@@ -27,7 +27,7 @@ export interface RequestSubject {
 }
 
 /** A request that was measured. Only slow ones are asked what they were about. */
-export interface Measured {
+export interface MeasuredRequest {
   about(): RequestSubject;
 }
 
@@ -41,7 +41,7 @@ export class RequestTimes {
   constructor(private readonly series: (name: RequestName, success: string) => Histogram) {}
 
   /** `measured`: undefined if the request is not known, or faster than `noticedMs`. */
-  observe(name: RequestName, success: boolean, durationMs: number, _measured?: Measured): void {
+  observe(name: RequestName, success: boolean, durationMs: number, _measured?: MeasuredRequest): void {
     const known = success ? this.succeeded : this.failed;
     let histogram = known.get(name);
     if (histogram === undefined) {

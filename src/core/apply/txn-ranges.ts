@@ -40,7 +40,7 @@ const successField = 2;
 const rangeTag = 1 * 8 + wireBytes;
 const txnField = 4;
 
-/** The same transaction, which must be canonical, with each range nested in one of its own. `unnested` undoes that in the answer. */
+/** The same transaction, which must be canonical, with each range nested in one of its own. `unnestResult` undoes that in the answer. */
 export function nestRanges(txn: Uint8Array): Uint8Array {
   const reader = new ProtoReader(txn);
   const writer = new ProtoWriter(txn.length + 64);
@@ -58,7 +58,7 @@ function nested(op: Uint8Array): Uint8Array {
   return new ProtoWriter(txn.length + 8).bytesFieldAlways(txnField, txn).finish();
 }
 
-export function unnested(request: TxnRequest, result: TxnResult): TxnResult {
+export function unnestResult(request: TxnRequest, result: TxnResult): TxnResult {
   const ops = result.succeeded ? request.success : request.failure;
   const responses = result.responses.map((response, at): ResponseOp => {
     if (ops[at]?.kind !== "range" || response.kind !== "txn") return response;

@@ -41,7 +41,7 @@ export interface UsageLimitsDeps {
   readonly store: MvccStore;
 }
 
-interface Use {
+interface Usage {
   readonly keys: number;
   readonly bytes: number;
 }
@@ -154,7 +154,7 @@ export class UsageLimits {
   }
 
   /** A transaction puts no key twice, and none that it deletes. */
-  private addedTo(ranges: readonly KeyInterval[], { puts, deletes }: Writes): Use {
+  private addedTo(ranges: readonly KeyInterval[], { puts, deletes }: Writes): Usage {
     const { index } = this.deps.store;
     let [keys, bytes] = [0, 0];
     for (const { key, value, ignoreValue } of puts) {
@@ -171,7 +171,7 @@ export class UsageLimits {
     return { keys: keys - freed.keys, bytes: bytes - freed.bytes };
   }
 
-  private useOf(ranges: readonly KeyInterval[]): Use {
+  private useOf(ranges: readonly KeyInterval[]): Usage {
     const { index, revision } = this.deps.store;
     let [keys, bytes] = [0, 0];
     for (const range of index.isClosed ? [] : ranges) {

@@ -7,7 +7,7 @@ import type { KeyInterval } from "../../base/collections/key-interval.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { type AuthStore, rootName } from "./auth-store.js";
 import type { Identity, LoggedIdentity } from "./caller.js";
-import { everything, type Grants } from "./grants.js";
+import { fullGrants, type Grants } from "./grants.js";
 
 const nothing: Grants = { mayRead: () => false, mayWrite: () => false, hasPartIn: () => false, writable: [] };
 
@@ -59,7 +59,7 @@ export function isCurrent(auth: AuthStore, identity: Identity): boolean {
 /** The keys that the caller may read and write. Errors: as of `checkCurrent`. */
 export function grantsFor(auth: AuthStore, identity: Identity): Grants {
   checkCurrent(auth, identity);
-  if (!auth.enabled || identity.kind !== "user") return everything;
+  if (!auth.enabled || identity.kind !== "user") return fullGrants;
   return auth.grantsOf(identity.name) ?? nothing;
 }
 

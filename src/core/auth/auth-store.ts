@@ -14,7 +14,7 @@ import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
 import type { MemoryShares } from "../../memory/port.js";
-import { everything, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
+import { fullGrants, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
 import { isSameRange, mergeAsEtcd } from "./merge-permission.js";
 import {
   authRecords,
@@ -139,7 +139,7 @@ export class AuthStore {
     if (known !== undefined) return known;
     const user = this.users.get(name);
     if (user === undefined) return undefined;
-    const grants = user.roles.includes(rootName) ? everything : this.grantsOfRoles(user.roles);
+    const grants = user.roles.includes(rootName) ? fullGrants : this.grantsOfRoles(user.roles);
     this.grants.set(user.name, grants);
     return grants;
   }

@@ -16,10 +16,10 @@ const repairsMax = 5;
 const swapsOfDescending = 12;
 
 export function sortAsGo<Item>(items: Item[], isLess: (a: Item, b: Item) => boolean): void {
-  new Sorting(items, isLess).sort(0, items.length, 32 - Math.clz32(items.length));
+  new Sorter(items, isLess).sort(0, items.length, 32 - Math.clz32(items.length));
 }
 
-class Sorting<Item> {
+class Sorter<Item> {
   constructor(
     private readonly items: Item[],
     private readonly isLess: (a: Item, b: Item) => boolean,

@@ -21,7 +21,7 @@ export interface Grants {
 }
 
 /** Of the role root, of this server, and of everybody while authentication is off. */
-export const everything: Grants = {
+export const fullGrants: Grants = {
   mayRead: () => true,
   mayWrite: () => true,
   hasPartIn: () => false,

@@ -54,8 +54,8 @@ export interface PeerRouteDeps {
 }
 
 /** What can be overdue. Heartbeats and entries have connections of their own, so the answer to one says nothing of the other. */
-type Awaited = "short" | "long" | "proposal" | "rpc" | "connection";
-const noWaits: Readonly<Record<Awaited, number>> = {
+type AwaitedReply = "short" | "long" | "proposal" | "rpc" | "connection";
+const noWaits: Readonly<Record<AwaitedReply, number>> = {
   short: never,
   long: never,
   proposal: never,
@@ -191,7 +191,7 @@ export class PeerRoute {
   }
 
   /** True while a narrow link would still be carrying the message. */
-  private isInTransfer(awaited: Awaited): boolean {
+  private isInTransfer(awaited: AwaitedReply): boolean {
     return this.since[awaited] !== never && this.since[awaited] > this.now;
   }
 
@@ -212,7 +212,7 @@ export class PeerRoute {
   }
 
   /** On a busy link, some message is always in flight when a tick comes. Its wait begins with that tick. */
-  private expect(awaited: Awaited, transferTicks = 0): void {
+  private expect(awaited: AwaitedReply, transferTicks = 0): void {
     if (this.since[awaited] !== never) return;
     this.since[awaited] = this.now + Math.max(transferTicks, this.heardAt === this.now ? 1 : 0);
   }
@@ -265,9 +265,10 @@ export class PeerRoute {
     this.appended(entries);
   }
 
-  private forgetWaits(select: (awaited: Awaited) => boolean = () => true): void {
+  private forgetWaits(select: (awaited: AwaitedReply) => boolean = () => true): void {
     if (select("proposal")) this.proposals = undefined;
-    for (const awaited of (Object.keys(noWaits) as Awaited[]).filter(select)) this.since[awaited] = never;
+    for (const awaited of (Object.keys(noWaits) as AwaitedReply[]).filter(select))
+      this.since[awaited] = never;
     this.nextSearchAt = 0;
   }
 

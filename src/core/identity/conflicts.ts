@@ -20,18 +20,18 @@ export interface Conflict {
   readonly advice: string;
 }
 
-type Side = Pick<ClusterDirectory, "members" | "origin" | "isOutdated">;
+type ConflictSide = Pick<ClusterDirectory, "members" | "origin" | "isOutdated">;
 
-export interface Sides {
+export interface ConflictSides {
   /** What the member with the other data answers. Undefined while it is silent. */
-  readonly single: Side | undefined;
+  readonly single: ConflictSide | undefined;
   /** What its peers answer. */
-  readonly peers: Side;
+  readonly peers: ConflictSide;
   /** --initial-cluster, if the cluster is self-managed. */
   readonly initialMembers: readonly InitialAddress[] | undefined;
 }
 
-export function survivorConflict({ id, name }: MemberRecord, sides: Sides): Conflict {
+export function survivorConflict({ id, name }: MemberRecord, sides: ConflictSides): Conflict {
   const { members, origin } = sides.peers;
   const joined = members.filter(hasJoined).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const names = joined.map((member) => member.name).join(", ");
@@ -49,7 +49,10 @@ export function survivorConflict({ id, name }: MemberRecord, sides: Sides): Conf
   };
 }
 
-export function foreignConflict(member: MemberRecord, sides: Sides & { readonly single: Side }): Conflict {
+export function foreignConflict(
+  member: MemberRecord,
+  sides: ConflictSides & { readonly single: ConflictSide },
+): Conflict {
   const { single, peers } = sides;
   const { origin } = single;
   // After a repair, the list of its peers has no name for it.
@@ -115,13 +118,13 @@ export function twinConflict({ id, name, peerUrls }: MemberRecord, urls?: readon
 }
 
 export interface RollbackFindings {
-  readonly own: Side & Pick<MemberRecord, "id" | "name"> & { readonly applied: Index };
+  readonly own: ConflictSide & Pick<MemberRecord, "id" | "name"> & { readonly applied: Index };
   readonly lacked: EntryId;
   /** Undefined until they were asked. Only a member that speaks with this one tells its vitals. */
   readonly others:
     | readonly {
         readonly member: MemberRecord;
-        readonly directory: (Side & Pick<ClusterDirectory, "isRolledBack">) | undefined;
+        readonly directory: (ConflictSide & Pick<ClusterDirectory, "isRolledBack">) | undefined;
         readonly vitals: Pick<Vitals, "applied" | "hasLeader"> | undefined;
       }[]
     | undefined;
@@ -133,7 +136,7 @@ export function rollbackEvidence({ index }: EntryId): string {
 
 export function rollbackConflict(
   { own, lacked, others }: RollbackFindings,
-  initialMembers: Sides["initialMembers"],
+  initialMembers: ConflictSides["initialMembers"],
 ): Conflict {
   const conflict = (waitsFor: string, advice: string): Conflict => ({
     kind: "rolledBack",
@@ -195,14 +198,14 @@ export function forceCommand(dataId: string, clientUrls: readonly string[] = [])
 }
 
 /** Self-managed members share their flags, so a flag would reach all of them. */
-function forceAdvice(who: string, { single, initialMembers }: Omit<Sides, "peers">): string {
+function forceAdvice(who: string, { single, initialMembers }: Omit<ConflictSides, "peers">): string {
   if (initialMembers === undefined) return `restart ${who} once with --force-new-cluster`;
   if (single?.origin === undefined) return `run the command that "quorate why" prints at ${who}`;
   return forceCommand(single.origin.dataId, answeringMember(single)?.clientUrls);
 }
 
 /** An empty member whose flags name none of its peers would bootstrap again, as kubeadm's first one does. "" for any other. */
-function joinFlags(member: MemberRecord, { single, peers, initialMembers }: Sides): string {
+function joinFlags(member: MemberRecord, { single, peers, initialMembers }: ConflictSides): string {
   const others = peers.members.filter((one) => !sharesUrl(one, member));
   const named = initialMembers ?? single?.members ?? [];
   if (others.some((one) => named.some((known) => sharesUrl(one, known)))) return "";

@@ -1,7 +1,7 @@
 /** One lease: its state from the log, which is the same on every member, and the leader's countdown. */
 
 import type { LeaseId } from "../../base/brand.js";
-import type { Ranked } from "../../base/collections/min-heap.js";
+import type { HeapItem } from "../../base/collections/min-heap.js";
 import { field, messageReader } from "../../base/protobuf/message-reader.js";
 import { ProtoReader, ProtoWriter } from "../../base/protobuf/protowire.js";
 
@@ -66,7 +66,7 @@ export type RenewalTicket = number;
  * There may be millions of them. Times are whole milliseconds and never infinite, so V8 stores them in the object itself
  * and not in a separate one of 16 bytes each. The fields that a keep-alive reads stand together at the front.
  */
-export class Countdown implements Ranked {
+export class Countdown implements HeapItem {
   /** Time to live that starts to count at the next tick; 0 while it counts already. */
   freshMs = 0;
   /** When the lease runs out. Like `checkpointMs`, it is valid only while `freshMs` is 0. */

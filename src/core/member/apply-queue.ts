@@ -16,7 +16,12 @@ import type { Wait } from "../../base/async/steps.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { MemoryShares } from "../../memory/port.js";
-import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
+import {
+  type AppliedRequest,
+  type ApplyObserver,
+  type HasWaitingClient,
+  LongEntry,
+} from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
@@ -32,7 +37,7 @@ export interface ApplyQueueDeps {
   readonly observer: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
-  readonly awaited: Awaited;
+  readonly awaited: HasWaitingClient;
   readonly state: () => ReplicatedState;
   readonly entryApplied: (entry: Entry) => void;
 }

@@ -1,6 +1,6 @@
 /** What a member's core is made of. */
 import type { MemberId, RequestId } from "../../base/brand.js";
-import type { ApplyObserver, Awaited } from "../apply/applier.js";
+import type { ApplyObserver, HasWaitingClient } from "../apply/applier.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import type { AppendMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
@@ -25,7 +25,7 @@ export interface CoreDeps {
   readonly applyObserver: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
-  readonly awaited: Awaited;
+  readonly awaited: HasWaitingClient;
   /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
   readonly carriesEntries: (peer: MemberId) => boolean;
   /** The part of an append for which the disk has space; undefined for none. */

@@ -9,7 +9,7 @@ import type { Index } from "../../base/brand.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
-import type { Awaited } from "../apply/applier.js";
+import type { HasWaitingClient } from "../apply/applier.js";
 import { decodeLeaseId } from "../apply/lease-requests.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { decodeDeleteRangeRequest, decodePutRequest, decodeTxnRequest } from "../mvcc/codec.js";
@@ -35,7 +35,7 @@ export class FetchAhead {
   constructor(
     private readonly deps: {
       readonly raft: RaftNode;
-      readonly awaited: Awaited;
+      readonly awaited: HasWaitingClient;
       readonly state: () => ReplicatedState;
     },
   ) {}

@@ -3,7 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import type { Gaps } from "../mvcc/gaps.js";
 
 /** The store's revision at a time. */
-export interface Sight {
+export interface RevisionSample {
   readonly revision: Revision;
   readonly gaps: Gaps;
   /** On the monotonic clock. */
@@ -17,7 +17,7 @@ export interface Retention {
    * Returns the revision to compact to now, if any; again at the next look until `compacted` was called for it. Followers
    * call it too, so that they know the history when they lead.
    */
-  look(sight: Sight): Revision | undefined;
+  look(sight: RevisionSample): Revision | undefined;
   /** `revision`, which `look` returned, is compacted; another member may have done it. */
   compacted(revision: Revision, nowMs: number): void;
 }
@@ -42,7 +42,7 @@ export class KeepPeriod implements Retention {
   /** When the next compaction is due; the first one after a whole period. */
   private nextMs: number;
 
-  constructor(periodMs: number, start: Omit<Sight, "gaps">) {
+  constructor(periodMs: number, start: Omit<RevisionSample, "gaps">) {
     this.compactIntervalMs = Math.min(periodMs, compactIntervalMsMax);
     this.lookIntervalMs = this.compactIntervalMs / looksPerCompaction;
     this.notesMax = 1 + Math.floor((looksPerCompaction * periodMs) / this.compactIntervalMs);
@@ -50,7 +50,7 @@ export class KeepPeriod implements Retention {
     this.nextMs = start.nowMs + periodMs;
   }
 
-  look({ revision, nowMs }: Omit<Sight, "gaps">): Revision | undefined {
+  look({ revision, nowMs }: Omit<RevisionSample, "gaps">): Revision | undefined {
     const oldest = this.notes[0]!;
     this.notes.push(revision);
     if (this.notes.length > this.notesMax) this.notes.shift();
@@ -75,7 +75,7 @@ export class KeepRevisions implements Retention {
 
   constructor(private readonly revisions: number) {}
 
-  look({ revision, gaps }: Sight): Revision | undefined {
+  look({ revision, gaps }: RevisionSample): Revision | undefined {
     const due = gaps.writesBack(revision, this.revisions);
     return due <= 0 || due === this.last ? undefined : due;
   }

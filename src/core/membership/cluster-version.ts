@@ -27,7 +27,7 @@ export function versionBelow(version: string): string {
   return `${major}.${minor - 1}.0`;
 }
 
-export interface VersionSight {
+export interface ClusterVersionInputs {
   readonly current: string;
   /** Of all members. */
   readonly releases: readonly string[];
@@ -36,7 +36,11 @@ export interface VersionSight {
 }
 
 /** The version that the leader must set now; undefined if the current one is right. */
-export function nextClusterVersion({ current, releases, downgradeTarget }: VersionSight): string | undefined {
+export function nextClusterVersion({
+  current,
+  releases,
+  downgradeTarget,
+}: ClusterVersionInputs): string | undefined {
   if (downgradeTarget !== undefined) return downgradeTarget === current ? undefined : downgradeTarget;
   const lowest = releases.reduce((low, release) => (isVersionAbove(low, release) ? release : low));
   return isVersionAbove(lowest, current) ? lowest : undefined;
@@ -46,14 +50,14 @@ export function nextClusterVersion({ current, releases, downgradeTarget }: Versi
  * The version that a member says it can work at. An etcd that leads lowers the cluster version while all members have a higher
  * release, and ends the downgrade when all have the lower one. Ours can work at both.
  */
-export function offeredVersion(own: string, cluster: OfferSight): string {
+export function offeredVersion(own: string, cluster: OfferedVersionInputs): string {
   const { hasEtcd, clusterVersion, downgradeTarget } = cluster;
   return hasEtcd && downgradeTarget !== undefined && clusterVersion === downgradeTarget
     ? downgradeTarget
     : own;
 }
 
-interface OfferSight {
+interface OfferedVersionInputs {
   readonly hasEtcd: boolean;
   readonly clusterVersion: string | undefined;
   /** Undefined: no downgrade is under way. */

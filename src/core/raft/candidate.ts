@@ -3,13 +3,13 @@ import { campaign } from "./election.js";
 import { stepFollower } from "./follower.js";
 import { noMember, type RoleMessage, type VoteResponse } from "./message.js";
 import { broadcastAppend } from "./replication.js";
-import { accepted, dropped, type ProposeOutcome, type RaftState } from "./state.js";
+import { accepted, droppedProposal, type ProposeOutcome, type RaftState } from "./state.js";
 import { becomeFollower, becomeLeader } from "./transitions.js";
 
 export function stepCandidate(state: RaftState, message: RoleMessage): ProposeOutcome {
   switch (message.type) {
     case "MsgProp":
-      return dropped("noLeader");
+      return droppedProposal("noLeader");
     case "MsgApp":
     case "MsgHeartbeat":
     case "MsgSnap":

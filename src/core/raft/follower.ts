@@ -4,7 +4,7 @@ import { reportedDurable } from "./early-commit.js";
 import { startElection } from "./election.js";
 import { handleAppend, handleHeartbeat, handleSnapshot } from "./follower-log.js";
 import { noMember, type ProposeMessage, type RoleMessage } from "./message.js";
-import { accepted, dropped, type ProposeOutcome, type RaftState } from "./state.js";
+import { accepted, droppedProposal, type ProposeOutcome, type RaftState } from "./state.js";
 
 export function stepFollower(state: RaftState, message: RoleMessage): ProposeOutcome {
   switch (message.type) {
@@ -53,7 +53,7 @@ function followLeader(state: RaftState, leader: MemberId): void {
 }
 
 function forwardProposal(state: RaftState, message: ProposeMessage): ProposeOutcome {
-  if (state.leader === noMember) return dropped("noLeader");
+  if (state.leader === noMember) return droppedProposal("noLeader");
   const from = message.from === noMember ? state.id : message.from;
   const term = state.config.bindForwardedProposals ? state.term : 0;
   state.send({ type: "MsgProp", to: state.leader, from, term, entries: message.entries });

@@ -6,18 +6,18 @@ import { type ConfChangeV2, toConfChangeV2 } from "./changes/conf-change.js";
 import { entryConfChange } from "./codec.js";
 import { noMember, type Proposal } from "./message.js";
 import { appendProposals, broadcastAppend } from "./replication.js";
-import { accepted, dropped, type ProposeOutcome, type RaftState } from "./state.js";
+import { accepted, droppedProposal, type ProposeOutcome, type RaftState } from "./state.js";
 import { EntryType } from "./types.js";
 
 /** Appends all of `proposals`, or none. */
 export function proposeOnLeader(state: RaftState, proposals: readonly Proposal[]): ProposeOutcome {
-  if (!state.tracker.progress.has(state.id)) return dropped("removed");
-  if (state.leadership.transferee !== noMember) return dropped("transferring");
+  if (!state.tracker.progress.has(state.id)) return droppedProposal("removed");
+  if (state.leadership.transferee !== noMember) return droppedProposal("transferring");
   const checked = proposals.some(({ type }) => type !== EntryType.Normal)
     ? checkConfChanges(state, proposals)
     : proposals;
-  if (checked === undefined) return dropped("malformed");
-  if (!appendProposals(state, checked)) return dropped("uncommittedBytes");
+  if (checked === undefined) return droppedProposal("malformed");
+  if (!appendProposals(state, checked)) return droppedProposal("uncommittedBytes");
   broadcastAppend(state);
   return accepted;
 }

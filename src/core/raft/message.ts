@@ -18,7 +18,7 @@ export function isLocalTarget(id: MemberId): boolean {
   return id === LocalAppendThread || id === LocalApplyThread;
 }
 
-interface Addressed {
+interface Envelope {
   readonly to: MemberId;
   readonly from: MemberId;
   /** Term of the sender; 0 where the message is not bound to a term (forwarded reads, local ones). */
@@ -29,17 +29,17 @@ interface Addressed {
 export type Proposal = Pick<Entry, "type" | "data">;
 
 /** Messages without further fields. */
-export interface PlainMessage extends Addressed {
+export interface PlainMessage extends Envelope {
   readonly type: "MsgTransferLeader" | "MsgTimeoutNow";
 }
 
-export interface ProposeMessage extends Addressed {
+export interface ProposeMessage extends Envelope {
   readonly type: "MsgProp";
   readonly entries: readonly Proposal[];
 }
 
 /** AppendEntries. Raft thesis, figure 3.1. */
-export interface AppendMessage extends Addressed {
+export interface AppendMessage extends Envelope {
   readonly type: "MsgApp";
   /** Index and term of the entry before `entries`. */
   readonly index: Index;
@@ -57,7 +57,7 @@ export interface AppendMessage extends Addressed {
   readonly isNotice?: true | undefined;
 }
 
-export interface AppendResponse extends Addressed {
+export interface AppendResponse extends Envelope {
   readonly type: "MsgAppResp";
   /** If accepted: the last index that matches the leader's log. If rejected: `index` of the rejected append message. */
   readonly index: Index;
@@ -73,7 +73,7 @@ export interface AppendResponse extends Addressed {
 }
 
 /** RequestVote, for a real election or a pre-election (Raft thesis, section 9.6). */
-export interface VoteMessage extends Addressed {
+export interface VoteMessage extends Envelope {
   readonly type: "MsgVote" | "MsgPreVote";
   /** Index and term of the candidate's last entry. */
   readonly index: Index;
@@ -82,17 +82,17 @@ export interface VoteMessage extends Addressed {
   readonly forced: boolean;
 }
 
-export interface VoteResponse extends Addressed {
+export interface VoteResponse extends Envelope {
   readonly type: "MsgVoteResp" | "MsgPreVoteResp";
   readonly reject: boolean;
 }
 
-export interface SnapshotMessage extends Addressed {
+export interface SnapshotMessage extends Envelope {
   readonly type: "MsgSnap";
   readonly snapshot: Snapshot;
 }
 
-export interface HeartbeatMessage extends Addressed {
+export interface HeartbeatMessage extends Envelope {
   readonly type: "MsgHeartbeat";
   readonly commit: Index;
   /** As in `AppendMessage`. The follower has these entries. */
@@ -101,7 +101,7 @@ export interface HeartbeatMessage extends Addressed {
   readonly context: Uint8Array;
 }
 
-export interface HeartbeatResponse extends Addressed {
+export interface HeartbeatResponse extends Envelope {
   readonly type: "MsgHeartbeatResp";
   /**
    * The follower has the leader's entries up to here in memory, its disk lacks some, and it has room for more. This only controls
@@ -113,14 +113,14 @@ export interface HeartbeatResponse extends Addressed {
   readonly context: Uint8Array;
 }
 
-export interface ReadIndexMessage extends Addressed {
+export interface ReadIndexMessage extends Envelope {
   readonly type: "MsgReadIndex";
   /** As in `HeartbeatResponse`, of the member `from`. */
   readonly durable?: Index | undefined;
   readonly context: Uint8Array;
 }
 
-export interface ReadIndexResponse extends Addressed {
+export interface ReadIndexResponse extends Envelope {
   readonly type: "MsgReadIndexResp";
   readonly index: Index;
   readonly context: Uint8Array;
@@ -130,7 +130,7 @@ export interface ReadIndexResponse extends Addressed {
  * Work for the writer of the Raft log: make `entries`, `hardState` and `snapshot` durable (a snapshot replaces the log),
  * THEN deliver `responses`. Process these messages in order. Without responses, the write need not be durable.
  */
-export interface StorageAppendMessage extends Addressed {
+export interface StorageAppendMessage extends Envelope {
   readonly type: "MsgStorageAppend";
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
@@ -139,7 +139,7 @@ export interface StorageAppendMessage extends Addressed {
 }
 
 /** Confirms that everything up to the entry at `index`, and the snapshot, is durable. */
-export interface StorageAppendResponse extends Addressed {
+export interface StorageAppendResponse extends Envelope {
   readonly type: "MsgStorageAppendResp";
   /** 0 when only a snapshot or hard state is confirmed. */
   readonly index: Index;
@@ -148,13 +148,13 @@ export interface StorageAppendResponse extends Addressed {
 }
 
 /** Work for the code that applies entries: apply `entries`, THEN deliver `responses`. Process these messages in order. */
-export interface StorageApplyMessage extends Addressed {
+export interface StorageApplyMessage extends Envelope {
   readonly type: "MsgStorageApply";
   readonly entries: readonly Entry[];
   readonly responses: readonly Message[];
 }
 
-export interface StorageApplyResponse extends Addressed {
+export interface StorageApplyResponse extends Envelope {
   readonly type: "MsgStorageApplyResp";
   readonly entries: readonly Entry[];
 }

@@ -21,7 +21,7 @@ import { startElection } from "./election.js";
 import { commitDecided, sendTimeoutNow } from "./leader-answers.js";
 import { takesConfChange } from "./leader-proposals.js";
 import { isResponseType, type Message, noMember, type Proposal } from "./message.js";
-import { buildReady, type HandedOut, hasReady, type Ready } from "./ready.js";
+import { buildReady, hasReady, type LastReadyState, type Ready } from "./ready.js";
 import { type ProposeOutcome, RaftState } from "./state.js";
 import { step, tick } from "./step.js";
 import type { Progress } from "./tracker/progress.js";
@@ -40,7 +40,7 @@ export type StepOutcome =
 export class RaftNode {
   /** Read-only for callers; only the methods of this class may change it. */
   readonly state: RaftState;
-  private handedOut: HandedOut;
+  private handedOut: LastReadyState;
 
   constructor(config: RaftConfig) {
     checkConfig(config);

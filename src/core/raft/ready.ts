@@ -27,7 +27,7 @@ export interface Ready {
 }
 
 /** State in the last `Ready`. The next one contains only changes. */
-export interface HandedOut {
+export interface LastReadyState {
   readonly softState: SoftState;
   readonly hardState: HardState;
 }
@@ -41,7 +41,7 @@ export function sameHardState(a: HardState, b: HardState): boolean {
 }
 
 /** True when `buildReady` would return work. */
-export function hasReady(state: RaftState, last: HandedOut): boolean {
+export function hasReady(state: RaftState, last: LastReadyState): boolean {
   const { log, outbox } = state;
   return (
     outbox.messages.length > 0 ||
@@ -58,8 +58,8 @@ export function hasReady(state: RaftState, last: HandedOut): boolean {
 /** Builds the next `Ready` and marks its content as handed out. */
 export function buildReady(
   state: RaftState,
-  last: HandedOut,
-): { readonly ready: Ready; readonly handedOut: HandedOut } {
+  last: LastReadyState,
+): { readonly ready: Ready; readonly handedOut: LastReadyState } {
   const { log, outbox, softState, hardState } = state;
   const work: StorageWork = {
     hardState: sameHardState(hardState, last.hardState) ? undefined : hardState,

@@ -38,7 +38,7 @@ export type ProposeOutcome =
 
 export const accepted: ProposeOutcome = { kind: "accepted" };
 
-export function dropped(reason: DropReason): ProposeOutcome {
+export function droppedProposal(reason: DropReason): ProposeOutcome {
   return { kind: "dropped", reason };
 }
 

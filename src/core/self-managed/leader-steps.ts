@@ -13,9 +13,9 @@ import { type MemberRecord, votersOf } from "../membership/member-record.js";
 import type { JoinAnswer, JoinRequest } from "./join.js";
 import {
   countedMembers,
+  countLaterMembers,
   isAutomatic,
   isInitial,
-  laterAmong,
   laterQuorumRefusal,
   lostQuorumRefusal,
   type ManagedCluster,
@@ -79,7 +79,7 @@ function addition(
   const isLater = !isInitial({ name, peerUrls }, cluster);
   // The rule holds at each step, because the other members may never come.
   const refusal = isLater
-    ? laterQuorumRefusal(laterAmong(counted, cluster) + 1, counted.length + 1)
+    ? laterQuorumRefusal(countLaterMembers(counted, cluster) + 1, counted.length + 1)
     : undefined;
   if (refusal !== undefined) return wait(refusal);
   return waitForLearner(cluster) ?? change(Kind.JOIN, { name, peerUrls: [...peerUrls] }, cluster);

@@ -56,7 +56,7 @@ export function sizeRefusal(size: number, cluster: ManagedCluster): string | und
   if (size % 2 === 0)
     return `the size must be odd: ${size} members tolerate no more failures than ${size - 1}`;
   const kept = countedMembers(cluster).slice(0, size);
-  const laterCount = Math.max(laterAmong(kept, cluster), size - cluster.initialMembers.length);
+  const laterCount = Math.max(countLaterMembers(kept, cluster), size - cluster.initialMembers.length);
   return laterQuorumRefusal(laterCount, size) ?? lostQuorumRefusal(kept, cluster);
 }
 
@@ -77,9 +77,10 @@ export function changeRefusal(change: MemberChange, cluster: ManagedCluster): st
     after = [...without(change.plan?.replaces), { ...change, id: 0n, name: "", clientUrls: [] }];
   // The only member moves, and its old host is given up. `why` then asks for a new list.
   if (before.length === 1 && after.length === 1) return undefined;
-  const excess = (voters: readonly MemberRecord[]): number => 2 * laterAmong(voters, cluster) - voters.length;
+  const excess = (voters: readonly MemberRecord[]): number =>
+    2 * countLaterMembers(voters, cluster) - voters.length;
   return excess(after) > excess(before)
-    ? laterQuorumRefusal(laterAmong(after, cluster), after.length)
+    ? laterQuorumRefusal(countLaterMembers(after, cluster), after.length)
     : undefined;
 }
 
@@ -97,7 +98,7 @@ export function isInitial(member: InitialAddress, cluster: ManagedCluster): bool
 }
 
 /** How many of them are no initial members. */
-export function laterAmong(members: readonly MemberRecord[], cluster: ManagedCluster): number {
+export function countLaterMembers(members: readonly MemberRecord[], cluster: ManagedCluster): number {
   return members.filter((member) => !isInitial({ ...member, name: nameOf(member, cluster) }, cluster)).length;
 }
 

@@ -22,7 +22,15 @@ import { votersOf } from "../membership/member-record.js";
 import type { ClusterDirectory } from "../ports/peer-rpcs.js";
 import type { Origin } from "../timelines/identity.js";
 import { type Reason, reason } from "./reasons.js";
-import { clustersIn, type Heard, type Hearing, isSelf, membersIn, namesOf, waitingOf } from "./waiting.js";
+import {
+  clustersIn,
+  isSelf,
+  membersIn,
+  namesOf,
+  type PeerReport,
+  type SurveyResult,
+  waitingProcessOf,
+} from "./waiting.js";
 
 /** How the flags of a process compare with the member list in its data. */
 export interface StoredPlace {
@@ -37,7 +45,7 @@ export interface StoredPlace {
   readonly unlistedUrls: readonly string[];
 }
 
-export interface ForceRound extends Hearing {
+export interface ForceRound extends SurveyResult {
   /** How many steps in a row have said "announceForce". */
   readonly announcements: number;
   /** True once another process has reached this one at its stored peer URL. */
@@ -62,10 +70,10 @@ export function forceStep(place: StoredPlace | undefined, round: ForceRound): Fo
   const holders = concerned.filter((heard) => hasIntactData(heard) && !isSelf(heard, self));
   if (holders.length === 0)
     return announcements < announcementsMin ? { kind: "announceForce" } : { kind: "start", isForced: true };
-  const forcing = holders.filter((heard) => waitingOf(heard)?.isForcing);
+  const forcing = holders.filter((heard) => waitingProcessOf(heard)?.isForcing);
   if (forcing.length > 0) return { kind: "wait", reason: reason("forcing", { members: namesOf(forcing) }) };
   const members = namesOf(holders);
-  const wouldCall = (heard: Heard): boolean =>
+  const wouldCall = (heard: PeerReport): boolean =>
     heard.kind !== "member" || heard.directory.members.some(({ id }) => id === place?.memberId);
   if (isAway || place?.hasOwnList || (where === "unknown" && holders.some(wouldCall)))
     return { kind: "wait", reason: reason("force_copy", { members }) };
@@ -81,7 +89,7 @@ export function rivalsOf(
   place: StoredPlace,
   origin: Origin | undefined,
   round: ForceRound,
-): readonly Heard[] | undefined {
+): readonly PeerReport[] | undefined {
   if (whereabouts(place, round) === "away") return undefined;
   const current = membersIn(round.answers).filter(
     ({ directory: one }) => kinshipOf(one.origin, origin) === "own" && !one.isRolledBack && !one.isOutdated,
@@ -102,13 +110,13 @@ export function rivalsOf(
  * Damage can show only when the data are loaded, so a member may have ignored the flag for processes that have since found some. True if
  * they say so, and nobody else has intact data. `dataId`: that of the member which asks.
  */
-export function isLeftWithDamage(answers: readonly Heard[], dataId: string): boolean {
+export function isLeftWithDamage(answers: readonly PeerReport[], dataId: string): boolean {
   const others = answers.filter((one) => one.kind !== "member" || one.directory.origin?.dataId !== dataId);
-  return others.some((one) => waitingOf(one)?.isDamaged) && !others.some(hasIntactData);
+  return others.some((one) => waitingProcessOf(one)?.isDamaged) && !others.some(hasIntactData);
 }
 
-function hasIntactData(heard: Heard): boolean {
-  const waiting = waitingOf(heard);
+function hasIntactData(heard: PeerReport): boolean {
+  const waiting = waitingProcessOf(heard);
   return waiting === undefined ? heard.kind === "member" : waiting.hasData && !waiting.isDamaged;
 }
 

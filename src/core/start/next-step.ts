@@ -26,11 +26,11 @@ import {
   type Agreement,
   agreementText,
   clustersIn,
-  type Heard,
   listOf,
   membersIn,
   nameOf,
   namesOf,
+  type PeerReport,
 } from "./waiting.js";
 
 /** What the flags say. */
@@ -56,7 +56,7 @@ export interface Round extends ForceRound {
   readonly awaitsRepair: boolean;
 }
 
-export type HeardMember = Extract<Heard, { kind: "member" }>;
+export type MemberReport = Extract<PeerReport, { kind: "member" }>;
 
 export interface Start {
   readonly kind: "start";
@@ -83,7 +83,7 @@ export type Step =
   /** Their leader decides. */
   | {
       readonly kind: "join";
-      readonly members: readonly HeardMember[];
+      readonly members: readonly MemberReport[];
       readonly peerUrls: readonly string[];
       readonly disposal: Disposal | undefined;
     };

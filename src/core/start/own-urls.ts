@@ -1,5 +1,5 @@
 import { sharesUrl } from "../identity/origin.js";
-import { clustersIn, type Hearing, isSelf } from "./waiting.js";
+import { clustersIn, isSelf, type SurveyResult } from "./waiting.js";
 
 /**
  * The peer URLs with which a process asks to join. A bootstrap stores the URLs of --initial-cluster, which may have a name where the process
@@ -8,7 +8,7 @@ import { clustersIn, type Hearing, isSelf } from "./waiting.js";
 export function claimedUrls(
   peerUrls: readonly string[],
   isOwnUrl: (url: string) => boolean,
-  { answers, self }: Hearing,
+  { answers, self }: SurveyResult,
 ): readonly string[] {
   const members = clustersIn(answers).flatMap((cluster) => cluster.members);
   if (members.some((member) => sharesUrl(member, { peerUrls }))) return peerUrls;

@@ -51,7 +51,7 @@ export interface PeerAddress {
   readonly address?: string;
 }
 
-export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: string }) & {
+export type PeerReport = (PeerAnswer | { readonly kind: "silent"; readonly error: string }) & {
   readonly at: PeerAddress;
   /** Of the member that belongs there. Undefined for an address of the service. */
   readonly name: string | undefined;
@@ -60,16 +60,18 @@ export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: str
 };
 
 /** All of `answers` was asked after the last change of `self`. */
-export interface Hearing {
-  readonly answers: readonly Heard[];
+export interface SurveyResult {
+  readonly answers: readonly PeerReport[];
   readonly self: WaitingProcess;
 }
 
-export const membersIn = (answers: readonly Heard[]) => answers.filter((answer) => answer.kind === "member");
-export const clustersIn = (answers: readonly Heard[]) => membersIn(answers).map(({ directory }) => directory);
-export const namesOf = (answers: readonly Heard[]): string => listOf(answers.map(nameOf));
+export const membersIn = (answers: readonly PeerReport[]) =>
+  answers.filter((answer) => answer.kind === "member");
+export const clustersIn = (answers: readonly PeerReport[]) =>
+  membersIn(answers).map(({ directory }) => directory);
+export const namesOf = (answers: readonly PeerReport[]): string => listOf(answers.map(nameOf));
 
-export function nameOf(heard: Heard): string {
+export function nameOf(heard: PeerReport): string {
   const answering = heard.kind === "member" ? answeringMember(heard.directory) : undefined;
   return heard.name || answering?.name || heard.at.address || heard.at.url;
 }
@@ -78,11 +80,11 @@ export function listOf(texts: readonly string[]): string {
   return [...new Set(texts)].sort().join(", ");
 }
 
-export function waitingOf(heard: Heard): WaitingProcess | undefined {
+export function waitingProcessOf(heard: PeerReport): WaitingProcess | undefined {
   return heard.kind === "waiting" ? heard.process : undefined;
 }
 
 /** True if the process that has asked has answered itself, so that the address leads to it. */
-export function isSelf(heard: Heard, self: WaitingProcess): boolean {
-  return waitingOf(heard)?.dataId === self.dataId;
+export function isSelf(heard: PeerReport, self: WaitingProcess): boolean {
+  return waitingProcessOf(heard)?.dataId === self.dataId;
 }

@@ -25,7 +25,7 @@ export function otherSwitchover(isFinal: boolean): StoreError {
 }
 
 /** `asked`: clusters that may have replaced this one. */
-export function notDecided(asked: readonly string[]): StoreError {
+export function primaryUndecidedError(asked: readonly string[]): StoreError {
   const text = `etcdserver: this member has just started or had no leader, and asks ${asked.join(",")} who takes the writes`;
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }

@@ -6,7 +6,7 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 
 /** The newest revision of the other cluster that this one knows of, and how long ago that was. */
-export interface LastKnown {
+export interface LastKnownRevision {
   readonly revision: Revision;
   readonly ageMs: number;
 }
@@ -31,7 +31,7 @@ const floorMax = 4e15;
  * for the clocks. It also grows with the wall clock, because there may be writes that nobody knows of: those after an earlier failover
  * that was abandoned, at this cluster or another.
  */
-export function firstUnusedRevision({ revision, ageMs }: LastKnown, nowMs: EpochMs): Revision {
+export function firstUnusedRevision({ revision, ageMs }: LastKnownRevision, nowMs: EpochMs): Revision {
   const lost = Math.min(writesIn(1 + Math.ceil(ageMs / 1_000), peakSeconds), lostMax);
   const floor = writesIn((nowMs - floorFromMs) / 1_000, (floorSlowsMs - floorFromMs) / 1_000);
   return Math.max(revision + lost, Math.min(Math.round(floor), floorMax));

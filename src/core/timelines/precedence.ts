@@ -28,12 +28,12 @@ export function lastPromotionMs(timelines: readonly Timeline[]): EpochMs {
 }
 
 /** The history of a site that may still write, and whose revision is unknown or outdated. */
-export function openEnded(timelines: readonly Timeline[]): History {
+export function openEndedHistory(timelines: readonly Timeline[]): History {
   return { timelines, revision: Number.MAX_SAFE_INTEGER };
 }
 
 export function areRelated(one: readonly Timeline[], other: readonly Timeline[]): boolean {
-  return relationOf(openEnded(one), openEnded(other)) !== "unrelated";
+  return relationOf(openEndedHistory(one), openEndedHistory(other)) !== "unrelated";
 }
 
 /** True if both are related, and `one` has the later promotion. */

@@ -104,7 +104,7 @@ export function withSite(sites: readonly FollowedCluster[], endpoints: readonly 
 }
 
 /** Forgets each site that has one of the URLs of `gone`, by all of its URLs. */
-export function forget(kept: KeptRecord, gone: ForgottenSite): void {
+export function forgetSite(kept: KeptRecord, gone: ForgottenSite): void {
   const { relatedSites, forgottenSites } = kept.record;
   const known = relatedSites.filter((site) => hasAnyOf(site, gone.endpoints));
   const listed = known.length > 0 ? known : [gone];

@@ -28,7 +28,7 @@ import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { changesStore } from "../apply/request-table.js";
 import type { ApplyResult } from "../apply/result.js";
 import type { Replacement, ReplicatedRequest, Replication } from "./contract.js";
-import { notDecided, writesElsewhere } from "./errors.js";
+import { primaryUndecidedError, writesElsewhere } from "./errors.js";
 import {
   acceptPart,
   beginResync,
@@ -59,13 +59,13 @@ import {
 import {
   beginToFollow,
   followSwitchover,
-  forget,
+  forgetSite,
   promote,
   startTimeline,
   switchOver,
   withSite,
 } from "./role-changes.js";
-import { gapsIn, isNamed, named, type Timeline } from "./timelines.js";
+import { gapsIn, isNamed, nameCurrentTimeline, type Timeline } from "./timelines.js";
 
 export class ReplicationState implements Replication, KeptRecord {
   /** Replaced at each change, never modified. */
@@ -157,7 +157,7 @@ export class ReplicationState implements Replication, KeptRecord {
 
   /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkWritable`. */
   elsewhere(awaited?: readonly string[]): StoreError {
-    return awaited === undefined || this.isReadOnly ? writesElsewhere(this) : notDecided(awaited);
+    return awaited === undefined || this.isReadOnly ? writesElsewhere(this) : primaryUndecidedError(awaited);
   }
 
   /** How often a standby has begun to read from any member. So each of them knows whether it continued at another one. */
@@ -228,7 +228,7 @@ export class ReplicationState implements Replication, KeptRecord {
         this.welcome(step.value);
         break;
       case "forgotten":
-        forget(this, step.value);
+        forgetSite(this, step.value);
         break;
       case "followBegun":
         this.namedPrimary = step.value.endpoints;
@@ -258,7 +258,7 @@ export class ReplicationState implements Replication, KeptRecord {
   }
 
   private welcome({ history, endpoints }: { readonly history: string; readonly endpoints: string[] }): void {
-    if (!isNamed(this.timelines)) this.update({ timelines: named(this.timelines, history) });
+    if (!isNamed(this.timelines)) this.update({ timelines: nameCurrentTimeline(this.timelines, history) });
     if (endpoints.length === 0) return;
     this.arrivals.set(endpoints.join(), this.arrivalsOf(endpoints) + 1);
     this.update({ relatedSites: withSite(this.relatedSites, endpoints) });

@@ -122,7 +122,7 @@ export function isNamed(timelines: readonly Timeline[]): boolean {
 }
 
 /** Gives the current timeline its id. */
-export function named(timelines: readonly Timeline[], id: string): Timeline[] {
+export function nameCurrentTimeline(timelines: readonly Timeline[], id: string): Timeline[] {
   assert(!isNamed(timelines), "a timeline is named once");
   return [...timelines.slice(0, -1), newTimeline(id, Number(timelines.at(-1)?.firstRevision ?? 0n))];
 }

@@ -13,10 +13,10 @@ import type { MethodPath } from "../../gen/descriptors.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { formatId } from "../../member/cluster/ids.js";
-import type { Refused } from "../../net/api/auth/caller-check.js";
+import type { RefusalListener } from "../../net/api/auth/caller-check.js";
 import type { CallRow } from "../../net/api/call-row.js";
 import { toRpcStatus } from "../../net/api/error-table.js";
-import { type HeardCaller, heard } from "../../net/api/hear.js";
+import { type ObservedCaller, withRequestListener } from "../../net/api/hear.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import { auditLimits } from "./limits.js";
 import { type KeysText, keysText, type LineFields, lineText, type Subject } from "./line.js";
@@ -188,7 +188,7 @@ function isLogged({ row: { logged }, request, change, error }: CallToLog): boole
 }
 
 /** One call that may get into the audit log: who makes it, and what it has changed so far. Services pass it on as the caller. So `AuditedRequests` sees to which call a change belongs. */
-export class AuditedCall implements HeardCaller, CallToLog {
+export class AuditedCall implements ObservedCaller, CallToLog {
   readonly identity: Identity;
   readonly untilMs: number;
   readonly way: Caller["way"];
@@ -222,12 +222,12 @@ export class AuditedCall implements HeardCaller, CallToLog {
 
 /** The services must use `AuditedRequests`. */
 export function auditedMethod(method: ServiceMethod, audit: Audit): ServiceMethod {
-  const refused: Refused = (call, error) => audit.refused(call, error);
+  const refused: RefusalListener = (call, error) => audit.refused(call, error);
   // Each new watch gets a line. Renewals of leases get none: a cluster can have 100,000 of them in a second.
   if (method.kind === "bidi" && method.keys === undefined) return { ...method, refused };
   // Without `keep`, the bytes of a request stay valid until its line is written.
   const lasting = method.kind === "unary" ? { ...method, keep: undefined } : method;
-  return heard(
+  return withRequestListener(
     { ...lasting, refused },
     (request, caller, call) => new AuditedCall(audit, method, request, call, caller),
   );

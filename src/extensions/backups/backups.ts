@@ -12,8 +12,8 @@ import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { BackupReport } from "../../core/ports/peer-rpcs.js";
 import { branchPointOf, type History } from "../../core/timelines/timelines.js";
-import { askOthers, type Heard } from "../../member/cluster/ask-others.js";
-import { stretched } from "../../member/settings.js";
+import { askOthers, type PeerReply } from "../../member/cluster/ask-others.js";
+import { scaledWaitMs } from "../../member/settings.js";
 import { type RepeatedTask, repeat } from "../../member/timers/repeat.js";
 import { AccessCheck } from "./access-check.js";
 import { checkSpace } from "./check-space.js";
@@ -51,7 +51,7 @@ export class Backups implements MemberBackups {
   private saves = false;
   private stopped = false;
   private hadQuorum = true;
-  private answers: readonly Heard<"describe">[] = [];
+  private answers: readonly PeerReply<"describe">[] = [];
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
   /** The times of failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
@@ -233,7 +233,7 @@ export class Backups implements MemberBackups {
     const { cluster, log, clock } = this.deps;
     const before = this.answers;
     const own = { memberId: log.memberId, members: cluster.members(), peers: this.deps.peers };
-    this.answers = await askOthers("describe", undefined, stretched(answerMsMax, this.deps.timers), own);
+    this.answers = await askOthers("describe", undefined, scaledWaitMs(answerMsMax, this.deps.timers), own);
     const others = this.others().map(({ id, report }) => ({ id, ...report }));
     const archiving = others.find(({ isAble, archivedIndex }) => isAble && archivedIndex > 0);
     if (archiving !== undefined) this.heardUntilMs = archiving.archivedUntilMs;

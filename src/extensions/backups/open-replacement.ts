@@ -8,7 +8,7 @@ import { branchPointOf } from "../../core/timelines/timelines.js";
 import { askOthers } from "../../member/cluster/ask-others.js";
 import type { Requests } from "../../member/contract.js";
 import type { SavedMember } from "../../member/ports.js";
-import { stretched, type Timers } from "../../member/settings.js";
+import { scaledWaitMs, type Timers } from "../../member/settings.js";
 import { archiveLimits } from "./limits.js";
 import { ReplacementCheck, type ReplacementDeps } from "./replacement.js";
 
@@ -33,7 +33,7 @@ export function openReplacement(
       const heard = await askOthers(
         "describe",
         undefined,
-        stretched(archiveLimits.answerMsMax, timers),
+        scaledWaitMs(archiveLimits.answerMsMax, timers),
         others,
       );
       return heard.flatMap(({ answer }) => (answer === "silent" ? [] : (answer.backups ?? {})));

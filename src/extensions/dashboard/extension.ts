@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { builtFile } from "../../base/built-file.js";
-import { ungated } from "../../net/api/http/gated.js";
+import { ungatedEndpoints } from "../../net/api/http/gated.js";
 import type { Extension } from "../../server/extension.js";
 import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
 import { LoadHistory } from "./load-history.js";
@@ -30,7 +30,9 @@ export const dashboard: Extension = {
         const readOnly = mode === "read-only";
         const load = (afterMs: number): string => JSON.stringify(history.after(afterMs));
         return {
-          endpoints: ungated(dashboardEndpoints(context.member, { readOnly, files: dashboardFiles(), load })),
+          endpoints: ungatedEndpoints(
+            dashboardEndpoints(context.member, { readOnly, files: dashboardFiles(), load }),
+          ),
           hasPages: true,
           close: history.stop,
         };

@@ -5,7 +5,7 @@ import { limits } from "../../base/limits.js";
 import { type KeyListEntry, KeyListOrder, type KeyListRequest, KeysDefinition } from "../../gen/quorate.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
-import { reading } from "../../net/api/call-row.js";
+import { readsKeys } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { afterReservation, resultFor } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
@@ -33,7 +33,7 @@ function keyListMethod(member: Member): ServiceMethod {
     json: ["keys/list"],
     // It reads local state.
     needs: { voter: false, caller: "its keys", permissions: "stored" },
-    keys: (request) => reading(spanOf(request)),
+    keys: (request) => readsKeys(spanOf(request)),
     effect: "read",
     recheck: "never",
     logged: "refusals",

@@ -11,9 +11,9 @@ import { subjectLabels } from "../../core/apply/usage-limits.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { LimitsDefinition, UsageLimit } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
-import type { About } from "../../net/api/call-row.js";
+import type { AuditDetails } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
-import { heard } from "../../net/api/hear.js";
+import { withRequestListener } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension } from "../../server/extension.js";
 import { limitMetrics, RequestRates } from "./request-rates.js";
@@ -26,7 +26,7 @@ export const limits: Extension = {
       wrapMethod: (method, { access }) =>
         method.limited === false
           ? method
-          : heard(method, (request, { identity }) => {
+          : withRequestListener(method, (request, { identity }) => {
               rates.count(method, request, identity, access.usage);
               return undefined;
             }),
@@ -79,7 +79,7 @@ async function checkUser(limit: UsageLimit, member: Member, caller: Caller): Pro
 }
 
 /** The user or the prefix that is limited, and the numbers that were given. */
-function limitIn({ subject, bytes, keys, requestsPerSecond }: UsageLimit): About {
+function limitIn({ subject, bytes, keys, requestsPerSecond }: UsageLimit): AuditDetails {
   const numbers = Object.entries({ bytes, keys, requestsPerSecond })
     .filter(([, limit]) => limit !== undefined)
     .map(([name, limit]) => [name, String(limit)]);

@@ -13,7 +13,7 @@ import { limitReached, subjectLabels, type UsageLimits } from "../../core/apply/
 import type { Identity } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { UsageLimit } from "../../gen/quorate.js";
-import { type CallRow, reading } from "../../net/api/call-row.js";
+import { type CallRow, readsKeys } from "../../net/api/call-row.js";
 
 export const limitMetrics = {
   quorate_limit: gauge("The most that a user or the keys with a prefix may use (quorate limit)", [
@@ -48,7 +48,7 @@ export class RequestRates {
   /** Counts a request. Errors: ResourceExhausted. */
   count(call: CallRow<unknown>, request: unknown, identity: Identity, usage: UsageLimits): void {
     if (usage.isEmpty || call.limited === false) return;
-    const { changed, read } = call.keys?.(request) ?? reading();
+    const { changed, read } = call.keys?.(request) ?? readsKeys();
     const keys = [...changed, ...read].map(({ key }) => key);
     for (const limit of usage.limitsOn(identity, keys)) {
       if (limit.requestsPerSecond !== undefined) this.take(limit, Number(limit.requestsPerSecond));

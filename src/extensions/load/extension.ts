@@ -10,7 +10,7 @@ import { processLoop } from "../../loop/process-loop.js";
 import { seesClients } from "../../net/api/auth/sees-clients.js";
 import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
-import { heard } from "../../net/api/hear.js";
+import { withRequestListener } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fallbacks } from "../../server/process/resources.js";
@@ -23,7 +23,7 @@ export const load: Extension = {
       wrapMethod: (method) => {
         const { keys } = method;
         if (keys === undefined) return method;
-        return heard(method, (request, { identity }, { peer }) => {
+        return withRequestListener(method, (request, { identity }, { peer }) => {
           if (busy.isCounting) {
             const { read, changed } = keys(request);
             busy.count((read[0] ?? changed[0])?.key, identity, peer);

@@ -2,7 +2,7 @@
 import { shownCommandLine } from "../../base/text/shown-arguments.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { onlyGet, respond, respondError, respondText } from "../../http2/http/respond.js";
-import { ungated } from "../../net/api/http/gated.js";
+import { ungatedEndpoints } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension } from "../../server/extension.js";
 import { encodeProfile, type Profile } from "./pprof-format.js";
@@ -21,7 +21,7 @@ export const profiles: Extension = {
       const profiler = new ProcessProfiler();
       await profiler.start();
       return {
-        join: () => ({ endpoints: ungated(pages(profiler, clock)) }),
+        join: () => ({ endpoints: ungatedEndpoints(pages(profiler, clock)) }),
         close: () => profiler.stop(),
       };
     };

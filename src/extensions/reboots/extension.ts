@@ -2,7 +2,7 @@
 
 import { gauge } from "../../base/etcd/metric-catalogue.js";
 import { respondText } from "../../http2/http/respond.js";
-import { ungated } from "../../net/api/http/gated.js";
+import { ungatedEndpoints } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockEndpoints, requestMetrics } from "./endpoints.js";
@@ -39,7 +39,7 @@ export const reboots: Extension = {
             urls: settings.listenUrls,
             endpoints: new Map([
               ...fleetLockEndpoints("", lock, context),
-              ...ungated([["/-/healthy", healthy]]),
+              ...ungatedEndpoints([["/-/healthy", healthy]]),
             ]),
           },
           refreshMetrics: () => refreshMetrics(context),

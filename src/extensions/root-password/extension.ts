@@ -1,6 +1,6 @@
 /** --root-password-file: the member enables authentication, and serves no client while that is off. */
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
-import { checked } from "../../net/api/service.js";
+import { withCheck } from "../../net/api/service.js";
 import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { bcryptCost } from "../../server/flags/build-config.js";
 import { flag } from "../../server/flags/flag-spec.js";
@@ -42,9 +42,9 @@ function requiringAuth(options: { readonly secret: RootSecret; readonly cost: nu
       if (setup?.isEnabled === false) void setup.run();
     },
     wrapMethod: (method) => {
-      if (method.path === "/etcdserverpb.Auth/AuthDisable") return checked(method, refuseDisabling);
+      if (method.path === "/etcdserverpb.Auth/AuthDisable") return withCheck(method, refuseDisabling);
       if (method.path === "/quorate.v1.Cluster/MemberForce")
-        return checked(method, () => setup?.isEnabled || refuseForcing());
+        return withCheck(method, () => setup?.isEnabled || refuseForcing());
       if (method.path !== "/etcdserverpb.Auth/Authenticate" || method.kind !== "unary") return method;
       const handle: typeof method.handle = (...args) =>
         Promise.resolve(method.handle(...args)).catch(failLogin);

@@ -8,7 +8,7 @@ import {
   areRelated,
   hasAllWrites,
   isFreshlyRepaired,
-  openEnded,
+  openEndedHistory,
   supersedes,
 } from "../../core/timelines/precedence.js";
 import { commonPosition, type History, type Timeline, writesAfter } from "../../core/timelines/timelines.js";
@@ -95,7 +95,7 @@ export function divergedRevision(theirs: readonly Timeline[], member: Member): R
   const { follows, logPosition } = member.access.standby;
   // The bump of a restore counts even without a write, unless that restore has only seeded this standby.
   const isSeed = follows && logPosition.index === 0 && isFreshlyRepaired(own);
-  if (isSeed && hasAllWrites(openEnded(theirs), own)) return undefined;
+  if (isSeed && hasAllWrites(openEndedHistory(theirs), own)) return undefined;
   const common = commonPosition(own, theirs)?.revision ?? own.revision;
   return common < own.revision ? own.revision : undefined;
 }

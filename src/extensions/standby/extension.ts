@@ -9,7 +9,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
 import { type TroubleKind, withTroubles } from "../../net/api/maintenance/troubles.js";
-import { checked, type ServiceMethod } from "../../net/api/service.js";
+import { type ServiceMethod, withCheck } from "../../net/api/service.js";
 import type {
   Extension,
   ExtensionContext,
@@ -125,7 +125,7 @@ export function standbyInstance(
         probe.method,
         ...commands.methods,
         tokenUserMethod(context.member, () => ownTokens),
-      ].map((method) => checked(method, checkUrlLists));
+      ].map((method) => withCheck(method, checkUrlLists));
     },
     join: (context) => {
       const joined = partsOn(context);

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import { type Caller, withoutCancel } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { firstUnusedRevision, type LastKnown } from "../../core/timelines/first-revision.js";
+import { firstUnusedRevision, type LastKnownRevision } from "../../core/timelines/first-revision.js";
 import { unpromotedId } from "../../core/timelines/precedence.js";
 import type { TimelineStarted } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
@@ -24,7 +24,7 @@ export interface TimelineDeps {
 export async function promoteWithGap(
   { member, clock }: TimelineDeps,
   history: string,
-  known: LastKnown,
+  known: LastKnownRevision,
   caller: Caller,
 ): Promise<void> {
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
@@ -36,7 +36,7 @@ export async function promoteWithGap(
 export async function promoteByForce(
   deps: TimelineDeps,
   history: string,
-  known: LastKnown,
+  known: LastKnownRevision,
   caller: Caller,
 ): Promise<void> {
   const { member, clock } = deps;

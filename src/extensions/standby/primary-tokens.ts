@@ -11,7 +11,7 @@ import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { expiryOf } from "../../net/api/auth/jwt.js";
-import type { LoggedIn, Tokens } from "../../net/api/auth/tokens.js";
+import type { AcceptedLogin, Tokens } from "../../net/api/auth/tokens.js";
 import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import { handBackUnlessServing } from "../../net/api/routing/hand-back.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
@@ -54,7 +54,7 @@ export class PrimaryTokens implements Tokens {
     return this.deps.own.draft();
   }
 
-  issue(user: LoggedIn): string | Promise<string> {
+  issue(user: AcceptedLogin): string | Promise<string> {
     return this.deps.own.issue(user);
   }
 

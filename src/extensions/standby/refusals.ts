@@ -13,7 +13,7 @@ import type { StoreError } from "../../base/etcd/errors.js";
 import { clientHas } from "../../base/etcd/known-clients.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { noConnection, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { refused } from "../../net/api/routing/clients.js";
+import { refusedStatus } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
 import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
@@ -39,7 +39,7 @@ export class Refusals {
     if (!isStream && (wasReset || !isSuspect)) return noConnection;
     attempts.wasReset = true;
     attempts.restart();
-    return refused(refusal.shown[1]);
+    return refusedStatus(refusal.shown[1]);
   }
 
   /** The error that ends a stream, or a call that waits for a lock. */

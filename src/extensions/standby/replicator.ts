@@ -15,7 +15,7 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { EntryType } from "../../core/raft/types.js";
 import { stepAddsData } from "../../core/timelines/adds-data.js";
-import { openEnded } from "../../core/timelines/precedence.js";
+import { openEndedHistory } from "../../core/timelines/precedence.js";
 import type { ReplicationState } from "../../core/timelines/state.js";
 import { storeEntryKind } from "../../core/timelines/store-entries.js";
 import { commonPosition, type History, positionOf } from "../../core/timelines/timelines.js";
@@ -123,7 +123,7 @@ export class Replicator {
     // The wait may last for days, and each request for the log costs the primary an entry. But one that was restored again needs a
     // request, which puts this standby on its list.
     if (this.refused !== undefined) {
-      const theirs = openEnded(await source.timelines(signal));
+      const theirs = openEndedHistory(await source.timelines(signal));
       const { timeline, objection } = this.refused;
       if (positionOf(theirs).timeline === timeline && isUnchosenTimeline(theirs, member))
         throw objectionTo(theirs, source.reached ?? [], member) ?? objection;
@@ -166,7 +166,7 @@ export class Replicator {
   private async take(signal: AbortSignal): Promise<void> {
     const { member, source, logger, random } = this.deps;
     const own = member.timelines.history;
-    const theirs = openEnded(await source.timelines(signal));
+    const theirs = openEndedHistory(await source.timelines(signal));
     // Before the request, which makes the primary continue above the diverged writes.
     this.checkReplacement(theirs);
     const shared = commonPosition(own, theirs.timelines);

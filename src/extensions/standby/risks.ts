@@ -7,7 +7,7 @@ import type { EpochMs } from "../../base/brand.js";
 import { shell } from "../../base/text/printed-text.js";
 import { AuthError, TlsError } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { areRelated, openEnded } from "../../core/timelines/precedence.js";
+import { areRelated, openEndedHistory } from "../../core/timelines/precedence.js";
 import { acceptsWrites } from "../../core/timelines/role.js";
 import type { Timeline } from "../../core/timelines/timelines.js";
 import type { Member } from "../../member/contract.js";
@@ -82,7 +82,7 @@ export class Risks {
     const { follows, others, timelines } = member.access.standby;
     if (!follows || timelines !== this.timelines) return "";
     const objections = this.relatedAt(others).map(({ status }) =>
-      status.role === "active" ? objectionTo(openEnded(status.histories), others, member) : undefined,
+      status.role === "active" ? objectionTo(openEndedHistory(status.histories), others, member) : undefined,
     );
     // One member of the primary may lag.
     return objections.includes(undefined) ? "" : (objections[0]?.message ?? "");

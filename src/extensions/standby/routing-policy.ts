@@ -20,7 +20,7 @@ import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import type { Need } from "../../net/api/routing/needs.js";
 import type { FailedForward, RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
 import { isUntraceable } from "../../net/api/routing/retries.js";
-import { Waits } from "../../net/api/routing/waits.js";
+import { WaitingCalls } from "../../net/api/routing/waits.js";
 import { standbyLimits } from "./limits.js";
 import { Refusals } from "./refusals.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -44,7 +44,7 @@ export class StandbyPolicy implements RoutingPolicy {
   readonly forwarder: Forwarder | undefined;
   private site: { readonly member: Member; readonly roles: RoleMachine } | undefined;
   private readonly refusals: Refusals;
-  private readonly waits: Waits;
+  private readonly waits: WaitingCalls;
   private listener: (() => void) | undefined;
   /** All that the decisions depend on. The role machine also reports each sign of life of the primary. */
   private seen = "";
@@ -63,7 +63,7 @@ export class StandbyPolicy implements RoutingPolicy {
   ) {
     this.forwarder = forwarding?.target;
     this.refusals = new Refusals(clock);
-    this.waits = new Waits(clock);
+    this.waits = new WaitingCalls(clock);
   }
 
   /** To be called before `roles` starts. */

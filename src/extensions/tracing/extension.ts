@@ -3,11 +3,11 @@
  * went: a read waits until a quorum has confirmed the leader, a write goes through the log (traced-writes.ts).
  */
 
-import { followed, type Later } from "../../base/async/later.js";
+import { type Later, runWithEndListener } from "../../base/async/later.js";
 import { counter, fromMilliseconds, histogram } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Requests } from "../../member/contract.js";
-import { heard } from "../../net/api/hear.js";
+import { withRequestListener } from "../../net/api/hear.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import type { Extension } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
@@ -73,7 +73,7 @@ export class Tracer {
   method(method: ServiceMethod): ServiceMethod {
     const path = method.path.slice(1);
     const [service = "", name = ""] = path.split("/");
-    return heard(method, (_request, caller, call) => {
+    return withRequestListener(method, (_request, caller, call) => {
       const parent = readParent(call.metadata("traceparent"));
       const isSampled = parent === undefined ? Math.random() < this.share : parent.isSampled;
       if (!isSampled) return undefined;
@@ -116,7 +116,7 @@ function tracedReads(requests: Requests): Requests {
       const startedMs = performance.now();
       const ended = (error: unknown): void =>
         trace.addPart("wait for the leader", startedMs, performance.now(), error);
-      const heard: Later<void> = followed(() => answer, ended);
+      const heard: Later<void> = runWithEndListener(() => answer, ended);
       return Object.assign(heard, { startedMs: answer.startedMs });
     },
   };

@@ -9,7 +9,7 @@ import type { BufferPool } from "../../memory/port.js";
 import type { TlsSocketError } from "../../tls/tls-error.js";
 import { Connection } from "../connection/connection.js";
 import type { ConnectionOwner } from "../connection/connection-contract.js";
-import type { AcrossCuts } from "../connection/keepalive.js";
+import type { OutageTolerance } from "../connection/keepalive.js";
 import { fairInterval, fairTimeout } from "../fair-timer.js";
 import { ErrorCode, streamIdMax } from "../frames/protocol.js";
 import { formatTimeout } from "../grpc/grpc-status.js";
@@ -52,7 +52,7 @@ export interface GrpcChannelSettings {
    */
   readonly keepaliveIntervalMs: number;
   readonly keepaliveTimeoutMs: number;
-  readonly acrossCuts?: AcrossCuts;
+  readonly acrossCuts?: OutageTolerance;
   /** Ping only while calls are running. Servers of etcd close a connection that pings without any. Default: false. */
   readonly pingsOnlyInCalls?: boolean;
   /** False: the connection keeps the process alive only while calls are running. Default: true. */

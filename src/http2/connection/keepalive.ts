@@ -9,7 +9,7 @@ import { ConnectionError, ErrorCode } from "../frames/protocol.js";
  * For a connection whose writer repeats nothing, and whose other end pings only after silence. After a cut, TCP sends again what it has
  * lost, but up to seconds later. The other end's ping may come sooner, so it is no answer to ours.
  */
-export interface AcrossCuts {
+export interface OutageTolerance {
   /**
    * The socket of a connection that has timed out stays open for so long, ms. What was written then still arrives if the network returns;
    * a closed socket would answer the first packet with a reset, and drop it.
@@ -22,7 +22,7 @@ export interface KeepaliveOptions {
   readonly intervalMs: number;
   /** The connection is closed if nothing arrives for this long after a ping, ms. */
   readonly timeoutMs: number;
-  readonly acrossCuts?: AcrossCuts | undefined;
+  readonly acrossCuts?: OutageTolerance | undefined;
   /** Shortest time between pings of a peer that has open streams, ms. Undefined: no limit. */
   readonly peerPingMinMs: number | undefined;
 }

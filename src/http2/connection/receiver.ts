@@ -19,7 +19,7 @@ import type { Setting } from "../frames/settings.js";
 import { http2Limits } from "../limits.js";
 import type { Stream } from "./stream.js";
 
-interface Receiving {
+interface ReceiverDeps {
   readonly windows: FlowWindows;
   readonly streams: ReadonlyMap<number, Stream>;
   readonly account: MemoryAccount;
@@ -44,7 +44,7 @@ export class Receiver {
   private admitted: Stream | undefined;
   private readonly urgent = new Set<Stream>();
 
-  constructor(private readonly connection: Receiving) {}
+  constructor(private readonly connection: ReceiverDeps) {}
 
   receive(stream: Stream | undefined, bytes: number): void {
     const { windows, account } = this.connection;

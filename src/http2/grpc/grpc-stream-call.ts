@@ -21,7 +21,7 @@ import {
 
 const decodeFailureText = "grpc: failed to unmarshal the received message";
 
-interface Queued<Request> {
+interface QueuedRequest<Request> {
   readonly request: Request;
   readonly bytes: number;
 }
@@ -37,7 +37,7 @@ export class BidiCall<Request, Response>
   private taken: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
   /** The handler can take the next request, and none waits. */
   private isReady = false;
-  private queue: Queued<Request>[] = [];
+  private queue: QueuedRequest<Request>[] = [];
   /** Index of the first that was not taken. */
   private next = 0;
   private hasEnded = false;

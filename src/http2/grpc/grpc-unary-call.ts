@@ -4,7 +4,13 @@ import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/protobuf/long-message.js";
 import { MemoryUse } from "../../memory/budget.js";
 import { http2Limits } from "../limits.js";
-import { type Answered, RpcStatus, type ServerStreamMethod, StatusCode, type UnaryMethod } from "../rpc.js";
+import {
+  type HandlerResponse,
+  RpcStatus,
+  type ServerStreamMethod,
+  StatusCode,
+  type UnaryMethod,
+} from "../rpc.js";
 import { decompressMessage } from "./compression.js";
 import { GrpcCall } from "./grpc-call.js";
 import {
@@ -19,7 +25,7 @@ import {
 
 export class SingleRequestCall<Request, Response>
   extends GrpcCall<Request, Response, UnaryMethod<Request, Response> | ServerStreamMethod<Request, Response>>
-  implements LaterListener<Response | Promise<Answered<Response>>>
+  implements LaterListener<Response | Promise<HandlerResponse<Response>>>
 {
   /** The request is complete, and its handler has it. */
   begun = false;
@@ -189,7 +195,7 @@ export class SingleRequestCall<Request, Response>
     }
   }
 
-  resolve(response: Response | Promise<Answered<Response>>): void {
+  resolve(response: Response | Promise<HandlerResponse<Response>>): void {
     if (response instanceof Promise) {
       this.await(response);
       return;
@@ -207,7 +213,7 @@ export class SingleRequestCall<Request, Response>
     this.fail(error);
   }
 
-  private await(response: Promise<Answered<Response>>): void {
+  private await(response: Promise<HandlerResponse<Response>>): void {
     response
       .then((value) => {
         this.handlerEnded();

@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import { setTimeout } from "../../base/timers.js";
 
-export class HeldBack {
+export class HeldBackAddresses {
   /** By address, on the monotonic clock. */
   private readonly untilMs = new Map<string, number>();
 

@@ -17,7 +17,7 @@ import { paceRequests, serveInOrder } from "../http/http1-requests.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "../http/web-socket.js";
 import { http2Limits } from "../limits.js";
 import { ServerTls } from "../tls/server-tls.js";
-import { HeldBack } from "./held-back.js";
+import { HeldBackAddresses } from "./held-back.js";
 import {
   countConnection,
   makeRoom,
@@ -39,7 +39,7 @@ const tcpKeepalive = { keepAlive: true, keepAliveInitialDelay: http2Limits.tcpKe
 
 export class GrpcServer {
   private readonly sessions = new Set<ServerSession>();
-  private readonly heldBack = new HeldBack();
+  private readonly heldBack = new HeldBackAddresses();
   /** All open sockets, including those of HTTP/1.1 and those whose protocol is not known yet. */
   private readonly sockets = new Set<Socket>();
   private readonly http1: HttpServer;

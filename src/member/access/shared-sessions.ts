@@ -11,7 +11,7 @@
  * reached its revision of the users, and has ended no session since.
  */
 
-import { someHolds } from "../../base/async/some-holds.js";
+import { anyResolvesTrue } from "../../base/async/some-holds.js";
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
@@ -33,7 +33,7 @@ import type { Settings } from "../settings.js";
 const renewalsPerTtl = 3;
 const caller = "member/sessions";
 
-type Which = "held" | "all";
+type SessionScope = "held" | "all";
 
 export interface SharedSessionsDeps {
   readonly member: {
@@ -148,12 +148,12 @@ export class SharedSessions {
           "got the tokens of no other member; clients may have to log in again here",
         );
     };
-    const copying = someHolds(answers).then(end);
+    const copying = anyResolvesTrue(answers).then(end);
     this.copying = copying;
   }
 
   /** Resolves with true if it has adopted sessions. */
-  private async ask(id: MemberId, which: Which): Promise<boolean> {
+  private async ask(id: MemberId, which: SessionScope): Promise<boolean> {
     const { member, clock, logger } = this.deps;
     const { access, parts } = member;
     const askedMs = clock.monotonicMs();
@@ -220,7 +220,7 @@ export function sessionsAnswer({
   readonly access: Pick<Access, "auth" | "sessions">;
   readonly requests: Pick<Requests, "linearize">;
   readonly logger: Logger;
-}): (which: Which) => Promise<ListedSessions> {
+}): (which: SessionScope) => Promise<ListedSessions> {
   const truncated = new LoggedReasons();
   return async (which) => {
     // The other member may have left out a login that this one has yet to apply.

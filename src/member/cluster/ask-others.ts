@@ -2,12 +2,12 @@
 import type { MemberId } from "../../base/brand.js";
 import type { AnswerOf, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 
-export type Heard<Name extends PeerRpc> =
+export type PeerReply<Name extends PeerRpc> =
   | { readonly id: MemberId; readonly answer: AnswerOf<Name> }
   /** The member is down, cannot be reached, or does not know the RPC. */
   | { readonly id: MemberId; readonly answer: "silent"; readonly error: unknown };
 
-export interface Others {
+export interface AskOthersDeps {
   readonly memberId: MemberId;
   readonly members: readonly { readonly id: MemberId }[];
   readonly peers: PeerAsker;
@@ -18,11 +18,11 @@ export function askOthers<Name extends PeerRpc>(
   rpc: Name,
   request: RequestOf<Name>,
   timeoutMs: number,
-  { memberId, members, peers }: Others,
-): Promise<readonly Heard<Name>[]> {
+  { memberId, members, peers }: AskOthersDeps,
+): Promise<readonly PeerReply<Name>[]> {
   const others = members.filter(({ id }) => id !== memberId);
   return Promise.all(
-    others.map(async ({ id }): Promise<Heard<Name>> => {
+    others.map(async ({ id }): Promise<PeerReply<Name>> => {
       try {
         return { id, answer: await peers.ask(id, rpc, request, timeoutMs) };
       } catch (error) {

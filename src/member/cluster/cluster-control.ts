@@ -9,7 +9,7 @@ import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import type { PartContext } from "../context.js";
 import type { Cluster } from "../contract.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { askOthers } from "./ask-others.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
@@ -64,7 +64,7 @@ export class ClusterControl implements Cluster {
     const { core, peers } = this.deps;
     if (core.state.replication.isSettled) return true;
     const own = { memberId: this.options.memberId, members: this.members(), peers };
-    const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
+    const answers = await askOthers("describe", undefined, scaledWaitMs(answerMsMax, this.options), own);
     return answers.some(({ answer }) => answer !== "silent" && answer.isSettled);
   }
 
@@ -88,7 +88,7 @@ export class ClusterControl implements Cluster {
     const { memberId } = this.options;
     const members = this.members().filter(({ id }) => this.about(id).isActive);
     const own = { memberId, members, peers: this.deps.peers };
-    const answers = await askOthers("vitals", undefined, stretched(answerMsMax, this.options), own);
+    const answers = await askOthers("vitals", undefined, scaledWaitMs(answerMsMax, this.options), own);
     const others = answers.map(({ id, answer }) => {
       const reported = answer === "silent" ? [] : answer.brokenLinks;
       // A member that is slow reports nothing. Its relay still knows.

@@ -18,7 +18,7 @@ import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../gen/mem
 import type { PartContext } from "../context.js";
 import type { Versions } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { askOthers } from "./ask-others.js";
 
 const caller = "member/cluster-versions";
@@ -131,7 +131,7 @@ export class ClusterVersions implements Versions {
   private async releases(): Promise<readonly string[]> {
     const { memberId } = this.options;
     const others = { memberId, members: this.membership.members(), peers: this.deps.peers };
-    const heard = await askOthers("describe", undefined, stretched(answerMsMax, this.options), others);
+    const heard = await askOthers("describe", undefined, scaledWaitMs(answerMsMax, this.options), others);
     const own = offeredVersion(this.options.clusterVersion, this.membership);
     return [own, ...heard.map(({ answer }) => (answer === "silent" ? answer : answer.release))];
   }

@@ -13,7 +13,7 @@ import { checkReplace } from "../../core/membership/strict-checks.js";
 import { ConfChangeTransition, ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
 import type { MemberRequests } from "../requests/requests.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { pause } from "../timers/pause.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 
@@ -41,7 +41,7 @@ export class LearnerPlans {
     if (plans.length === 0 || core.raft.state.role !== "leader") return;
     const [learner, plan] = plans[this.attempts++ % plans.length]!;
     try {
-      await decisions.serialized(stretched(attemptMs, this.options), (caller) =>
+      await decisions.serialized(scaledWaitMs(attemptMs, this.options), (caller) =>
         this.carryOut(learner, plan, caller),
       );
     } catch (error) {

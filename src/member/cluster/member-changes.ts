@@ -8,7 +8,7 @@ import { requireOwnProgram } from "../../core/membership/own-program.js";
 import type { ChangeDecision } from "../../core/ports/peer-rpcs.js";
 import type { PartContext } from "../context.js";
 import type { Changes } from "../contract.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { pause } from "../timers/pause.js";
 import { askLeader } from "./ask-leader.js";
 import type { ChangeDecisions } from "./change-decisions.js";
@@ -47,7 +47,7 @@ export class MemberChanges implements Changes {
     const startedMs = clock.monotonicMs();
     const untilMs =
       change.kind === "repair"
-        ? startedMs + stretched(repairMs, this.options)
+        ? startedMs + scaledWaitMs(repairMs, this.options)
         : Math.min(startedMs + this.options.requestTimeoutMs, caller.untilMs);
     const isStopped = (): boolean => this.stopped;
     const deps = { leaders, clock, isStopped };

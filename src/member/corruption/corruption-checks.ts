@@ -20,7 +20,7 @@ import { askOthers } from "../cluster/ask-others.js";
 import { formatId } from "../cluster/ids.js";
 import type { PartContext } from "../context.js";
 import type { MemberRequests } from "../requests/requests.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { pause } from "../timers/pause.js";
 import { repeat } from "../timers/repeat.js";
 import { endAlarm, raiseAlarm } from "../upkeep/alarm-request.js";
@@ -90,7 +90,7 @@ export class CorruptionChecks {
         ...fields,
       });
     }
-    const { deviating, hasMajority } = judge(found);
+    const { deviating, hasMajority } = judgeHashes(found);
     if (deviating.flat().some((one) => this.isOwn(one))) {
       const error = `${formatId(this.options.memberId)} found data inconsistency with peers`;
       logger.error(caller, "checkInitialHashKV failed", { error });
@@ -132,7 +132,7 @@ export class CorruptionChecks {
         "follower-peer-id": formatId(member),
       });
     }
-    await this.raiseAlarms(judge(found));
+    await this.raiseAlarms(judgeHashes(found));
     const checked = found.filter(({ hash }) => hash !== undefined).length - 1;
     logger.info(caller, "finished peer corruption check", { "number-of-peers-checked": checked });
   }
@@ -157,7 +157,7 @@ export class CorruptionChecks {
   private async compareCompaction(own: HashResult): Promise<boolean> {
     const { logger } = this.deps;
     const found = await this.askAll(own);
-    const verdict = judge(found);
+    const verdict = judgeHashes(found);
     const { deviating, hasMajority } = verdict;
     for (const group of deviating) {
       logger.error(caller, "Detected compaction hash mismatch", {
@@ -188,13 +188,13 @@ export class CorruptionChecks {
   }
 
   /** The hashes of all members that correspond to `own`. */
-  private async askAll(own: HashResult): Promise<readonly FoundHash[]> {
+  private async askAll(own: HashResult): Promise<readonly MemberHash[]> {
     const { core, peers, logger } = this.deps;
     const { memberId } = this.options;
     const { hashRevision: revision, compactRevision } = own;
     const others = { memberId, members: core.state.membership.members(), peers };
     const heard = await askOthers("hash", { revision, compactRevision }, limits.peerHashMsMax, others);
-    const found = heard.map((one): FoundHash => {
+    const found = heard.map((one): MemberHash => {
       if (one.answer !== "silent") {
         return { member: one.id, hash: one.answer.revision < revision ? "behind" : one.answer.hash };
       }
@@ -243,13 +243,13 @@ export class CorruptionChecks {
   private async untilLinked(): Promise<void> {
     const { core, peers, clock } = this.deps;
     const members = core.state.membership.members();
-    const untilMs = clock.monotonicMs() + stretched(linksMsMax, this.options);
+    const untilMs = clock.monotonicMs() + scaledWaitMs(linksMsMax, this.options);
     while (clock.monotonicMs() < untilMs && !members.every(({ id }) => peers.about(id).isActive)) {
       await pause(clock, linksLookMs);
     }
   }
 
-  private isOwn({ member }: FoundHash): boolean {
+  private isOwn({ member }: MemberHash): boolean {
     return member === this.options.memberId;
   }
 
@@ -267,7 +267,7 @@ function leaderFields({ hash, hashRevision, compactRevision }: HashResult): LogF
 }
 
 /** Finds out, from the hashes of all members, whose keys differ from those of the majority. */
-interface FoundHash {
+interface MemberHash {
   readonly member: MemberId;
   /** "behind": the member lacks a committed revision. Undefined: the member could not be compared. */
   readonly hash: number | "behind" | undefined;
@@ -275,21 +275,21 @@ interface FoundHash {
 
 export interface Verdict {
   /** Members with the same hash, without those of the majority. Empty if all members that were compared agree. */
-  readonly deviating: readonly (readonly FoundHash[])[];
+  readonly deviating: readonly (readonly MemberHash[])[];
   /** False: nobody can tell which of the deviating members are right. */
   readonly hasMajority: boolean;
 }
 
 /** `found` has all members of the cluster. Those that could not be compared count for the size of a majority. */
-export function judge(found: readonly FoundHash[]): Verdict {
-  const groups = new Map<FoundHash["hash"], FoundHash[]>();
+export function judgeHashes(found: readonly MemberHash[]): Verdict {
+  const groups = new Map<MemberHash["hash"], MemberHash[]>();
   for (const one of found) {
     if (one.hash === undefined) continue;
     const group = groups.get(one.hash);
     if (group === undefined) groups.set(one.hash, [one]);
     else group.push(one);
   }
-  const isMajority = (group: readonly FoundHash[]): boolean => 2 * group.length > found.length;
+  const isMajority = (group: readonly MemberHash[]): boolean => 2 * group.length > found.length;
   const all = [...groups.values()];
   const hasMajority = all.some(isMajority);
   return { deviating: all.length > 1 ? all.filter((group) => !isMajority(group)) : [], hasMajority };

@@ -14,7 +14,7 @@ import type { PartContext } from "../context.js";
 import { News } from "../news.js";
 import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import type { DiskIntake } from "../space/disk-intake.js";
 import type { LogBacklog } from "../store/log-backlog.js";
 import { CpuWaitGauge } from "./gauges.js";
@@ -157,7 +157,7 @@ export class HealthMonitor {
   }
 
   private stepsIn(defaultMs: number): number {
-    return stretched(defaultMs, this.options) / this.stepMs;
+    return scaledWaitMs(defaultMs, this.options) / this.stepMs;
   }
 
   private symptoms(nowMs: number): Symptoms {

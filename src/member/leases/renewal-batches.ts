@@ -7,7 +7,7 @@ import { limits } from "../../base/limits.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import type { PeerAsker } from "../../core/ports/peer-rpcs.js";
 
-interface Waiting {
+interface PendingRenewal {
   readonly lease: LeaseId;
   readonly resolve: (outcome: RenewalOutcome) => void;
   readonly reject: (error: unknown) => void;
@@ -15,11 +15,11 @@ interface Waiting {
 
 interface Call {
   readonly leader: MemberId;
-  readonly batch: readonly Waiting[];
+  readonly batch: readonly PendingRenewal[];
 }
 
 export class RenewalBatches {
-  private readonly gathering = new Map<MemberId, Waiting[]>();
+  private readonly gathering = new Map<MemberId, PendingRenewal[]>();
   private readonly callsOut = new Set<Call>();
   private scheduled = false;
 
@@ -78,7 +78,7 @@ export class RenewalBatches {
     }
   }
 
-  private send(leader: MemberId, batch: readonly Waiting[]): void {
+  private send(leader: MemberId, batch: readonly PendingRenewal[]): void {
     const call = { leader, batch };
     this.callsOut.add(call);
     this.deps.peers

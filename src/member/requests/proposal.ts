@@ -2,7 +2,7 @@
 import type { Index, RequestId, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { subjectOfEntry } from "../../core/apply/request-subject.js";
-import type { Measured, RequestSubject } from "../../core/apply/request-times.js";
+import type { MeasuredRequest, RequestSubject } from "../../core/apply/request-times.js";
 import type { ApplyResult } from "../../core/apply/result.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Link } from "../../loop/fair-queue.js";
@@ -21,7 +21,7 @@ export class Read extends Waiter<void> {
   }
 }
 
-export class Proposal extends Waiter<ApplyResult> implements Measured {
+export class Proposal extends Waiter<ApplyResult> implements MeasuredRequest {
   /** The term that the proposal is bound to (ProposedRequests); 0 while it waits to be proposed. */
   term: Term = 0;
   link: Link<Proposal> | undefined;

@@ -11,7 +11,7 @@ import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";
-import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
+import { needsNesting, nestRanges, unnestResult } from "../../core/apply/txn-ranges.js";
 import { loggedIdentity } from "../../core/auth/access.js";
 import { type Caller, isCancelled, ownServer } from "../../core/auth/caller.js";
 import type { Effects } from "../../core/member/events.js";
@@ -22,7 +22,7 @@ import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-chan
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
 import { News } from "../news.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { OverloadReport } from "./overload-report.js";
 import { Proposal } from "./proposal.js";
 import { RunningLists } from "./running-lists.js";
@@ -133,7 +133,7 @@ export class MemberRequests implements Requests {
     this.proposeAs(RequestField.Txn, nestRanges(body), caller).settle({
       resolve: (result) => {
         assert(result.kind === "txn", "a transaction has a txn result");
-        done.resolve({ kind: "txn", txn: unnested(request, result.txn) });
+        done.resolve({ kind: "txn", txn: unnestResult(request, result.txn) });
       },
       reject: (error) => done.reject(error),
     });
@@ -168,7 +168,7 @@ export class MemberRequests implements Requests {
     const { core, clock } = this.deps;
     const { role, early } = core.raft.state;
     if (role !== "leader" || core.applied >= early.announced) return;
-    const untilMs = clock.monotonicMs() + stretched(announcedWaitMsMax, this.options);
+    const untilMs = clock.monotonicMs() + scaledWaitMs(announcedWaitMsMax, this.options);
     try {
       await this.linearize({ ...ownServer, untilMs });
     } catch (error) {

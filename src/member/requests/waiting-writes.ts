@@ -6,7 +6,13 @@
  * Work waits before the log, where it can still be dropped. An entry in the log costs its time and memory whatever becomes of its caller.
  */
 import type { RequestId, Term } from "../../base/brand.js";
-import { canceled, explained, notBegunError, StoreError, tooManyRequests } from "../../base/etcd/errors.js";
+import {
+  canceled,
+  errorWithReason,
+  notBegunError,
+  StoreError,
+  tooManyRequests,
+} from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { AdmissionQueue } from "../../core/admission/queue.js";
 import { requestName } from "../../core/apply/request-times.js";
@@ -67,7 +73,7 @@ export class WaitingWrites {
     this.hold = new SpaceHold({
       space,
       passed: (proposal) => this.queue.add(proposal, clock.monotonicMs()),
-      refuse: (proposal, shortage) => this.reject(proposal, explained("NoSpace", shortage)),
+      refuse: (proposal, shortage) => this.reject(proposal, errorWithReason("NoSpace", shortage)),
     });
   }
 

@@ -21,7 +21,7 @@ const ampleBytes = 1024 ** 3;
 const reportElections = 5;
 
 /** A report, less what was on its way to its sender, and what this member has admitted since. */
-interface Room {
+interface ReportedSpace {
   clientRoomBytes: number;
   deleteRoomBytes: number;
   ticksLeft: number;
@@ -31,7 +31,7 @@ interface Room {
 
 export class QuorumSpace {
   /** Only of the members that have little space, also of this one. */
-  private readonly rooms = new Map<MemberId, Room>();
+  private readonly rooms = new Map<MemberId, ReportedSpace>();
   /** The last own report, if it was of little space. */
   private sent: (SpaceReport & { ticksLeft: number }) | undefined;
 
@@ -146,7 +146,7 @@ export class QuorumSpace {
   }
 
   /** All voters admit writes against the same reports, so each may use its share. */
-  private count(bytes: number, rooms: Iterable<Room> = this.rooms.values()): void {
+  private count(bytes: number, rooms: Iterable<ReportedSpace> = this.rooms.values()): void {
     for (const room of rooms) {
       room.clientRoomBytes -= this.voters.length * bytes;
       room.deleteRoomBytes -= bytes;

@@ -6,7 +6,7 @@
 import type { KnownPeers } from "../../core/identity/lineage.js";
 import type { MemberCore } from "../../core/member/core.js";
 
-export class Joining {
+export class JoinProgress {
   private hasJoined = false;
 
   constructor(

@@ -10,7 +10,7 @@ import { foundingLog } from "./bootstrap.js";
 import { loneLog } from "./lone-log.js";
 import { reconcile } from "./reconcile.js";
 
-export interface Loaded extends OpenedLog {
+export interface LoadedState extends OpenedLog {
   readonly state: ReplicatedState;
   /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
@@ -26,11 +26,11 @@ async function compactLog(log: DurableLog, snapshotRecord: SnapshotRecord): Prom
 }
 
 /** Loads the keys while the log may still be opening, and reconciles the two. On failure, the log and the store are closed again. */
-export async function load(
+export async function loadState(
   { forceNewCluster, forcedPeerUrls: peerUrls }: AssembleOptions,
   ports: MemberPorts,
   rebuild: (store: RevisionStore) => Promise<ReplicatedState>,
-): Promise<Loaded> {
+): Promise<LoadedState> {
   const { store } = ports;
   const [opening, building] = await Promise.allSettled([ports.log, rebuild(store)]);
   try {

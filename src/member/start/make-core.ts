@@ -7,12 +7,12 @@ import type { CoreDeps } from "../../core/member/core-deps.js";
 import { RaftNode } from "../../core/raft/node.js";
 import type { MemberPorts } from "../ports.js";
 import type { AssembleOptions, MemberIdentity } from "../settings.js";
-import type { Loaded } from "./load.js";
+import type { LoadedState } from "./load.js";
 
 export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer, memory: { shares } }: MemberPorts,
-  { memoryLog, state }: Loaded,
+  { memoryLog, state }: LoadedState,
   asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp" | "admitAppend">,
 ): MemberCore {
   const { electionTicks } = options;

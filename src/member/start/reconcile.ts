@@ -22,7 +22,7 @@ export interface StoredPosition {
   readonly confState: ConfState;
 }
 
-export interface Reconciled {
+export interface ReconciledLog {
   /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
   /** To be made durable before raft starts; undefined where the log on disk needs nothing. */
@@ -34,7 +34,7 @@ export function reconcile(
   recovered: RecoveredLog,
   { applied, confState }: StoredPosition,
   pool: BufferPool,
-): Reconciled {
+): ReconciledLog {
   if (recovered.snapshotRecord.index > applied.index) {
     throw new DamageError(
       `the store holds the log up to index ${applied.index} only, but the log was compacted at ${recovered.snapshotRecord.index}: ` +

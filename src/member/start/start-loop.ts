@@ -1,13 +1,13 @@
 /** Carries out the steps of core/start/next-step.ts, until a process knows which member it is, or that it must exit. */
 import { assert } from "../../base/assert.js";
 import { onAbort } from "../../base/async/on-abort.js";
-import type { Waiting } from "../../base/etcd/waiting-status.js";
+import type { WaitingReason } from "../../base/etcd/waiting-status.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
 import { type Disk, emptyDisk } from "../../core/start/disk.js";
 import {
-  type HeardMember,
+  type MemberReport,
   nextStep,
   type Policy,
   type Round,
@@ -74,7 +74,7 @@ const diskTexts: Partial<Record<Disk["kind"], string>> = {
 
 export class StartLoop {
   /** What this process tells its clients. */
-  waiting: Waiting;
+  waiting: WaitingReason;
   private record: BootstrapRecord;
   private stateReadMs = Number.NEGATIVE_INFINITY;
   private hasRestoreFailed = false;
@@ -262,7 +262,7 @@ export class StartLoop {
   }
 
   /** Undefined if no leader answers. */
-  private async askLeader(members: readonly HeardMember[], request: JoinRequest) {
+  private async askLeader(members: readonly MemberReport[], request: JoinRequest) {
     const targets = members.map(({ at }) => at);
     for (const at of targets) {
       const answer = await this.unlessStopped(this.ports.join(at, request).catch(() => undefined));
@@ -284,11 +284,11 @@ export class StartLoop {
     if (this.waiting.text !== before) this.warn(this.waiting);
   }
 
-  private warn({ code, text, advice }: Omit<Waiting, "name">): void {
+  private warn({ code, text, advice }: Omit<WaitingReason, "name">): void {
     this.ports.logger.warn("member/start", text, { reason: code, advice });
   }
 
-  private worded(cause: Reason): Waiting {
+  private worded(cause: Reason): WaitingReason {
     const { name } = this.options;
     return { ...cause, name, text: `${name} waits: ${diskTexts[this.disk.kind] ?? ""}${cause.text}` };
   }

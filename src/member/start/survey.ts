@@ -3,9 +3,9 @@
 import type { Clock } from "../../core/ports/clock.js";
 import type { InitialAddress } from "../../core/ports/self-managed.js";
 import { isAtInitialUrl } from "../../core/self-managed/size.js";
-import { clustersIn, type Heard, type PeerAddress, type PeerAnswer } from "../../core/start/waiting.js";
+import { clustersIn, type PeerAddress, type PeerAnswer, type PeerReport } from "../../core/start/waiting.js";
 import type { RunningMember } from "../member.js";
-import { stretched, type Timers } from "../settings.js";
+import { scaledWaitMs, type Timers } from "../settings.js";
 import type { InitialMember } from "./bootstrap.js";
 
 export interface SurveyOptions extends Timers {
@@ -28,8 +28,8 @@ export async function survey(
   options: SurveyOptions,
   ports: SurveyPorts,
   logged: readonly InitialAddress[] = [],
-): Promise<readonly Heard[]> {
-  const hear = (name: string | undefined, ways: readonly PeerAddress[]): Promise<Heard> =>
+): Promise<readonly PeerReport[]> {
+  const hear = (name: string | undefined, ways: readonly PeerAddress[]): Promise<PeerReport> =>
     Promise.any(ways.map(async (at) => ({ ...(await ports.ask(at)), at, name }))).catch(
       ({ errors }: AggregateError) => silence(name, ways[0]!, errors[0]),
     );
@@ -49,7 +49,7 @@ export async function survey(
   return (await Promise.all([...named, ...others])).flat();
 }
 
-function silence(name: string | undefined, at: PeerAddress, error: Error): Heard {
+function silence(name: string | undefined, at: PeerAddress, error: Error): PeerReport {
   return { kind: "silent", name, at, error: error.message || error.name };
 }
 
@@ -62,10 +62,10 @@ export function watchForRemoval(
   { parts }: Pick<RunningMember, "parts">,
   options: SurveyOptions,
   ports: SurveyPorts & { readonly clock: Clock },
-  onRound: (answers: readonly Heard[]) => void,
+  onRound: (answers: readonly PeerReport[]) => void,
 ): () => void {
   let isAsking = false;
-  return ports.clock.every(stretched(surveyIntervalMs, options), async () => {
+  return ports.clock.every(scaledWaitMs(surveyIntervalMs, options), async () => {
     if (isAsking) return;
     isAsking = true;
     const answers = await survey(options, ports);

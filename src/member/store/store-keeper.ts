@@ -19,7 +19,7 @@ import type { PartContext } from "../context.js";
 import type { DeleteSpace } from "../contract.js";
 import { News } from "../news.js";
 import type { QuorumSpace } from "../space/quorum-space.js";
-import type { Joining } from "../start/joining.js";
+import type { JoinProgress } from "../start/joining.js";
 import type { LogBacklog } from "./log-backlog.js";
 
 const caller = "member/store";
@@ -40,7 +40,7 @@ export interface StoreKeeperDeps
   extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "memory" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
   readonly space: Pick<QuorumSpace, "deleteRoomBytes" | "countDelete">;
-  readonly joining: Pick<Joining, "waitReason">;
+  readonly joining: Pick<JoinProgress, "waitReason">;
   /** Builds the state in memory over a store that was just installed. */
   readonly rebuild: (store: RevisionStore) => Promise<ReplicatedState>;
 }

@@ -25,7 +25,7 @@ import { askOthers } from "../cluster/ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Stores } from "../contract.js";
 import { News } from "../news.js";
-import { type Settings, stretched, type Timers } from "../settings.js";
+import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { pause } from "../timers/pause.js";
 import { type RepeatedTask, repeat } from "../timers/repeat.js";
 import { DivergedWrites } from "./diverged-writes.js";
@@ -125,7 +125,7 @@ export class StoreSwitch implements Stores {
     const { switchedTo, replacement } = core.state.replication;
     if (switchedTo === this.tidied || replacement !== undefined) return;
     const own = { memberId: this.options.memberId, members: core.state.membership.members(), peers };
-    const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
+    const answers = await askOthers("describe", undefined, scaledWaitMs(answerMsMax, this.options), own);
     if (answers.some(({ answer }) => answer === "silent" || answer.switchedTo !== switchedTo)) return;
     await nextStores.removeUpTo(switchedTo);
     this.tidied = switchedTo;
@@ -224,7 +224,7 @@ export class StoreSwitch implements Stores {
     for (const member of core.state.membership.members()) {
       if (member.id === memberId) continue;
       const isSent = await peers
-        .ask(member.id, "nextStore", { id, member: memberId }, stretched(answerMsMax, this.options))
+        .ask(member.id, "nextStore", { id, member: memberId }, scaledWaitMs(answerMsMax, this.options))
         .catch(() => false);
       if (isSent) break;
     }

@@ -6,7 +6,7 @@ import { formatDurationMs } from "../../base/go/values.js";
 import type { LogFields } from "../../base/logger.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { Retention, Sight } from "../../core/member/retention.js";
+import type { Retention, RevisionSample } from "../../core/member/retention.js";
 import { KeepPeriod, KeepRevisions } from "../../core/member/retention.js";
 import { CompactionRequest } from "../../gen/etcdserver.js";
 import type { PartContext } from "../context.js";
@@ -23,7 +23,7 @@ export function autoCompact(
 ): () => void {
   if (config.mode === "off") return () => {};
   const { core, clock, logger } = deps;
-  const sight = (): Sight => {
+  const sight = (): RevisionSample => {
     const { revision, gaps } = core.state.mvcc;
     return { revision, gaps, nowMs: clock.monotonicMs() };
   };
@@ -57,7 +57,7 @@ export function autoCompact(
 /** Returns the rule, and the fields that describe it in log lines, as in etcd. */
 function retentionOf(
   config: Exclude<AutoCompaction, { readonly mode: "off" }>,
-  start: Sight,
+  start: RevisionSample,
 ): { readonly retention: Retention; readonly logFields: LogFields } {
   if (config.mode === "periodic") {
     const { retentionMs } = config;

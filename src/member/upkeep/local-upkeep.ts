@@ -8,7 +8,7 @@ import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { DataKind } from "../../memory/port.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
-import type { Hashed, PartContext } from "../context.js";
+import type { HashScope, PartContext } from "../context.js";
 import type { Asker, DeleteSpace, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { StalledWrites } from "../health/stalled-writes.js";
@@ -122,7 +122,7 @@ export class LocalUpkeep implements Upkeep {
     await keeper.store.defragment();
   }
 
-  private async timed<Result>(what: Hashed, hash: () => Promise<Result>): Promise<Result> {
+  private async timed<Result>(what: HashScope, hash: () => Promise<Result>): Promise<Result> {
     const { clock, hashed, keeper, requests } = this.deps;
     await requests.applyAnnounced();
     await keeper.installed();

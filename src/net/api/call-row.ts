@@ -12,7 +12,7 @@ export interface CallRow<Request> {
   readonly path: MethodPath;
   /** Its paths below /v3/ in the JSON API, as in etcd's grpc-gateway (rpc.proto, `google.api.http`). Empty: it has none. */
   readonly json: readonly string[];
-  readonly needs: Needs<Request>;
+  readonly needs: CallRequirements<Request>;
   /**
    * The keys that a request names; undefined: requests name none. Permissions, limits, the audit log and the busiest prefixes know them
    * from here. A test compares it with `keyFields` of the proxy.
@@ -24,9 +24,9 @@ export interface CallRow<Request> {
   readonly recheck: Recheck;
   /** True for a request that reads little, however large the store is. Other reads share the time of a turn (shared-time.ts). */
   readonly isShort?: (request: Request) => boolean;
-  readonly logged: Logged | ((request: Request) => Logged);
+  readonly logged: AuditedCalls | ((request: Request) => AuditedCalls);
   /** For the audit log: what a request is about other than `keys`. Undefined: the names and ids among its fields. */
-  readonly about?: ((request: Request) => About) | undefined;
+  readonly about?: ((request: Request) => AuditDetails) | undefined;
   /** False: limits of requests do not count it. */
   readonly limited?: false;
 }
@@ -40,7 +40,7 @@ export type Effect = "read" | "write";
  */
 export type Recheck = "never" | "request" | "watches" | "login";
 
-export interface Needs<Request> {
+export interface CallRequirements<Request> {
   /** True if a request needs a member with a vote. Learners refuse such requests, as in etcd. */
   readonly voter: boolean | ((request: Request) => boolean);
   /** What its caller must be allowed to do while authentication is on. */
@@ -56,7 +56,7 @@ export interface Needs<Request> {
 
 /** `request`: undefined when a stream of requests opens. */
 export function permissionsFor<Request>(
-  { permissions = "current" }: Needs<Request>,
+  { permissions = "current" }: CallRequirements<Request>,
   request: Request,
 ): KnownPermissions {
   return typeof permissions === "function" ? permissions(request) : permissions;
@@ -96,14 +96,14 @@ export interface NamedKeys {
  * The calls that the audit log has while it is limited to changes. "each": all. "changes of keys": those that changed a key, and
  * those that failed. "failures": those that failed. "refusals": those of a caller without permission.
  */
-export type Logged = "each" | "changes of keys" | "failures" | "refusals";
+export type AuditedCalls = "each" | "changes of keys" | "failures" | "refusals";
 
-export type About = Readonly<Record<string, string | KeySpan>>;
+export type AuditDetails = Readonly<Record<string, string | KeySpan>>;
 
-export function reading(...read: readonly KeySpan[]): NamedKeys {
+export function readsKeys(...read: readonly KeySpan[]): NamedKeys {
   return { changed: [], read };
 }
 
-export function changing(...changed: readonly KeySpan[]): NamedKeys {
+export function changesKeys(...changed: readonly KeySpan[]): NamedKeys {
   return { changed, read: [] };
 }

@@ -1,32 +1,36 @@
 /** The one place to listen at for parts that see every call: limits, audit log, busiest names. */
 
-import { followed } from "../../base/async/later.js";
+import { runWithEndListener } from "../../base/async/later.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.js";
 import type { CallRight } from "./auth/call-right.js";
-import type { Admit, Renew, ServiceMethod } from "./service.js";
+import type { AdmitCaller, RecheckCaller, ServiceMethod } from "./service.js";
 
 /**
  * Called for each request that its caller may make, before it is handled. An error refuses the request. A result replaces
  * the caller, and hears how the request ends.
  */
-export type Hear = (request: unknown, caller: Caller, call: CallContext) => HeardCaller | undefined;
+export type RequestListener = (
+  request: unknown,
+  caller: Caller,
+  call: CallContext,
+) => ObservedCaller | undefined;
 
-export interface HeardCaller extends Caller {
+export interface ObservedCaller extends Caller {
   /** `error`: undefined after a success. Each request of a client's stream ends when it was admitted. */
   ended(error: unknown): void;
 }
 
 /** Returns the method with a listener. */
-export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
+export function withRequestListener(method: ServiceMethod, hear: RequestListener): ServiceMethod {
   switch (method.kind) {
     case "unary":
       return {
         ...method,
-        handle: (request: unknown, caller: Caller, call: CallContext, renew: Renew<unknown>) => {
+        handle: (request: unknown, caller: Caller, call: CallContext, renew: RecheckCaller<unknown>) => {
           const by = hear(request, caller, call);
           if (by === undefined) return method.handle(request, caller, call, renew);
-          return followed(() => method.handle(request, by, call, renew), by.ended.bind(by));
+          return runWithEndListener(() => method.handle(request, by, call, renew), by.ended.bind(by));
         },
       };
     case "serverStream":
@@ -37,11 +41,11 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
           caller: Caller,
           call: CallContext,
           sink: ResponseSink<unknown>,
-          renew: Renew<unknown>,
+          renew: RecheckCaller<unknown>,
         ) => {
           const by = hear(request, caller, call);
           if (by === undefined) return method.handle(request, caller, call, sink, renew);
-          return followed(() => method.handle(request, by, call, sink, renew), by.ended.bind(by));
+          return runWithEndListener(() => method.handle(request, by, call, sink, renew), by.ended.bind(by));
         },
       };
     case "bidi":
@@ -49,7 +53,7 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
         ...method,
         handle: (
           requests: RequestStream<unknown>,
-          admit: Admit<unknown>,
+          admit: AdmitCaller<unknown>,
           call: CallContext,
           sink: ResponseSink<unknown>,
           right: CallRight,
@@ -58,7 +62,7 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
             hear(request, caller, call)?.ended(undefined);
             return caller;
           };
-          const admitHeard: Admit<unknown> = (request) => {
+          const admitHeard: AdmitCaller<unknown> = (request) => {
             const caller = admit(request);
             return caller instanceof Promise
               ? caller.then((late) => admitted(request, late))

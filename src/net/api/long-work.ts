@@ -8,13 +8,13 @@ import { cancelledStatus } from "../../http2/served-call.js";
 import type { Origin } from "../../loop/client.js";
 import { processLoop } from "../../loop/process-loop.js";
 
-export type Wanted = Pick<CallContext, "cancelled" | "account" | "reserve"> & Origin;
+export type LongCall = Pick<CallContext, "cancelled" | "account" | "reserve"> & Origin;
 
 /**
  * Lets other work run, at least until `wait` is over, and during congestion waits for the call's turn. `heldBytes`: what the work keeps
  * between its steps. Throws RpcStatus Canceled if the call is over, because nobody needs the rest of the answer.
  */
-export async function nextTurnOf(call: Wanted, wait: Wait | undefined, heldBytes = 0): Promise<void> {
+export async function nextTurnOf(call: LongCall, wait: Wait | undefined, heldBytes = 0): Promise<void> {
   if (wait !== undefined) await waitOver(wait);
   await processLoop.nextStep(call);
   call.account.note(limits.answerStepBytes);
@@ -22,7 +22,7 @@ export async function nextTurnOf(call: Wanted, wait: Wait | undefined, heldBytes
 }
 
 /** Waits until there is room for `bytes` beside the other large work, or none runs. Errors: as of `nextTurnOf`. */
-export async function turnOf(call: Wanted, bytes: number): Promise<void> {
+export async function turnOf(call: LongCall, bytes: number): Promise<void> {
   const reserved = bytes > 0 ? call.reserve(bytes) : undefined;
   if (reserved !== undefined) await reserved;
   if (call.cancelled) throw cancelledStatus();
@@ -31,7 +31,7 @@ export async function turnOf(call: Wanted, bytes: number): Promise<void> {
 /** `reserved`: the result of `call.reserve`. */
 export async function afterReservation<Result>(
   reserved: Promise<void>,
-  call: Wanted,
+  call: LongCall,
   work: () => Result,
 ): Promise<Awaited<Result>> {
   await reserved;
@@ -49,7 +49,7 @@ export function partsFor<Part>(
 
 /** Runs all steps. `first`: the result of the first one, if it has run. Errors: as of `nextTurnOf`, and those of the steps. */
 export async function resultFor<Result>(
-  call: Wanted,
+  call: LongCall,
   steps: Steps<Result>,
   first = steps.next(),
 ): Promise<Result> {

@@ -1,7 +1,7 @@
 /** Requests that keep the bytes in which they came, so that the log gets these. */
 
 /** A decoded request with its original bytes. */
-export interface Received<Message> {
+export interface ReceivedRequest<Message> {
   readonly message: Message;
   readonly body: Uint8Array;
 }
@@ -9,6 +9,6 @@ export interface Received<Message> {
 /** Returns a decoder that keeps the original bytes with the message. */
 export function keepBytes<Message>(
   decode: (bytes: Uint8Array) => Message,
-): (bytes: Uint8Array) => Received<Message> {
+): (bytes: Uint8Array) => ReceivedRequest<Message> {
   return (body) => ({ message: decode(body), body });
 }

@@ -1,6 +1,6 @@
 /**
  * How services declare the methods of the client API. Each method states what it needs of the member that serves it,
- * and its handler gets the caller. `served` turns these declarations into methods that the transport can call.
+ * and its handler gets the caller. `withStandardChecks` turns these declarations into methods that the transport can call.
  */
 
 import { assert } from "../../base/assert.js";
@@ -27,15 +27,20 @@ import type {
 } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import type { CallRight, CallRightDeps } from "./auth/call-right.js";
-import { CallerCheck, type CallerCheckDeps, type Refused, type WaitRules } from "./auth/caller-check.js";
-import { guarded, reviewedRights } from "./auth/right-reviews.js";
-import type { CallRow, Needs } from "./call-row.js";
+import {
+  CallerCheck,
+  type CallerCheckDeps,
+  type RefusalListener,
+  type WaitRules,
+} from "./auth/caller-check.js";
+import { guardedSink, reviewedRights } from "./auth/right-reviews.js";
+import type { CallRequirements, CallRow } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
 import { type LeaderLoss, wantsLeader } from "./leader-loss.js";
 import { isLongLived, isRouted } from "./routing/needs.js";
 
-type Declared<Method, Request> = Omit<Method, "handle" | "path"> &
+type MethodDeclaration<Method, Request> = Omit<Method, "handle" | "path"> &
   CallRow<Request> & {
     /**
      * In etcd, this service is a client of its own server, so its failures reach the caller with their original text and the
@@ -43,7 +48,7 @@ type Declared<Method, Request> = Omit<Method, "handle" | "path"> &
      */
     readonly failsAsClient?: true;
     /** Called before a client gets the error that it may not make a call. */
-    readonly refused?: Refused;
+    readonly refused?: RefusalListener;
   };
 
 interface SingleRequest<Request> {
@@ -58,12 +63,12 @@ interface SingleRequest<Request> {
 
 /**
  * A linearizable read calls this after its wait, because users and permissions may have changed meanwhile. Returns the
- * caller as it is identified now. Errors: as of `Admit`. A unary call with `recheck: "request"` calls it before it answers.
+ * caller as it is identified now. Errors: as of `AdmitCaller`. A unary call with `recheck: "request"` calls it before it answers.
  */
-export type Renew<Request> = (request: Request, caller: Caller, call: CallContext) => Caller;
+export type RecheckCaller<Request> = (request: Request, caller: Caller, call: CallContext) => Caller;
 
 export interface UnaryService<Request, Response>
-  extends Omit<Declared<UnaryMethod<Request, Response>, Request>, "borrowsRequest">,
+  extends Omit<MethodDeclaration<UnaryMethod<Request, Response>, Request>, "borrowsRequest">,
     SingleRequest<Request> {
   readonly recheck: "never" | "request";
   /**
@@ -76,7 +81,7 @@ export interface UnaryService<Request, Response>
     request: Request,
     caller: Caller,
     call: CallContext,
-    renew: Renew<Request>,
+    renew: RecheckCaller<Request>,
   ): ReturnType<UnaryMethod<Request, Response>["handle"]>;
 }
 
@@ -100,7 +105,7 @@ export function unary<Service extends GeneratedService, Name extends CallName<Se
 }
 
 export interface ServerStreamService<Request, Response>
-  extends Declared<ServerStreamMethod<Request, Response>, Request>,
+  extends MethodDeclaration<ServerStreamMethod<Request, Response>, Request>,
     SingleRequest<Request> {
   readonly recheck: "never" | "request";
   /** As in etcd, a caller without permission gets an empty stream and no error. */
@@ -112,7 +117,7 @@ export interface ServerStreamService<Request, Response>
     caller: Caller,
     call: CallContext,
     sink: ResponseSink<Response>,
-    renew: Renew<Request>,
+    renew: RecheckCaller<Request>,
   ): Promise<void>;
 }
 
@@ -121,17 +126,18 @@ export interface ServerStreamService<Request, Response>
  * checked for each request. Before a denial it returns a promise, and this member catches up: another one may just have acknowledged
  * the permission. The handler takes no further request until the promise settles. Errors: those of the row, InvalidAuthToken.
  */
-export type Admit<Request> = (request: Request) => Caller | Promise<Caller>;
+export type AdmitCaller<Request> = (request: Request) => Caller | Promise<Caller>;
 
 /** `needs` is checked when the stream opens, before its first request. */
-export interface BidiService<Request, Response> extends Declared<BidiMethod<Request, Response>, Request> {
-  readonly needs: Needs<Request> & { readonly voter: boolean };
+export interface BidiService<Request, Response>
+  extends MethodDeclaration<BidiMethod<Request, Response>, Request> {
+  readonly needs: CallRequirements<Request> & { readonly voter: boolean };
   readonly recheck: "watches" | "login";
   /** The inverse of `decode`, to forward the stream (routing/router.ts). */
   readonly encodeRequest?: (request: Request) => Uint8Array;
   handle(
     requests: RequestStream<Request>,
-    admit: Admit<Request>,
+    admit: AdmitCaller<Request>,
     call: CallContext,
     sink: ResponseSink<Response>,
     right: CallRight,
@@ -143,7 +149,7 @@ export type ServiceMethod =
   UnaryService<any, any> | ServerStreamService<any, any> | BidiService<any, any>;
 
 /** Returns the method with another `check` before its own. */
-export function checked(method: ServiceMethod, first: (request: unknown) => void): ServiceMethod {
+export function withCheck(method: ServiceMethod, first: (request: unknown) => void): ServiceMethod {
   assert(method.kind !== "bidi", "only a call with a single request has checks");
   const check = (request: unknown): void => {
     first(request);
@@ -169,7 +175,7 @@ interface Versions {
  * "hasleader"; then those of `checkShape`, of the gate, of the caller's permissions, and of `check`. The streams of a client with "hasleader" also
  * end when the leader is lost. (etcd refuses such requests during a leadership transfer too, which ends the watches of Kubernetes.)
  */
-export function served(methods: readonly ServiceMethod[], deps: ServeDeps): readonly RpcMethod[] {
+export function withStandardChecks(methods: readonly ServiceMethod[], deps: ServeDeps): readonly RpcMethod[] {
   const { registry } = deps;
   const versions = {
     unary: new ClientVersions("unary", registry),
@@ -262,13 +268,13 @@ interface Checks {
   readonly checkRole: (request: unknown) => void;
 }
 
-interface Voting {
+interface VoterRequirement {
   readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
   readonly needsVoter: (request: unknown) => boolean;
 }
 
 /** It does not look at the token again, which may have expired. */
-function renewing(right: CallRight): Renew<unknown> {
+function renewing(right: CallRight): RecheckCaller<unknown> {
   return (_request, caller) => ({ ...caller, identity: right.confirm() ?? caller.identity });
 }
 
@@ -293,9 +299,9 @@ function serveUnary(
   method: UnaryService<unknown, unknown>,
   callerCheck: CallerCheck,
   { check, checkRole }: Checks,
-  { cluster, needsVoter }: Voting,
+  { cluster, needsVoter }: VoterRequirement,
 ): RpcMethod {
-  const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
+  const renew: RecheckCaller<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
   const rules: WaitRules = {
     // It needs no leader, or finds none.
     takesOld: (request) => !needsVoter(request) || cluster.isWithoutLeader,
@@ -357,7 +363,7 @@ function serveStream(
     right.beforeLoss = () => {
       for (const response of method.lastResponses?.(request) ?? []) sink.write(response);
     };
-    await method.handle(request, caller, call, guarded(sink, right), renewing(right));
+    await method.handle(request, caller, call, guardedSink(sink, right), renewing(right));
   };
   return {
     ...method,

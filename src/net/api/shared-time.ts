@@ -2,7 +2,7 @@
  * Each call that reads gets its time from the owner of the event loop (loop/README.md), unless its row says that a request is short. Writes
  * wait for admission instead, and essential calls for nothing.
  */
-import { followed } from "../../base/async/later.js";
+import { runWithEndListener } from "../../base/async/later.js";
 import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
@@ -23,7 +23,7 @@ export function sharingTime(method: ServiceMethod, loop: Loop): ServiceMethod {
     return loop.begin(call, () => {
       if (mustWait && isCancelled(caller)) throw cancelledStatus();
       // A `Later` does its work only for a listener, and that work must count here.
-      return followed(() => run(request, caller, call, ...rest), unheard);
+      return runWithEndListener(() => run(request, caller, call, ...rest), unheard);
     });
   };
   const handle = (request: unknown, caller: Caller, call: CallContext, fourth: unknown, fifth: unknown) =>

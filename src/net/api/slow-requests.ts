@@ -2,7 +2,7 @@
 
 import { copyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import type { Measured, RequestName } from "../../core/apply/request-times.js";
+import type { MeasuredRequest, RequestName } from "../../core/apply/request-times.js";
 import type { SlowRequest } from "../../gen/quorate.js";
 
 const minuteMs = 60_000;
@@ -20,7 +20,7 @@ export class SlowRequests {
   constructor(private readonly nowMs: () => number) {}
 
   /** Call it only for requests of at least `noticedMs`. */
-  add(kind: RequestName, failed: boolean, tookMs: number, measured: Measured): void {
+  add(kind: RequestName, failed: boolean, tookMs: number, measured: MeasuredRequest): void {
     const tookUs = BigInt(Math.round(tookMs * 1_000));
     const atMs = this.nowMs();
     const { requests } = this.minuteOf(atMs);

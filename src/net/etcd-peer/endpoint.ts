@@ -47,7 +47,7 @@ export async function admitCaller(
  * The caller has sent a message without a stream. The sender in the message can be another member, whose read or proposal the caller
  * passes on.
  */
-export function hearMember({ from, urls }: HttpCaller, deps: EtcdPeerDeps): void {
+export function noteMemberContact({ from, urls }: HttpCaller, deps: EtcdPeerDeps): void {
   if (from === undefined) return;
   // A visitor gets a link with its first stream only, because that link ends with its last one.
   if (deps.directory.isMember(from)) deps.links.attachOther({ id: from, urls });

@@ -13,13 +13,13 @@ import { rpcCodecs } from "../peer/rpc-codecs.js";
 import { type Answer, exchange, type OpenRequest } from "./exchange.js";
 import { etcdPaths, promotionRefusals } from "./protocol.js";
 
-export interface Asking {
+export interface AskOptions {
   readonly open: OpenRequest;
   readonly url: string;
   readonly timeoutMs: number;
 }
 
-interface MemberAsking extends Asking {
+interface MemberAskOptions extends AskOptions {
   readonly clusterId: ClusterId;
 }
 
@@ -29,14 +29,14 @@ const protobuf = { "Content-Type": "application/protobuf" };
 export function askEtcd<Name extends PeerRpc>(
   rpc: Name,
   request: RequestOf<Name>,
-  asking: MemberAsking,
+  asking: MemberAskOptions,
 ): Promise<AnswerOf<Name>> {
-  const ask: (request: RequestOf<Name>, asking: MemberAsking) => Promise<AnswerOf<Name>> = rpcs[rpc];
+  const ask: (request: RequestOf<Name>, asking: MemberAskOptions) => Promise<AnswerOf<Name>> = rpcs[rpc];
   return ask(request, asking);
 }
 
 const rpcs: {
-  readonly [Name in PeerRpc]: (request: RequestOf<Name>, asking: MemberAsking) => Promise<AnswerOf<Name>>;
+  readonly [Name in PeerRpc]: (request: RequestOf<Name>, asking: MemberAskOptions) => Promise<AnswerOf<Name>>;
 } = {
   // etcd renews one lease in each request.
   renewLeases: (leases, asking) =>
@@ -120,14 +120,14 @@ const rpcs: {
  * `etcdRelease`: "3.7.1".
  */
 export async function describeByHttp(
-  asking: Asking,
+  asking: AskOptions,
 ): Promise<ClusterDirectory & { readonly etcdRelease: string }> {
   const versions = await versionsAt(asking);
   return { ...(await describeEtcd(asking, versions)), etcdRelease: versions.etcdserver };
 }
 
 /** Rejects if no member of etcd answers. */
-async function versionsAt(asking: Asking): Promise<EtcdVersions> {
+async function versionsAt(asking: AskOptions): Promise<EtcdVersions> {
   const answer = await get(etcdPaths.version, asking);
   if (answer.status !== 200) throw refused(etcdPaths.version, answer);
   const versions = JSON.parse(answer.body.toString()) as Partial<EtcdVersions> & {
@@ -147,7 +147,7 @@ interface EtcdVersions {
 }
 
 async function describeEtcd(
-  asking: Asking,
+  asking: AskOptions,
   { etcdserver, etcdcluster }: EtcdVersions,
 ): Promise<ClusterDirectory> {
   return {
@@ -160,25 +160,25 @@ async function describeEtcd(
   };
 }
 
-async function membersAt(asking: Asking): Promise<Pick<ClusterDirectory, "clusterId" | "members">> {
+async function membersAt(asking: AskOptions): Promise<Pick<ClusterDirectory, "clusterId" | "members">> {
   const answer = await get(etcdPaths.members, asking);
   const clusterId = readId(String(answer.headers["x-etcd-cluster-id"]));
   if (answer.status !== 200 || clusterId === undefined) throw refused(etcdPaths.members, answer);
   return { clusterId, members: decodeMemberList(answer.body.toString()) };
 }
 
-function get(path: string, asking: Asking): Promise<Answer> {
+function get(path: string, asking: AskOptions): Promise<Answer> {
   return send({ method: "GET", path, headers: {} }, emptyBytes, asking);
 }
 
-function post(path: string, body: Uint8Array, asking: Asking): Promise<Answer> {
+function post(path: string, body: Uint8Array, asking: AskOptions): Promise<Answer> {
   return send({ method: "POST", path, headers: protobuf }, body, asking);
 }
 
 function send(
   head: Parameters<OpenRequest>[1],
   body: Uint8Array,
-  { open, url, timeoutMs }: Asking,
+  { open, url, timeoutMs }: AskOptions,
 ): Promise<Answer> {
   return exchange(open, url, { ...head, body, timeoutMs });
 }

@@ -11,7 +11,7 @@ import {
   admitCaller,
   type Endpoint,
   type EtcdPeerDeps,
-  hearMember,
+  noteMemberContact,
   otherMember,
   type Route,
 } from "./endpoint.js";
@@ -65,7 +65,7 @@ const takeMessage: Endpoint = async (request, response, deps) => {
     throw new HttpRefusal(403, "cannot process message from removed member");
   const message = decodeMessage(await readWhole(request, limits.peerFrameBytesMax));
   if (message.to !== deps.memberId) throw otherMember();
-  hearMember(member, deps);
+  noteMemberContact(member, deps);
   deps.events.message(message);
   respondNothing(response);
 };

@@ -3,7 +3,7 @@ import type { Counter } from "../../base/etcd/metrics.js";
 import { noMember } from "../../core/raft/message.js";
 import { respondNothing } from "../../http2/http/respond.js";
 import type { HttpRequest } from "../../http2/server/server-contract.js";
-import { admitCaller, type Endpoint, hearMember, otherMember } from "./endpoint.js";
+import { admitCaller, type Endpoint, noteMemberContact, otherMember } from "./endpoint.js";
 import { readCaller } from "./protocol.js";
 
 const caller = "transport/peer";
@@ -24,7 +24,7 @@ export const takeEtcdSnapshot: Endpoint = async (request, response, deps) => {
     await snapshot.discard();
     throw otherMember();
   }
-  hearMember(member, deps);
+  noteMemberContact(member, deps);
   await deps.events.snapshot(message, snapshot);
   respondNothing(response);
 };

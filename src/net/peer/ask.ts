@@ -7,7 +7,7 @@ import type { ConnectPeer } from "./lane.js";
 import { rpcError } from "./refusal-status.js";
 import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
 
-export interface Asking {
+export interface AskOptions {
   readonly timeoutMs: number;
   /** Empty for a process that does not know its cluster yet. */
   readonly metadata: CallMetadata;
@@ -18,7 +18,7 @@ export async function askThrough<Name extends PeerRpc>(
   channel: Pick<GrpcChannel, "unary">,
   rpc: Name,
   request: RequestOf<Name>,
-  asking: Asking,
+  asking: AskOptions,
 ): Promise<AnswerOf<Name>> {
   const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
   try {
@@ -34,7 +34,7 @@ export async function askAt<Name extends PeerRpc>(
   urls: readonly string[],
   rpc: Name,
   request: RequestOf<Name>,
-  { connect, ...asking }: Asking & { readonly connect: ConnectPeer },
+  { connect, ...asking }: AskOptions & { readonly connect: ConnectPeer },
 ): Promise<AnswerOf<Name>> {
   const startedMs = performance.now();
   const channel = await connectToAny(urls, (url) => connect(url, asking.timeoutMs / urls.length));

@@ -14,11 +14,11 @@ import { limits } from "../../base/limits.js";
 import { CallerKeyResponse, PeersDefinition } from "../../gen/peer.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
-import { stretched, type Timers } from "../../member/settings.js";
+import { scaledWaitMs, type Timers } from "../../member/settings.js";
 import { connectToAny } from "./ask.js";
 import type { ConnectPeer } from "./lane.js";
 
-/** For the connection, and again for the answer, ms, before it is `stretched`. */
+/** For the connection, and again for the answer, ms, before `scaledWaitMs`. */
 const keyAnswerMs = 1_000;
 
 export interface MemberProofDeps {
@@ -56,7 +56,7 @@ export class MemberProof {
 
   /** Rejects if the server is not verified, or runs a release without the RPC. */
   private async callerKeyAt(url: string): Promise<Uint8Array> {
-    const timeoutMs = stretched(keyAnswerMs, this.deps.timers);
+    const timeoutMs = scaledWaitMs(keyAnswerMs, this.deps.timers);
     const channel = await this.deps.connect(url, timeoutMs);
     try {
       if (this.deps.certificateAt(url) === undefined) throw new Error(`the server at ${url} is not verified`);

@@ -55,10 +55,14 @@ export interface PeerCaller {
 }
 
 /** Who may make a call: a member of the cluster, a process that names the cluster, or any. */
-export type Asker = "member" | "visitor" | "anyone";
+export type AllowedCaller = "member" | "visitor" | "anyone";
 
 /** Throws Refusal if the caller is not such an asker, or takes this member for another one. */
-export async function checkPeer(caller: PeerCaller, asker: Asker, deps: PeerCheckDeps): Promise<void> {
+export async function checkPeer(
+  caller: PeerCaller,
+  asker: AllowedCaller,
+  deps: PeerCheckDeps,
+): Promise<void> {
   if (asker === "anyone") return;
   const isMeant = caller.clusterId === deps.clusterId || caller.to === deps.memberId;
   if (asker === "member" && isMeant && caller.from)
@@ -79,7 +83,7 @@ export function checkListedPeer(caller: PeerCaller, deps: PeerCheckDeps): Member
   return from;
 }
 
-function checkData(caller: PeerCaller, asker: Asker, deps: PeerCheckDeps): MemberId {
+function checkData(caller: PeerCaller, asker: AllowedCaller, deps: PeerCheckDeps): MemberId {
   const { from = noMember, lineage, featureVersion } = caller;
   if (caller.clusterId !== deps.clusterId) throw otherCluster(caller, deps);
   // Before a look at its data: a member with other data was removed to be repaired, and waits for this answer.

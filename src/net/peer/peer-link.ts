@@ -11,7 +11,7 @@ import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
-import { stretched } from "../../member/settings.js";
+import { scaledWaitMs } from "../../member/settings.js";
 import { GrpcLink } from "./grpc-link.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
@@ -21,14 +21,14 @@ import { PeerClock } from "./peer-clock.js";
 import { PeerProcess } from "./peer-process.js";
 import { PeerSilence } from "./peer-silence.js";
 import { isPortClosed } from "./refusal-status.js";
-import { type Relaying, RoutedLink } from "./routed-link.js";
+import { type RelayDeps, RoutedLink } from "./routed-link.js";
 
 const caller = "transport/peer";
 
 export interface PeerLinkDeps<Other extends Link>
   extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
-  readonly relaying: Relaying;
+  readonly relaying: RelayDeps;
   readonly openOther: OpenOtherLink<Other>;
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
@@ -215,7 +215,7 @@ export class PeerLink<Other extends Link> {
   }
 
   private askClock(): Promise<number> {
-    return this.ask("clock", undefined, stretched(limits.peerProbeMs, this.deps.relaying.timers));
+    return this.ask("clock", undefined, scaledWaitMs(limits.peerProbeMs, this.deps.relaying.timers));
   }
 
   private measure(answer: Promise<unknown>): void {

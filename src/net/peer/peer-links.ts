@@ -28,7 +28,7 @@ import {
 } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
-import { stretched } from "../../member/settings.js";
+import { scaledWaitMs } from "../../member/settings.js";
 import type { BufferPool } from "../../memory/port.js";
 import { askAt } from "./ask.js";
 import type { Introduction } from "./introduction.js";
@@ -39,7 +39,7 @@ import { twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
-import type { Relaying } from "./routed-link.js";
+import type { RelayDeps } from "./routed-link.js";
 import type { CalledLinks, CallingProcess } from "./service.js";
 
 const caller = "transport/peer";
@@ -74,7 +74,9 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly events: Omit<PeerEvents, "snapshot">;
 }
 
-export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relaying {
+export class PeerLinks<Other extends Link = Link>
+  implements PeerTransport, PeerAsker, CalledLinks, RelayDeps
+{
   readonly relayedStreams = new OpenCalls();
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
@@ -261,7 +263,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   async isKnown(id: MemberId): Promise<boolean> {
     const asked = this.toMembers.map((link) =>
       // No answer counts as "no": the caller tries again later.
-      link.ask("knows", id, stretched(knowsTimeoutMs, this.timers)).catch(() => false),
+      link.ask("knows", id, scaledWaitMs(knowsTimeoutMs, this.timers)).catch(() => false),
     );
     const answers = await Promise.all(asked);
     return answers.includes(true);

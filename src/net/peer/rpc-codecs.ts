@@ -22,11 +22,11 @@ import type {
 import { type GeneratedMessage, generatedCodec } from "../../http2/grpc/generated-codec.js";
 import { joinForm } from "./join-codec.js";
 import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
-import { type Asker, Refusal } from "./peer-check.js";
+import { type AllowedCaller, Refusal } from "./peer-check.js";
 
 /** How an RPC and its answer stand in their messages. */
 interface RpcForm<Request, Answer, RequestMessage, AnswerMessage> {
-  readonly asker: Asker;
+  readonly asker: AllowedCaller;
   readonly toRequest: (request: Request) => RequestMessage;
   /** Throws Refusal if a later release has sent something that this one does not know. */
   readonly fromRequest: (message: RequestMessage) => Request;
@@ -288,7 +288,7 @@ const forms: {
 };
 
 export interface RpcCodec<Request, Answer> {
-  readonly asker: Asker;
+  readonly asker: AllowedCaller;
   readonly encodeRequest: (request: Request) => Uint8Array;
   /** Errors: ProtoError, Refusal. */
   readonly decodeRequest: (bytes: Uint8Array) => Request;

@@ -42,7 +42,14 @@ import {
 } from "./metadata.js";
 import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
-import { type Asker, checkPeer, type PeerCheckDeps, Refusal, removedText, twinText } from "./peer-check.js";
+import {
+  type AllowedCaller,
+  checkPeer,
+  type PeerCheckDeps,
+  Refusal,
+  removedText,
+  twinText,
+} from "./peer-check.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
@@ -105,7 +112,7 @@ export function peerMethods(deps: PeerServiceDeps): readonly RpcMethod[] {
 const rawBytes = { decode: (bytes: Uint8Array) => bytes, encode: (parts: MessageParts) => parts };
 
 /** Returns the caller. Throws Refusal, and logs it, because the operators of both members need to know. */
-async function admitted(call: CallContext, asker: Asker, deps: PeerServiceDeps): Promise<Peer> {
+async function admitted(call: CallContext, asker: AllowedCaller, deps: PeerServiceDeps): Promise<Peer> {
   const { from = 0n, urls, ...rest } = readCaller(call);
   try {
     await checkPeer({ ...rest, from, urls }, asker, deps);

@@ -7,7 +7,7 @@ import type { GrpcChannel } from "../../http2/client/client.js";
 import { pathOf } from "../../http2/grpc/generated-codec.js";
 import type { CallContext, RpcMethod, UnaryMethod } from "../../http2/rpc.js";
 import type { StartLoop } from "../../member/start/start-loop.js";
-import { type Asking, askThrough } from "./ask.js";
+import { type AskOptions, askThrough } from "./ask.js";
 import { speaksOtherProtocol } from "./refusal-status.js";
 import { rpcCodecs } from "./rpc-codecs.js";
 
@@ -34,7 +34,7 @@ export function waitingMethods(
 /** Finds out whether a waiting process or a member is at the other end. `dataId` is "" for a member. Rejects as `askThrough` does. */
 export async function askProcess(
   channel: Pick<GrpcChannel, "unary">,
-  asking: Asking,
+  asking: AskOptions,
   dataId: string,
 ): Promise<PeerAnswer> {
   const named = { ...asking, metadata: { [askerKey]: dataId } };

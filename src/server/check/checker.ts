@@ -6,7 +6,7 @@ import { fileErrorText } from "../../base/file-error.js";
 import { ConfigError } from "../flags/config-error.js";
 import { hasAddress } from "../network/has-address.js";
 import { watchBundle, watchPair } from "../tls/certificate-files.js";
-import { dated } from "../tls/expiry.js";
+import { datedCertificate } from "../tls/expiry.js";
 
 /** In each method, `flag` is the name of the setting without dashes. An empty path is not judged. */
 export class Checker {
@@ -42,7 +42,8 @@ export class Checker {
     if (certFile === "" || keyFile === "") return;
     const own = this.read(flag, () => watchPair([certFile, keyFile]).load())?.certificates[0];
     if (own === undefined || isValidNow(own)) return;
-    const remedy = Date.now() < dated(own).startMs ? "the clock of its issuer or of this host" : "the clock";
+    const remedy =
+      Date.now() < datedCertificate(own).startMs ? "the clock of its issuer or of this host" : "the clock";
     this.add(flag, `${certFile} ${validityText(own)}; renew it, or correct ${remedy}`);
   }
 
@@ -50,7 +51,7 @@ export class Checker {
   bundle(flag: string, path: string): void {
     const cas = this.read(flag, () => watchBundle(path)?.load())?.certificates;
     if (cas === undefined || cas.some(isValidNow)) return;
-    const newest = cas.reduce((a, b) => (dated(b).endMs > dated(a).endMs ? b : a));
+    const newest = cas.reduce((a, b) => (datedCertificate(b).endMs > datedCertificate(a).endMs ? b : a));
     this.add(
       flag,
       `${path} has no valid CA: its newest ${validityText(newest)}; add one, or correct the clock`,
@@ -107,12 +108,12 @@ function denial(path: string, mode: number): string | undefined {
 }
 
 function isValidNow(certificate: X509Certificate): boolean {
-  const { startMs, endMs } = dated(certificate);
+  const { startMs, endMs } = datedCertificate(certificate);
   return startMs <= Date.now() && Date.now() <= endMs;
 }
 
 function validityText(certificate: X509Certificate): string {
-  const { startMs, endMs } = dated(certificate);
+  const { startMs, endMs } = datedCertificate(certificate);
   const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
   const fault = Date.now() < startMs ? `is not valid before ${time(startMs)}` : `expired at ${time(endMs)}`;
   return `${fault}, and this host's clock says ${time(Date.now())}`;

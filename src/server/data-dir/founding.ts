@@ -9,7 +9,7 @@ import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { isOneOf, loggedUrls, urlTexts } from "../flags/urls.js";
-import { foundingOf, readableCluster } from "../start/discovery/initial-cluster.js";
+import { newClusterOf, readableCluster } from "../start/discovery/initial-cluster.js";
 
 /**
  * `--initial-cluster`, its token and its state are read only while there is no data, as in etcd. Later the data say who the
@@ -38,7 +38,7 @@ export function checkSameMember(
   }
   // The flags of the first start stay right when members come and go, and so do those with which a member joined.
   const { token, state } = config.bootstrap;
-  if (foundingOf(cluster, token).clusterId === identity.clusterId || state !== "new") return;
+  if (newClusterOf(cluster, token).clusterId === identity.clusterId || state !== "new") return;
   const known = members.flatMap(({ peerUrls }) => peerUrls);
   const isKnown = isOneOf(loggedUrls(known));
   const unknown = [...cluster.values()].flat().filter((url) => !isKnown(url));

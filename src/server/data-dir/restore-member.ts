@@ -28,7 +28,7 @@ import { ConfigError } from "../flags/config-error.js";
 import { parseServerUrls } from "../flags/urls.js";
 import { nodeClock } from "../process/node-clock.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
-import { foundingOf, parseInitialCluster, verifyCluster } from "../start/discovery/initial-cluster.js";
+import { newClusterOf, parseInitialCluster, verifyCluster } from "../start/discovery/initial-cluster.js";
 import { withClosedStore } from "./closed-store.js";
 import { isUnused, removeUnfinishedRestores, restoringFolder } from "./data-dir.js";
 import { keepEtcdOut } from "./etcd-guard.js";
@@ -41,7 +41,7 @@ export type { RestoreFlags };
 type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
 
 /** Adds what came after the snapshot, and returns its last index, or 0. `begin`: where the log of the new member begins. */
-export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
+export type AddLaterEntries = (store: RevisionStore, begin: SnapshotRecord) => Promise<Index>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.
@@ -51,7 +51,7 @@ export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<
 export async function restoreMember(
   source: EtcdFile | FetchSnapshot,
   flags: RestoreFlags,
-  addLater: AddLater = async () => 0,
+  addLater: AddLaterEntries = async () => 0,
 ): Promise<RestoredCluster> {
   const founding = await clusterOf(flags);
   const { dataDir, walDir } = flags;
@@ -131,7 +131,7 @@ async function clusterOf(flags: RestoreFlags): Promise<Omit<RestoredCluster, "re
   const cluster = parseInitialCluster(initialCluster);
   const bootstrap = { initialCluster, state: "new" } as const;
   await verifyCluster({ name, advertisePeerUrls, bootstrap }, cluster, resolveHost);
-  const { initialMembers, clusterId } = foundingOf(cluster, initialClusterToken);
+  const { initialMembers, clusterId } = newClusterOf(cluster, initialClusterToken);
   const members = initialMembers.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
   const memberId = members.find((member) => member.name === name)!.id;
   return { memberId, clusterId: flags.clusterId ?? clusterId, members };

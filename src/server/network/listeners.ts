@@ -151,7 +151,7 @@ function removeStaleSocket(path: string): void {
 }
 
 /** What the addresses depend on. Tests replace it. */
-export interface Machine {
+export interface HostNetwork {
   /** The addresses of a host name; none if it is unknown. */
   lookup(name: string): Promise<readonly string[]>;
   /** False if the machine does not have this address, or no IPv6 at all. */
@@ -166,7 +166,7 @@ export interface Machine {
 export async function listenHosts(
   url: ServerUrl,
   urls: readonly ServerUrl[],
-  machine: Machine,
+  machine: HostNetwork,
 ): Promise<readonly string[]> {
   const named = urls
     .filter((other) => !isUnix(other) && other.port === url.port && url.port !== 0 && other.host !== url.host)
@@ -185,7 +185,7 @@ export async function listenHosts(
 }
 
 /** The hosts file may give `localhost` only an IPv6 address, or one that the machine does not have. */
-async function loopbackAddresses(machine: Machine): Promise<readonly string[]> {
+async function loopbackAddresses(machine: HostNetwork): Promise<readonly string[]> {
   const found = [...new Set(await machine.lookup("localhost"))];
   const ipv4 = found.filter(isIPv4);
   const addresses = ipv4.length === 0 ? ["127.0.0.1"] : ipv4;
@@ -193,4 +193,4 @@ async function loopbackAddresses(machine: Machine): Promise<readonly string[]> {
   return addresses;
 }
 
-const thisMachine: Machine = { lookup: (name) => lookupAll(name).catch(() => []), hasAddress };
+const thisMachine: HostNetwork = { lookup: (name) => lookupAll(name).catch(() => []), hasAddress };

@@ -1,5 +1,5 @@
 /** Builds the memory of this process. Only entry points ask for it here; all other code is given what it needs. */
-import { hearAllocations } from "../../base/allocations.js";
+import { setAllocationListener } from "../../base/allocations.js";
 import { Memory } from "../../memory/memory.js";
 import { type ProcessOwner, ProcessReadings } from "../../memory/readings.js";
 import { returnFreePages } from "./free-pages.js";
@@ -10,7 +10,7 @@ let built: Memory | undefined;
 export function memoryOfProcess(owner: ProcessOwner = "program"): Memory {
   if (built !== undefined) return built;
   const memory = new Memory(new ProcessReadings(owner), returnFreePages);
-  hearAllocations((bytes) => memory.noteGarbage(bytes));
+  setAllocationListener((bytes) => memory.noteGarbage(bytes));
   built = memory;
   return memory;
 }

@@ -4,11 +4,11 @@ import { limits } from "../../base/limits.js";
 import type { Disk } from "../../core/start/disk.js";
 import type { Start } from "../../core/start/next-step.js";
 import type { RunningMember } from "../../member/member.js";
-import { stretched } from "../../member/settings.js";
+import { scaledWaitMs } from "../../member/settings.js";
 import { StartLoop } from "../../member/start/start-loop.js";
 import { survey } from "../../member/start/survey.js";
 import { pause } from "../../member/timers/pause.js";
-import type { Common } from "../compose-member.js";
+import type { StartContext } from "../compose-member.js";
 import { loadAgreement, storeAgreement } from "../data-dir/agreement-file.js";
 import { diskOfRemoved, inspectDisk, type LoggedMembers, loggedMembers } from "../data-dir/inspect.js";
 import { newDataId } from "../data-dir/lineage-file.js";
@@ -30,7 +30,7 @@ export type Restart =
   | { readonly kind: "repaired"; readonly start: Start }
   | { readonly kind: "unusable"; readonly cause: DamageError | Disk };
 
-type Deps = Pick<Common, "host" | "logger" | "dialers" | "bootstrap"> & {
+type Deps = Pick<StartContext, "host" | "logger" | "dialers" | "bootstrap"> & {
   /** Gets the ports of a waiting process. The caller closes them. */
   readonly waitingPorts: Listeners;
 };
@@ -67,7 +67,7 @@ export async function afterRemoval(
 ): Promise<Restart | undefined> {
   const disk = diskOfRemoved(member);
   if (config.bootstrap.state === "auto") {
-    await pause(deps.host.clock, stretched(limits.peerFarewellMs, config.member));
+    await pause(deps.host.clock, scaledWaitMs(limits.peerFarewellMs, config.member));
     return { kind: "unusable", cause: disk };
   }
   // `member repair` is refused there.
@@ -76,7 +76,7 @@ export async function afterRemoval(
     .members()
     .flatMap(({ id, peerUrls }) => (id === member.memberId ? [] : peerUrls));
   const isCorrupt = member.upkeep.alarms().some(({ alarm }) => alarm === "CORRUPT");
-  const waitMs = stretched(isCorrupt ? corruptWaitMs : repairWaitMs, config.member);
+  const waitMs = scaledWaitMs(isCorrupt ? corruptWaitMs : repairWaitMs, config.member);
   const step = await runLoop(config, disk, deps, { urls, waitMs });
   return step.kind === "start" ? { kind: "repaired", start: step } : undefined;
 }

@@ -3,10 +3,10 @@ import { isStoreError } from "../../base/etcd/errors.js";
 import { addedLearner } from "../../core/start/disk.js";
 import type { PeerAddress } from "../../core/start/waiting.js";
 import type { GrpcChannel } from "../../http2/client/client.js";
-import { stretched } from "../../member/settings.js";
+import { scaledWaitMs } from "../../member/settings.js";
 import type { StartPorts } from "../../member/start/start-loop.js";
 import type { SurveyOptions, SurveyPorts } from "../../member/start/survey.js";
-import { type Asking, askThrough } from "../../net/peer/ask.js";
+import { type AskOptions, askThrough } from "../../net/peer/ask.js";
 import { askProcess } from "../../net/peer/waiting.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -14,7 +14,7 @@ import { parseServerUrl, urlTexts } from "../flags/urls.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 import { joinTimeoutMs } from "./discovery/bootstrap.js";
 import { lookupAll } from "./discovery/host-resolver.js";
-import { foundingOf, parseInitialCluster, verifyUnique } from "./discovery/initial-cluster.js";
+import { newClusterOf, parseInitialCluster, verifyUnique } from "./discovery/initial-cluster.js";
 import { ownUrlTest } from "./discovery/own-urls.js";
 
 /** A silent process delays each round by this. */
@@ -28,7 +28,7 @@ export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOption
       "--initial-cluster-state=auto needs --initial-cluster, and works without discovery",
     );
   verifyUnique(cluster, "initial");
-  const { initialMembers } = foundingOf(cluster, bootstrap.token);
+  const { initialMembers } = newClusterOf(cluster, bootstrap.token);
   const { heartbeatMs, electionTicks } = member;
   return { initialMembers, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
 }
@@ -42,9 +42,9 @@ export function peerCalls(
   const call = async <Answer>(
     { url, address }: PeerAddress,
     defaultMs: number,
-    use: (channel: GrpcChannel, asking: Asking) => Promise<Answer>,
+    use: (channel: GrpcChannel, asking: AskOptions) => Promise<Answer>,
   ): Promise<Answer> => {
-    const timeoutMs = stretched(defaultMs, config.member);
+    const timeoutMs = scaledWaitMs(defaultMs, config.member);
     const channel = await (address
       ? dialers.connectAt(url, address, timeoutMs)
       : dialers.connect(url, timeoutMs));

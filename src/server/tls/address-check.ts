@@ -2,7 +2,7 @@
 
 import type { X509Certificate } from "node:crypto";
 import { reverse } from "node:dns/promises";
-import { someHolds } from "../../base/async/some-holds.js";
+import { anyResolvesTrue } from "../../base/async/some-holds.js";
 import { alternativeNames, isValidForHost } from "../../http2/tls/certificate-name.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
 import { namesInHostsFile } from "./hosts-file.js";
@@ -47,7 +47,7 @@ export async function checkAddress(
       .filter((name) => !name.startsWith("*."))
       .map(async (name) => (await resolver.lookup(name)).includes(address)),
   ];
-  if (await someHolds(lookups)) return;
+  if (await anyResolvesTrue(lookups)) return;
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");
   throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
 }

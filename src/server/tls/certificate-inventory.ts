@@ -19,7 +19,14 @@ import {
   type FileState,
   renewalMsMax,
 } from "./certificate-files.js";
-import { type Chain, dated, dueMs, isShortLived, judge, livesWithinNotice } from "./expiry.js";
+import {
+  type Chain,
+  datedCertificate,
+  dueMs,
+  isShortLived,
+  judgeCertificates,
+  livesWithinNotice,
+} from "./expiry.js";
 import type { FailedTrial, PeerTrials } from "./peer-trials.js";
 
 /** A report counts the other clients of a list. */
@@ -46,7 +53,7 @@ interface InventoryDeps {
 type Failure = NonNullable<FileState["failure"]>;
 
 /** What one look has found. Failures count once they have outlasted a renewal. */
-interface Found extends Pick<CertificateReport, "own"> {
+interface InventoryScan extends Pick<CertificateReport, "own"> {
   readonly isChanging: boolean;
   readonly failures: readonly Failure[];
   readonly trials: readonly FailedTrial[];
@@ -88,7 +95,7 @@ export class CertificateInventory {
   noteClient(socket: ClientSocket, certificate: X509Certificate): void {
     if (socket.destroyed) return;
     const client = {
-      chain: sentChain(certificate).map(dated),
+      chain: sentChain(certificate).map(datedCertificate),
       user: commonNameOf(certificate) ?? "",
       address: hostOf({ peer: formatRemoteAddress(socket) }),
       sinceMs: this.deps.nowMs(),
@@ -154,7 +161,7 @@ export class CertificateInventory {
     }
   }
 
-  private async readOwn(): Promise<Found> {
+  private async readOwn(): Promise<InventoryScan> {
     const states = (await Promise.all(this.sources.map((source) => source()))).flat();
     const failures = this.lastingFailures(states);
     const changedMs = Math.max(0, ...states.map((state) => state.changedMs));
@@ -201,7 +208,7 @@ export class CertificateInventory {
     // Several listeners load the same file.
     const files = new Map(loaded.map((file) => [`${nameOf(file)} ${contentOf(file)}`, file]));
     const chains = [...this.clients].map(({ chain }) => chain).sort((a, b) => a[0]!.startMs - b[0]!.startMs);
-    return judge([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
+    return judgeCertificates([...files.values()], chains).map(({ file, certificate, isCa, isNeeded }) => ({
       file: file.path,
       subject: certificate.subject.replaceAll("\n", ", "),
       isCa,

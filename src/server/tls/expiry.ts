@@ -20,7 +20,7 @@ const caNoticeMs = 90 * dayMs;
 const noticeShare = 1 / 4;
 
 /** The fields that are compared often. Node.js formats them again at each access. */
-export interface Dated {
+export interface DatedCertificate {
   readonly x509: X509Certificate;
   readonly subject: string;
   readonly issuer: string;
@@ -29,11 +29,11 @@ export interface Dated {
 }
 
 /** A certificate, followed by its issuers. */
-export type Chain = readonly Dated[];
+export type Chain = readonly DatedCertificate[];
 
-const datedBefore = new WeakMap<X509Certificate, Dated>();
+const datedBefore = new WeakMap<X509Certificate, DatedCertificate>();
 
-export function dated(x509: X509Certificate): Dated {
+export function datedCertificate(x509: X509Certificate): DatedCertificate {
   let known = datedBefore.get(x509);
   if (known === undefined) {
     // Node.js gives undefined for an empty name, against its types.
@@ -44,44 +44,47 @@ export function dated(x509: X509Certificate): Dated {
   return known;
 }
 
-export function dueMs(certificate: Dated, isCa: boolean): number {
+export function dueMs(certificate: DatedCertificate, isCa: boolean): number {
   return certificate.endMs - Math.min(isCa ? caNoticeMs : noticeMs, noticeShare * lifeMs(certificate));
 }
 
 /** True if its lifetime shortens the notice. A program most likely renews such a certificate. */
-export function isShortLived(certificate: Dated): boolean {
+export function isShortLived(certificate: DatedCertificate): boolean {
   return noticeShare * lifeMs(certificate) < noticeMs;
 }
 
 /** True if the usual notice would begin before the certificate does. */
-export function livesWithinNotice(certificate: Dated): boolean {
+export function livesWithinNotice(certificate: DatedCertificate): boolean {
   return lifeMs(certificate) <= noticeMs;
 }
 
-function lifeMs({ startMs, endMs }: Dated): number {
+function lifeMs({ startMs, endMs }: DatedCertificate): number {
   return endMs - startMs;
 }
 
-export interface Judged {
+export interface JudgedCertificate {
   readonly file: CertificateFile;
-  readonly certificate: Dated;
+  readonly certificate: DatedCertificate;
   readonly isCa: boolean;
   /** False if nothing stops working at its end. */
   readonly isNeeded: boolean;
 }
 
 /** Each certificate of `files`. `connected`: the chains of the clients, the oldest first. */
-export function judge(files: readonly CertificateFile[], connected: readonly Chain[]): readonly Judged[] {
+export function judgeCertificates(
+  files: readonly CertificateFile[],
+  connected: readonly Chain[],
+): readonly JudgedCertificate[] {
   const own = files
     .filter(({ kind }) => kind !== "bundle")
-    .map(({ certificates }) => certificates.map(dated));
+    .map(({ certificates }) => certificates.map(datedCertificate));
   const trusted = files.flatMap(({ kind, certificates }) =>
-    kind === "bundle" ? certificates.map(dated) : [],
+    kind === "bundle" ? certificates.map(datedCertificate) : [],
   );
   const chains = [...own, ...oldestOfEachIssuer(connected)];
   return files.flatMap((file) => {
-    const all = file.certificates.map(dated);
-    return all.map((certificate, at): Judged => {
+    const all = file.certificates.map(datedCertificate);
+    return all.map((certificate, at): JudgedCertificate => {
       if (file.kind === "bundle")
         return { file, certificate, isCa: true, isNeeded: isNeededCa(certificate, all, chains) };
       return {
@@ -100,13 +103,17 @@ function oldestOfEachIssuer(chains: readonly Chain[]): readonly Chain[] {
 }
 
 /** Without a successor, a CA counts as needed: its clients need not be connected now. */
-function isNeededCa(ca: Dated, bundle: readonly Dated[], chains: readonly Chain[]): boolean {
+function isNeededCa(
+  ca: DatedCertificate,
+  bundle: readonly DatedCertificate[],
+  chains: readonly Chain[],
+): boolean {
   const later = bundle.filter(({ endMs }) => endMs > ca.endMs);
-  const succeeds = (other: Dated): boolean =>
+  const succeeds = (other: DatedCertificate): boolean =>
     other.subject === ca.subject ||
     (other.startMs >= ca.startMs && other.subject !== ca.issuer && other.issuer !== ca.subject);
   if (!later.some(succeeds)) return true;
-  const verifies = (one: Dated, chain: Chain): boolean =>
+  const verifies = (one: DatedCertificate, chain: Chain): boolean =>
     chain.some(({ issuer, x509 }) => issuer === one.subject && hasIssued(one.x509, x509));
   return chains.some(
     (chain) =>
@@ -114,7 +121,11 @@ function isNeededCa(ca: Dated, bundle: readonly Dated[], chains: readonly Chain[
   );
 }
 
-function isNeededIssuer(issuer: Dated, chain: Chain, trusted: readonly Dated[]): boolean {
+function isNeededIssuer(
+  issuer: DatedCertificate,
+  chain: Chain,
+  trusted: readonly DatedCertificate[],
+): boolean {
   // The next certificate comes with the next issuer.
   if (isShortLived(issuer) && issuer.endMs >= chain[0]!.endMs) return false;
   // A verifier prefers its own copy of a CA to the one that is sent.

@@ -69,7 +69,7 @@ function sharedCa(ports: readonly [clients: TlsConfig, peers: TlsConfig]): Expos
   } catch {
     // The listener that uses the file ends the start with this error.
   }
-  let judged: { readonly cas: readonly (Cas | undefined)[]; readonly isShared: boolean } | undefined;
+  let judged: { readonly cas: readonly (CaBundle | undefined)[]; readonly isShared: boolean } | undefined;
   return {
     look: watchTogether(bundles),
     reason() {
@@ -85,9 +85,9 @@ function sharedCa(ports: readonly [clients: TlsConfig, peers: TlsConfig]): Expos
   };
 }
 
-type Cas = readonly X509Certificate[];
+type CaBundle = readonly X509Certificate[];
 
-function trustsAny(ofClients: Cas = [], ofPeers: Cas = []): boolean {
+function trustsAny(ofClients: CaBundle = [], ofPeers: CaBundle = []): boolean {
   return ofClients.some((ca) =>
     ofPeers.some((peer) => peer.publicKey.equals(ca.publicKey) || hasIssued(peer, ca)),
   );

@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { type Name, writeCertificate } from "../../tls/write-certificate.js";
 
-export interface SelfSigned {
+export interface SelfSignedPair {
   /** Both in PEM. */
   readonly certificate: string;
   readonly privateKey: string;
@@ -16,7 +16,7 @@ export interface SelfSignedOptions {
   readonly notAfter: Date;
 }
 
-export function makeSelfSigned({ hosts, notBefore, notAfter }: SelfSignedOptions): SelfSigned {
+export function makeSelfSigned({ hosts, notBefore, notAfter }: SelfSignedOptions): SelfSignedPair {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-521" });
   const name: Name = { attribute: "organization", value: "etcd" };
   const certificate = writeCertificate(

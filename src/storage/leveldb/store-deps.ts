@@ -8,7 +8,7 @@ import type { MemoryPort } from "../../memory/port.js";
 import type { RevisionStoreObserver } from "./store-observer.js";
 
 /** Revisions that a compaction has read since its start. */
-export interface CompactedSoFar {
+export interface CompactionProgress {
   readonly revisions: number;
   /** Those at its last rest. */
   readonly before: number;
@@ -22,7 +22,7 @@ export interface RevisionStoreDeps {
   /** The simulator also lets time pass here. */
   readonly nextStep: NextStep;
   /** Called after each slice of a compaction. May rest for long, but must return soon when `isStopped` gives true. */
-  readonly restAfter: (read: CompactedSoFar, isStopped: () => boolean) => Promise<unknown>;
+  readonly restAfter: (read: CompactionProgress, isStopped: () => boolean) => Promise<unknown>;
   readonly headroom: Pick<
     DiskHeadroom,
     "measure" | "fits" | "lend" | "giveUp" | "isTight" | "clientRoomBytes"

@@ -59,12 +59,12 @@ export async function listDatabases(directory: string): Promise<string[]> {
 }
 
 /** A directory for an incoming snapshot. `number` is that of its future database. */
-export interface Incoming {
+export interface IncomingDirectory {
   readonly path: string;
   readonly number: number;
 }
 
-export async function makeIncoming(directory: string): Promise<Incoming> {
+export async function makeIncoming(directory: string): Promise<IncomingDirectory> {
   for (let number = await freeNumber(directory); ; number++) {
     const path = join(directory, `incoming-${number}`);
     try {
@@ -87,7 +87,7 @@ async function freeNumber(directory: string): Promise<number> {
 }
 
 /** Keeps an incoming database, which must be complete and synced, until `removeNext`. It replaces another one with this id. */
-export async function keepAsNext(directory: string, incoming: Incoming, id: string): Promise<void> {
+export async function keepAsNext(directory: string, incoming: IncomingDirectory, id: string): Promise<void> {
   const path = join(directory, `next-${id}`);
   assert(nextPattern.test(`next-${id}`), "the id of a next store can stand in a name");
   await rm(path, { recursive: true, force: true });
@@ -105,7 +105,7 @@ export async function findNext(directory: string, id: string): Promise<string | 
 const neverRewritten = /\.(ldb|sst|blocks)$/;
 
 /** Copies a next store that is closed. Files that never change get a second name instead. */
-export async function copyNext(path: string, incoming: Incoming): Promise<void> {
+export async function copyNext(path: string, incoming: IncomingDirectory): Promise<void> {
   const folders = [incoming.path];
   for (const entry of await readdir(path, { recursive: true, withFileTypes: true })) {
     const from = join(entry.parentPath, entry.name);
@@ -141,7 +141,7 @@ export async function removeNextUpTo(directory: string, id: string): Promise<voi
 }
 
 /** Makes an incoming database active. It must be complete and synced. */
-export async function activateIncoming(directory: string, incoming: Incoming): Promise<void> {
+export async function activateIncoming(directory: string, incoming: IncomingDirectory): Promise<void> {
   const name = databaseName(incoming.number);
   await syncDirectory(incoming.path);
   await renameDurably(incoming.path, join(directory, name));

@@ -19,7 +19,7 @@ export class HeldBlocks {
   }
 
   has(key: BlockKey): boolean {
-    return isSame(key, this.keys.get(nameOf(key)));
+    return isSameBlock(key, this.keys.get(nameOf(key)));
   }
 
   /** Removes and returns the block that begins with the same revision as `key`, if there is one. */
@@ -36,7 +36,7 @@ export class HeldBlocks {
   }
 }
 
-export function isSame(a: BlockKey, b: BlockKey | undefined): boolean {
+export function isSameBlock(a: BlockKey, b: BlockKey | undefined): boolean {
   return b !== undefined && a.sizeBytes === b.sizeBytes && a.checksum === b.checksum;
 }
 

@@ -9,14 +9,14 @@ import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
 import { allBlocks } from "../leveldb/keys.js";
 import { openLevelStore } from "../leveldb/level/level-store.js";
-import { type Incoming, makeIncoming } from "../leveldb/store-directory.js";
+import { type IncomingDirectory, makeIncoming } from "../leveldb/store-directory.js";
 import { encodeHeld } from "./held-blocks.js";
 
 /** A snapshot comes soon after the RPC that lists its blocks, or it is sent again soon after a break. */
 const keptMsMax = 600_000;
 
 export class PartialSnapshots {
-  private next: Incoming | undefined;
+  private next: IncomingDirectory | undefined;
   private isListed = false;
 
   constructor(
@@ -34,14 +34,14 @@ export class PartialSnapshots {
   }
 
   /** Undefined if nothing was begun. The caller then owns the database. */
-  take(): Incoming | undefined {
+  take(): IncomingDirectory | undefined {
     const begun = this.next;
     this.next = undefined;
     return begun;
   }
 
   /** Keeps a database that has a part of a snapshot for the next one. */
-  async keep(begun: Incoming): Promise<void> {
+  async keep(begun: IncomingDirectory): Promise<void> {
     if (this.next !== undefined) return remove(begun);
     this.next = begun;
     this.isListed = false;
@@ -61,7 +61,7 @@ export class PartialSnapshots {
     if (begun !== undefined) remove(begun).catch(() => {});
   }
 
-  private async begin(share: (target: BlockTaker) => Promise<void>): Promise<Incoming> {
+  private async begin(share: (target: BlockTaker) => Promise<void>): Promise<IncomingDirectory> {
     await makeSubdirectory(this.directory);
     const begun = await makeIncoming(this.directory);
     try {
@@ -75,7 +75,7 @@ export class PartialSnapshots {
   }
 }
 
-async function listBlocks({ path }: Incoming, shares: MemoryShares): Promise<Uint8Array> {
+async function listBlocks({ path }: IncomingDirectory, shares: MemoryShares): Promise<Uint8Array> {
   const ordered = await openLevelStore(path, { create: true, shares });
   try {
     const keys: Uint8Array[] = [];
@@ -86,6 +86,6 @@ async function listBlocks({ path }: Incoming, shares: MemoryShares): Promise<Uin
   }
 }
 
-function remove({ path }: Incoming): Promise<void> {
+function remove({ path }: IncomingDirectory): Promise<void> {
   return rm(path, { recursive: true, force: true });
 }

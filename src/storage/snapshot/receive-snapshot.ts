@@ -16,7 +16,12 @@ import { verifyContent } from "../leveldb/load-content.js";
 import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
-import { activateIncoming, type Incoming, keepAsNext, makeIncoming } from "../leveldb/store-directory.js";
+import {
+  activateIncoming,
+  type IncomingDirectory,
+  keepAsNext,
+  makeIncoming,
+} from "../leveldb/store-directory.js";
 import { isDiskFull } from "../write-with-reserve.js";
 import type { PartialSnapshots } from "./partial-snapshots.js";
 import { refusedSnapshot, SnapshotReader } from "./snapshot-reader.js";
@@ -108,7 +113,11 @@ async function receive(
 }
 
 /** `incoming` is complete. */
-export function snapshotIn(directory: string, incoming: Incoming, applied: AppliedPosition): SnapshotOnDisk {
+export function snapshotIn(
+  directory: string,
+  incoming: IncomingDirectory,
+  applied: AppliedPosition,
+): SnapshotOnDisk {
   let state: "received" | "used" | "discarded" = "received";
   const use = (): void => {
     assert(state === "received", "an image is used once");

@@ -21,7 +21,7 @@ import {
 } from "../leveldb/keys.js";
 import type { OrderedStore, StoreOperation } from "../leveldb/level/ordered-store.js";
 import { encodeMark, type StoreMark } from "../leveldb/mark.js";
-import { HeldBlocks, isSame } from "./held-blocks.js";
+import { HeldBlocks, isSameBlock } from "./held-blocks.js";
 import { refusedSnapshot, type SnapshotReader } from "./snapshot-reader.js";
 
 /** The mark is written last. Returns it. */
@@ -42,7 +42,7 @@ export async function writeSnapshot(
   for await (const [key, value] of reader.records()) {
     const blockKey = decodeBlockKey(key);
     const before = blockKey && held.take(blockKey);
-    if (blockKey !== undefined && isSame(blockKey, before)) continue;
+    if (blockKey !== undefined && isSameBlock(blockKey, before)) continue;
     if (value === undefined) throw refusedSnapshot("it leaves out a block that is not here");
     if (before !== undefined)
       operations.push({ key: encodeStoredKey(before, before.location), value: undefined });

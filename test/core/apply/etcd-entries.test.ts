@@ -7,7 +7,7 @@ import { newMessage } from "../../../src/base/protobuf/new-message.js";
 import { ProtoWriter } from "../../../src/base/protobuf/protowire.js";
 import { GrantEntry } from "../../../src/core/apply/auth-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
-import { needsNesting, nestRanges, unnested } from "../../../src/core/apply/txn-ranges.js";
+import { needsNesting, nestRanges, unnestResult } from "../../../src/core/apply/txn-ranges.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import {
@@ -190,7 +190,7 @@ describe("next to a member of etcd", () => {
     state = new State();
     const nested = state.apply(RequestField.Txn, nestRanges(txn(...ops)));
     if (!("txn" in nested) || !("txn" in plain)) throw new Error("both are applied");
-    expect(unnested(decodeTxnRequest(txn(...ops)), nested.txn)).toEqual(plain.txn);
+    expect(unnestResult(decodeTxnRequest(txn(...ops)), nested.txn)).toEqual(plain.txn);
     refusedWith(state.apply(RequestField.Txn, nestRanges(txn(put("a"), rangeAt(99)))), "FutureRev");
   });
 });

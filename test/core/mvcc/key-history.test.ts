@@ -1,7 +1,7 @@
 /** If this fails, a key that is written often kills its member, stalls it in a compaction, or reads wrongly at past revisions. */
 import { deepStrictEqual as same } from "node:assert";
 import { afterEach, expect, test } from "vitest";
-import { hearAllocations } from "../../../src/base/allocations.js";
+import { setAllocationListener } from "../../../src/base/allocations.js";
 import { limits } from "../../../src/base/limits.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index/key-index.js";
 import type { KeyRevision } from "../../../src/core/mvcc/key-index/key-revisions.js";
@@ -9,7 +9,7 @@ import type { KeyRevision } from "../../../src/core/mvcc/key-index/key-revisions
 const mib = 2 ** 20;
 const rowBytes = 32;
 
-afterEach(() => hearAllocations(() => {}));
+afterEach(() => setAllocationListener(() => {}));
 
 /** Each revision writes all keys. One that is a multiple of `cycle` deletes them. */
 class HotKeys {
@@ -59,7 +59,7 @@ test.each(shapes)("$name allocate only what is counted, and are compacted in sho
   const rows = 100_000;
   const hot = new HotKeys(shape);
   let allocatedBytes = 0;
-  hearAllocations((noted) => {
+  setAllocationListener((noted) => {
     allocatedBytes += noted * limits.allocatedBytesPerNoted;
   });
   hot.write(rows / shape.keys);

@@ -1,13 +1,13 @@
 /** --force-new-cluster with the state auto. A wrong decision lets a copy write to its original cluster, or gives two clusters. */
 import { expect, test } from "vitest";
 import { forceStep, isLeftWithDamage, type StoredPlace } from "../../../src/core/start/force.js";
-import { clustersIn, type Heard } from "../../../src/core/start/waiting.js";
+import { clustersIn, type PeerReport } from "../../../src/core/start/waiting.js";
 import { member, processOf, silent, waiting } from "./heard.js";
 
 type Facts = Partial<StoredPlace> & { readonly isDialled?: boolean };
 
 /** Of a process with the data and all flags of a, after its announcements. */
-function stepOf({ isDialled = false, ...facts }: Facts, answers: readonly Heard[]) {
+function stepOf({ isDialled = false, ...facts }: Facts, answers: readonly PeerReport[]) {
   const place = {
     memberId: 1n,
     peerUrls: ["http://a"],
@@ -22,7 +22,7 @@ const isDialled = true;
 /** A member of a cluster that has removed a, and so calls it no more. */
 const withoutA = member("c", { a: { id: 3n } });
 
-test.each<[string, Facts, Heard[]]>([
+test.each<[string, Facts, PeerReport[]]>([
   [
     "its original answers at the stored URL, although a peer has called",
     { isDialled },
@@ -35,7 +35,7 @@ test.each<[string, Facts, Heard[]]>([
   expect(stepOf(facts, answers)).toMatchObject({ kind: "wait", reason: { code: "force_copy" } });
 });
 
-test.each<[string, Facts, Heard[]]>([
+test.each<[string, Facts, PeerReport[]]>([
   [
     "another member answers at an address of the service that has its URL",
     { isDialled },
@@ -57,7 +57,7 @@ test.each<[string, Facts, Heard[]]>([
 
 const damaged = waiting("b", { hasData: true, isDamaged: true });
 
-test.each<[string, Heard[], boolean]>([
+test.each<[string, PeerReport[], boolean]>([
   ["only damaged data are left", [damaged, silent("c")], true],
   ["the others are silent or empty", [silent("b"), waiting("c")], false],
   ["another member runs", [damaged, member("c")], false],

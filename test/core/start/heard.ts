@@ -1,7 +1,7 @@
 /** What a starting process hears at the peer URLs. Each process is at the URL with its name, which is also its data id. */
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../../src/core/ports/peer-rpcs.js";
-import { emptyState, type Heard, type WaitingProcess } from "../../../src/core/start/waiting.js";
+import { emptyState, type PeerReport, type WaitingProcess } from "../../../src/core/start/waiting.js";
 
 export function processOf(name: string, change: Partial<WaitingProcess> = {}): WaitingProcess {
   const flags = { token: "token", initialCluster: "a,b,c" };
@@ -19,13 +19,13 @@ export function processOf(name: string, change: Partial<WaitingProcess> = {}): W
 }
 
 const at = (name: string) => ({ name, at: { url: `http://${name}` } });
-export const waiting = (name: string, change?: Partial<WaitingProcess>): Heard => ({
+export const waiting = (name: string, change?: Partial<WaitingProcess>): PeerReport => ({
   kind: "waiting",
   ...at(name),
   process: processOf(name, change),
 });
-export const silent = (name: string): Heard => ({ kind: "silent", ...at(name), error: "timeout" });
-export const byService = (heard: Heard): Heard => ({ ...heard, name: undefined });
+export const silent = (name: string): PeerReport => ({ kind: "silent", ...at(name), error: "timeout" });
+export const byService = (heard: PeerReport): PeerReport => ({ ...heard, name: undefined });
 
 export const origin = {
   dataIds: { 1: "a", 2: "b" },
@@ -48,7 +48,7 @@ export function member(
     a?: Partial<MemberRecord>;
     said?: Partial<ClusterDirectory>;
   } = {},
-): Heard {
+): PeerReport {
   const directory: Partial<ClusterDirectory> = {
     clusterId: change.clusterId ?? 7n,
     members: [{ ...record, ...change.a }],

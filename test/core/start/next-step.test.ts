@@ -4,7 +4,7 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import { type Disk, emptyDisk } from "../../../src/core/start/disk.js";
 import type { StoredPlace } from "../../../src/core/start/force.js";
 import { nextStep, type Policy, type Round } from "../../../src/core/start/next-step.js";
-import { emptyState, type Heard } from "../../../src/core/start/waiting.js";
+import { emptyState, type PeerReport } from "../../../src/core/start/waiting.js";
 import { byService, member, origin, processOf, record, silent, waiting } from "./heard.js";
 
 const agreement = { dataIds: ["a", "b", "c"], backup: "", revisionBump: 0 };
@@ -26,7 +26,7 @@ const empty: Own = {
   isDialled: false,
 };
 
-function outcome(own: Own, answers: readonly Heard[] | undefined): string {
+function outcome(own: Own, answers: readonly PeerReport[] | undefined): string {
   const step = nextStep(own, own.disk, answers && { ...own, answers });
   const parts = [
     step.kind === "start" && step.identity && `as ${step.identity.memberId}`,
@@ -52,7 +52,7 @@ const awaited = { a: { clientUrls: [] } };
 const foreign = { origin: { dataIds: { 1: "x", 2: "y" } } };
 const diverged = { origin: { terms: [{ term: 3, first: 21, last: 50, checksum: 0 }] } };
 
-test.each<[string, Own, Heard[], string]>([
+test.each<[string, Own, PeerReport[], string]>([
   ["all are empty", empty, [b, c], "(agree)"],
   ["its own URL is unreachable", empty, [silent("a"), b, c], "(agree)"],
   ["the backups were read long ago", { ...empty, isStateFresh: false }, [b, c], "(readState)"],
@@ -131,7 +131,7 @@ const repaired = (change: Parameters<typeof member>[1] = {}) =>
   member("b", { ...change, a: { ...learner, ...change.a } });
 const forced = { origin: { forcedId: "f" } };
 
-test.each<[string, Own, Heard, string | undefined]>([
+test.each<[string, Own, PeerReport, string | undefined]>([
   ["damaged data, by their own cluster", damaged, repaired(), "replace"],
   ["intact data, by their own cluster", on("removed"), repaired(), "keep"],
   ["an old volume, by its own cluster", on("rolledBack"), repaired(), "keep"],
@@ -179,10 +179,10 @@ const added: Own = { ...empty, state: "existing" };
 const other = { ...record, id: 2n, name: "b", peerUrls: ["http://b"], clientUrls: ["http://b:2379"] };
 const beside = (a: Partial<MemberRecord>, clusterId = 7n) =>
   member("b", { clusterId, said: { members: [{ ...record, ...a }, other] } });
-const differing = (heard: Heard): Heard => ({ ...heard, match: "member count is unequal" });
-const matching = (a: Partial<MemberRecord>): Heard => ({ ...member("b"), match: { ...record, ...a } });
+const differing = (heard: PeerReport): PeerReport => ({ ...heard, match: "member count is unequal" });
+const matching = (a: Partial<MemberRecord>): PeerReport => ({ ...member("b"), match: { ...record, ...a } });
 
-test.each<[string, Own, Heard[] | undefined, string]>([
+test.each<[string, Own, PeerReport[] | undefined, string]>([
   ["auto: intact data ask nobody", on("intact"), undefined, "(start)"],
   ["auto: the files of an interrupted start", on("empty"), undefined, "(clear)"],
   ["auto: the force flag asks first", forcing, undefined, "(ask)"],
@@ -343,7 +343,7 @@ test.each<[string, Own, Heard[] | undefined, string]>([
 });
 
 /** The answer of `name`, whose list has a voter for each letter of `voters`. Each member's name is its data id. */
-function voter(name: string, voters = "abc", change: Parameters<typeof member>[1] = {}): Heard {
+function voter(name: string, voters = "abc", change: Parameters<typeof member>[1] = {}): PeerReport {
   const idOf = (letter: string) => "abcde".indexOf(letter) + 1;
   const members = [...new Set(voters + name)].map((one) => ({
     ...record,
@@ -354,7 +354,7 @@ function voter(name: string, voters = "abc", change: Parameters<typeof member>[1
 }
 const both = (change: Parameters<typeof member>[1]) => ["b", "c"].map((name) => voter(name, "abc", change));
 
-test.each<[string, Heard[], boolean]>([
+test.each<[string, PeerReport[], boolean]>([
   ["two of three answer", both({}), false],
   ["three of five answer", ["b", "c", "d"].map((name) => voter(name, "abcde")), false],
   ["the only voter answers", [voter("b", "b")], false],

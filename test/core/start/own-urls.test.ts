@@ -1,16 +1,16 @@
 /** If these fail, a member that is listed by a name is not rebuilt, or a call to another host counts as proof of the own URL. */
 import { expect, test } from "vitest";
 import { claimedUrls, hasAuthority } from "../../../src/core/start/own-urls.js";
-import type { Heard } from "../../../src/core/start/waiting.js";
+import type { PeerReport } from "../../../src/core/start/waiting.js";
 import { byService, member, processOf, silent, waiting } from "./heard.js";
 
 const listed = "http://a";
 const advertised = ["http://192.0.2.1", "https://192.0.2.1"];
 const storing = (...peerUrls: string[]) => member("b", { a: { peerUrls } });
 const unaware = storing("http://b");
-const itselfAt = (url: string): Heard => ({ ...waiting("a"), at: { url } });
+const itselfAt = (url: string): PeerReport => ({ ...waiting("a"), at: { url } });
 
-test.each<[string, Heard[], string[]]>([
+test.each<[string, PeerReport[], string[]]>([
   ["all advertised URLs if the cluster has one of them", [storing(advertised[0]!)], advertised],
   ["those of the stored URLs that its flags have", [storing(listed, "http://old")], [listed]],
   ["the listed URL if it answers there itself", [itselfAt(listed), unaware], [listed]],

@@ -6,7 +6,7 @@ import {
   branchPointOf,
   commonPosition,
   locate,
-  named,
+  nameCurrentTimeline,
   newTimeline,
   reachedTimelines,
   writesAfter,
@@ -46,8 +46,8 @@ test("a standby in a resync has not reached the later timelines of its primary",
 
 test("to name a timeline starts none", () => {
   const restored = branch(lost, { ...newTimeline("restored"), isProvisional: true }, 0);
-  expect(branchPointOf(named([], "a"))).toBe(branchPointOf([]));
-  expect(branchPointOf(named(restored, "r"))).toBe(branchPointOf(restored));
+  expect(branchPointOf(nameCurrentTimeline([], "a"))).toBe(branchPointOf([]));
+  expect(branchPointOf(nameCurrentTimeline(restored, "r"))).toBe(branchPointOf(restored));
   expect(new Set([lost.timelines, promoted.timelines, restored].map(branchPointOf)).size).toBe(3);
 });
 

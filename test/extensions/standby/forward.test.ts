@@ -5,7 +5,7 @@ import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { RoleMachine } from "../../../src/extensions/standby/role-machine.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
 import { noConnection } from "../../../src/http2/rpc.js";
-import { refused } from "../../../src/net/api/routing/clients.js";
+import { refusedStatus } from "../../../src/net/api/routing/clients.js";
 import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { postJson } from "../../support/clients/http-post.js";
 import { openChannel } from "../../support/clients/open-channel.js";
@@ -187,7 +187,7 @@ describe("without it", () => {
 
   test("if the primary misses such a login, the client is sent on, because that one would refuse the standby's token", async () => {
     const { standby } = await startSites({}, { withUsers: true });
-    const open = vi.spyOn(Forwarder.prototype, "open").mockRejectedValue(refused("no connection"));
+    const open = vi.spyOn(Forwarder.prototype, "open").mockRejectedValue(refusedStatus("no connection"));
     const silence = vi.spyOn(RoleMachine.prototype, "isPrimarySilent", "get").mockReturnValue(false);
     for (const spy of [open, silence]) onTestFinished(() => spy.mockRestore());
     await expect(logInLikeGoWatch(standby)).rejects.toThrow(noConnection.message);

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
-import { explained, storeError } from "../../../src/base/etcd/errors.js";
+import { errorWithReason, storeError } from "../../../src/base/etcd/errors.js";
 import { Histogram } from "../../../src/base/etcd/metrics.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
@@ -252,7 +252,7 @@ describe("puts that wait for disk space", () => {
     const { space, passTick, outcomes } = held();
     space.shortage = () => "full";
     passTick();
-    expect(outcomes).toEqual([explained("NoSpace", "full")]);
+    expect(outcomes).toEqual([errorWithReason("NoSpace", "full")]);
   });
 
   test("hold up no delete and no lease", async () => {

@@ -15,10 +15,10 @@ import { Permission_Type } from "../../../src/gen/auth.js";
 import { LeaseKeepAliveResponse, WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { RequestTaker } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import { heard } from "../../../src/net/api/hear.js";
+import { withRequestListener } from "../../../src/net/api/hear.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
-import { served } from "../../../src/net/api/service.js";
+import { withStandardChecks } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { freshAccess, identificationOf } from "../../support/fakes/access.js";
 import { patientCall } from "../../support/fakes/callers.js";
@@ -74,8 +74,10 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
     memory: testMemory,
   } as unknown as Member;
   const admitted: string[] = [];
-  const declared = everyMethod(member).map((method) => heard(method, () => void admitted.push(method.path)));
-  const methods = served(declared, {
+  const declared = everyMethod(member).map((method) =>
+    withRequestListener(method, () => void admitted.push(method.path)),
+  );
+  const methods = withStandardChecks(declared, {
     member,
     identification: identificationOf(member),
     clock: nodeClock,

@@ -7,12 +7,12 @@ import { nextTurn } from "../../../src/base/async/next-turn.js";
 import { storeError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import type { PasswordHasher } from "../../../src/net/api/auth/hash-queue.js";
-import { type LogIn, Passwords } from "../../../src/net/api/auth/passwords.js";
+import { type LoginAttempt, Passwords } from "../../../src/net/api/auth/passwords.js";
 
 const call = { cancelled: false, onCancel: () => {}, peer: "192.0.2.1:1000" };
 const other = { cancelled: false, onCancel: () => {}, peer: "192.0.2.2:1000" };
 const hash = `$2a$04$${"x".repeat(53)}`;
-const logIn = (password: string, changes: Partial<LogIn> = {}): LogIn => ({
+const logIn = (password: string, changes: Partial<LoginAttempt> = {}): LoginAttempt => ({
   user: "app",
   password,
   hash,

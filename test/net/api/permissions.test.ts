@@ -18,12 +18,12 @@ import { fileDescriptors } from "../../../src/gen/descriptors.js";
 import { LeaseTimeToLiveRequest, type MessageFns, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { type CallContext, type RequestStream, type RpcMethod, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import type { Refused } from "../../../src/net/api/auth/caller-check.js";
+import type { RefusalListener } from "../../../src/net/api/auth/caller-check.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import { kvMethods } from "../../../src/net/api/kv/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
-import { type Admit, type ServiceMethod, served } from "../../../src/net/api/service.js";
+import { type AdmitCaller, type ServiceMethod, withStandardChecks } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";
 import {
@@ -72,7 +72,7 @@ function methodsOf(
 }
 
 function serveAll(methods: readonly ServiceMethod[], member: Member): readonly RpcMethod[] {
-  return served(methods, {
+  return withStandardChecks(methods, {
     member,
     identification: identificationOf(member),
     clock: nodeClock,
@@ -88,7 +88,7 @@ const audit = new Audit(
   { sink: { write: (line) => logged.push(JSON.parse(line)) }, timestamp: () => "" },
 );
 
-const refused: Refused = (refusal, error) => audit.refused(refusal, error);
+const refused: RefusalListener = (refusal, error) => audit.refused(refusal, error);
 
 let passed = false;
 /** The status code of the last refusal. */
@@ -98,7 +98,7 @@ function withoutWork(method: ServiceMethod): ServiceMethod {
   if (method.kind === "bidi") {
     return {
       ...method,
-      handle: async (requests: RequestStream<unknown>, admit: Admit<unknown>) => {
+      handle: async (requests: RequestStream<unknown>, admit: AdmitCaller<unknown>) => {
         await requests.takeEach({ take: async (request) => void (await admit(request)) });
         passed = true;
       },

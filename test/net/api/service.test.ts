@@ -29,7 +29,7 @@ import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import { electionMethods } from "../../../src/net/api/locks/election.js";
 import { lockMethods } from "../../../src/net/api/locks/lock.js";
 import { maintenanceMethods } from "../../../src/net/api/maintenance/maintenance.js";
-import { type ServiceMethod, served, type UnaryService } from "../../../src/net/api/service.js";
+import { type ServiceMethod, type UnaryService, withStandardChecks } from "../../../src/net/api/service.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";
@@ -67,7 +67,7 @@ function serve(
     access: freshAccess(),
   } as unknown as Member;
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
-  return served(methods, {
+  return withStandardChecks(methods, {
     member,
     identification: identificationOf(member),
     clock,

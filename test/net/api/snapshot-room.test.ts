@@ -3,7 +3,7 @@ import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { Pressure } from "../../../src/memory/gauge.js";
-import type { Wanted } from "../../../src/net/api/long-work.js";
+import type { LongCall } from "../../../src/net/api/long-work.js";
 import { SnapshotRoom } from "../../../src/net/api/maintenance/snapshot-room.js";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -13,7 +13,7 @@ function waitAtFullRoom(pressure: Pressure) {
   const room = new SnapshotRoom(() => 100);
   const ends = [room.take(101), room.take(101)];
   const begin = vi.fn();
-  void room.wait({ cancelled: false, account: { pressure } } as Wanted).then(begin);
+  void room.wait({ cancelled: false, account: { pressure } } as LongCall).then(begin);
   return { ends, begin };
 }
 

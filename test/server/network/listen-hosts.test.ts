@@ -1,10 +1,10 @@
 /** The IP addresses for a listen URL. If these fail, a listener misses clients, or flags that worked are refused. */
 import { expect, test } from "vitest";
 import { parseServerUrl } from "../../../src/server/flags/urls.js";
-import { listenHosts, type Machine } from "../../../src/server/network/listeners.js";
+import { type HostNetwork, listenHosts } from "../../../src/server/network/listeners.js";
 
 /** A machine whose hosts file gives these addresses to localhost. */
-function machine(localhost: readonly string[], missing: readonly string[] = []): Machine {
+function machine(localhost: readonly string[], missing: readonly string[] = []): HostNetwork {
   return {
     lookup: async () => localhost,
     hasAddress: async (address) => !missing.includes(address),

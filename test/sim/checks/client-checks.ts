@@ -12,7 +12,7 @@
 
 import type { Index, Revision } from "../../../src/base/brand.js";
 import { bytesToLatin1, equalBytes } from "../../../src/base/bytes.js";
-import { explained, isStoreError, StoreError } from "../../../src/base/etcd/errors.js";
+import { errorWithReason, isStoreError, StoreError } from "../../../src/base/etcd/errors.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
 import type { RangeResult } from "../../../src/core/mvcc/range/range-result.js";
@@ -190,5 +190,5 @@ export function isUnknown(outcome: ApplyResult | StoreError): boolean {
 }
 
 export function isRefusedForSpace(answer: unknown): boolean {
-  return answer instanceof StoreError && answer.message.startsWith(explained("NoSpace", "").message);
+  return answer instanceof StoreError && answer.message.startsWith(errorWithReason("NoSpace", "").message);
 }

@@ -20,7 +20,7 @@ import {
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import { kvMethods } from "../../../src/net/api/kv/kv.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
-import { refused } from "../../../src/net/api/routing/clients.js";
+import { refusedStatus } from "../../../src/net/api/routing/clients.js";
 import { DegradedPolicy } from "../../../src/net/api/routing/degraded.js";
 import { ForwardedCall } from "../../../src/net/api/routing/forwarded.js";
 import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
@@ -131,7 +131,7 @@ export class MemberRouters {
   private connect(from: MemberProcess, id: bigint): GrpcChannel {
     const { scheduler, network, coverage, dice } = this.deps;
     const to = this.deps.processes().find(({ machine }) => machine.id === id);
-    if (to?.running === undefined) throw refused("nothing listens");
+    if (to?.running === undefined) throw refusedStatus("nothing listens");
     const here = this.forwarded.get(to) ?? new Set();
     this.forwarded.set(to, here);
     const openStream: GrpcChannel["openStream"] = (path, metadata, events) => {

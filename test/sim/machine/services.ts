@@ -21,7 +21,7 @@ import { simpleTokens } from "../../../src/net/api/auth/tokens.js";
 import { kvMethods } from "../../../src/net/api/kv/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
-import { served } from "../../../src/net/api/service.js";
+import { withStandardChecks } from "../../../src/net/api/service.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import type { Dice } from "../../support/dice.js";
 import { patientCall, patientClient } from "../../support/fakes/callers.js";
@@ -83,7 +83,13 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
     { member, tokens: simpleTokens(member) },
   );
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
-  for (const method of served(declared, { member, identification, clock, leaderLoss, registry })) {
+  for (const method of withStandardChecks(declared, {
+    member,
+    identification,
+    clock,
+    leaderLoss,
+    registry,
+  })) {
     methods.set(method.path.slice(method.path.lastIndexOf("/") + 1), method);
   }
   const checkOf = (path: MethodPath): CallerCheck =>

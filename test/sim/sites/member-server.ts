@@ -19,7 +19,7 @@ import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease/lease.js";
 import { maintenanceMethods } from "../../../src/net/api/maintenance/maintenance.js";
 import { Router } from "../../../src/net/api/routing/router.js";
-import { served } from "../../../src/net/api/service.js";
+import { withStandardChecks } from "../../../src/net/api/service.js";
 import { timelineMethods } from "../../../src/net/api/timelines.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
 import type { MemberExtensionContext } from "../../../src/server/extension.js";
@@ -109,7 +109,7 @@ export class MemberServer {
       ...maintenanceMethods(seen, { serverVersion: "3.7.0", whileDefragmenting: (work) => work() }),
       ...instance.methods!(joined),
     ];
-    const services = served(
+    const services = withStandardChecks(
       declared.map((method) => instance.wrapMethod!(method, seen)),
       {
         member: seen,

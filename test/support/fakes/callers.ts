@@ -6,7 +6,7 @@ import type { CallContext, RpcMethod } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { unlimitedAccount } from "../../../src/memory/budget.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
-import { type Renew, type ServiceMethod, served } from "../../../src/net/api/service.js";
+import { type RecheckCaller, type ServiceMethod, withStandardChecks } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { freshAccess, identificationOf } from "./access.js";
 import { oneCluster, openGate } from "./one-cluster.js";
@@ -34,7 +34,7 @@ export const patientCall: CallContext = {
 };
 
 /** For handlers that are called directly: users do not change. */
-export const sameCaller: Renew<unknown> = (_request, caller) => caller;
+export const sameCaller: RecheckCaller<unknown> = (_request, caller) => caller;
 
 /** The methods as a member with a vote serves them, which knows a leader. */
 export function servedByVoter(methods: readonly ServiceMethod[]): readonly RpcMethod[] {
@@ -46,7 +46,7 @@ export function servedByVoter(methods: readonly ServiceMethod[]): readonly RpcMe
     access: freshAccess(),
   } as unknown as Member;
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock: nodeClock });
-  return served(methods, {
+  return withStandardChecks(methods, {
     member,
     identification: identificationOf(member),
     clock: nodeClock,

@@ -4,7 +4,7 @@ import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import { FormatError, readings } from "../../../base/exchange/format.js";
 import { readingTexts } from "../../../base/exchange/readings.js";
 import { type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
-import { safe } from "../../../base/go/format.js";
+import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { QuorateClientError } from "../../../client/index.js";
@@ -135,7 +135,7 @@ async function importKeys(
     {
       // Until here, a signal may simply end the process.
       signal: isDryRun ? undefined : host.untilInterrupted(),
-      onConflict: ({ key }) => report.warn(`changed by somebody else: ${safe(latin1ToBytes(key))}`),
+      onConflict: ({ key }) => report.warn(`changed by somebody else: ${printableName(latin1ToBytes(key))}`),
       onProgress: (done) => report.showProgress("Writing", done, plan.size),
     },
     plan,

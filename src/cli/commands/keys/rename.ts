@@ -5,7 +5,7 @@
  */
 
 import { concatBytes } from "../../../base/bytes.js";
-import { safe } from "../../../base/go/format.js";
+import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import {
   compare,
@@ -63,7 +63,7 @@ and that each key fits into a request.`,
       throw error;
     }
     progress.end();
-    host.out(`${rename.moved} keys were moved from ${safe(from)} to ${safe(to)}\n`);
+    host.out(`${rename.moved} keys were moved from ${printableName(from)} to ${printableName(to)}\n`);
   },
 };
 
@@ -198,7 +198,7 @@ class Rename {
     const name = this.newName(key);
     const { count } = await this.client.kv.get(name, { countOnly: true });
     if (count === 0n) return;
-    const text = `${safe(key)} and ${safe(name)} both exist, and nothing is overwritten: delete one of them`;
+    const text = `${printableName(key)} and ${printableName(name)} both exist, and nothing is overwritten: delete one of them`;
     throw new CliFailure(ExitCode.Error, text);
   }
 
@@ -218,10 +218,13 @@ class Rename {
     }
     const [{ key }] = kvs as readonly [KeyValue];
     await this.refuseTaken(key);
-    const times = (this.changes.get(safe(key)) ?? 0) + 1;
-    this.changes.set(safe(key), times);
+    const times = (this.changes.get(printableName(key)) ?? 0) + 1;
+    this.changes.set(printableName(key), times);
     if (times < changesMax) return;
-    throw new CliFailure(ExitCode.Error, `${safe(key)} changes all the time: stop the clients that write it`);
+    throw new CliFailure(
+      ExitCode.Error,
+      `${printableName(key)} changes all the time: stop the clients that write it`,
+    );
   }
 
   /** With "<", the transaction has no effect. */
@@ -256,7 +259,7 @@ class Rename {
 }
 
 function tooLarge(kvs: readonly KeyValue[]): CliFailure {
-  const names = kvs.map(({ key, value }) => `${safe(key)} (${value.length} bytes)`).join(", ");
+  const names = kvs.map(({ key, value }) => `${printableName(key)} (${value.length} bytes)`).join(", ");
   const text = `cannot move ${names}: the value and both names do not fit into one request. Raise --max-request-bytes, or copy and delete such keys yourself`;
   return new CliFailure(ExitCode.Error, text);
 }

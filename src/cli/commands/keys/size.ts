@@ -1,7 +1,7 @@
 /** `size`: what fills the store, folder by folder. */
 
 import { intFlag } from "../../../base/go/flags.js";
-import { humanBytes, safe } from "../../../base/go/format.js";
+import { humanBytes, printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { KeyListOrder } from "../../../gen/quorate.js";
 import type { CommandSpec } from "../../command.js";
@@ -31,7 +31,7 @@ $ quorate size /registry/`,
       client.maintenance.status(clock()),
     ]);
     const rows = list.entries.map(({ name, keys, bytes, historyBytes }) => ({
-      name: safe(name),
+      name: printableName(name),
       keys: Number(keys),
       bytes: Number(bytes),
       historyBytes: Number(historyBytes),

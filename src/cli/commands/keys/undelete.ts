@@ -1,7 +1,7 @@
 /** `undelete`: brings a deleted key back. */
 
 import { equalBytes } from "../../../base/bytes.js";
-import { safe } from "../../../base/go/format.js";
+import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { compare, GrpcCode, isClientError, put } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
@@ -16,7 +16,8 @@ that had a lease, such as a lock, because that key would never expire.`,
     const session = await open();
     const client = session.client();
     const clock = session.startClock();
-    const refuse = (reason: string): CliFailure => new CliFailure(ExitCode.Error, `${safe(key)} ${reason}`);
+    const refuse = (reason: string): CliFailure =>
+      new CliFailure(ExitCode.Error, `${printableName(key)} ${reason}`);
     // The member that answers has every change now, which the list does not wait for.
     const { count } = await client.kv.get(key, { ...clock(), countOnly: true });
     if (count > 0n) throw refuse("exists");
@@ -42,6 +43,6 @@ that had a lease, such as a lock, because that key would never expire.`,
       .then(put(key, before.value))
       .commit(clock());
     if (!succeeded) throw refuse("exists");
-    host.out(`${safe(key)} is back, as it was at revision ${entry.modRevision - 1n}\n`);
+    host.out(`${printableName(key)} is back, as it was at revision ${entry.modRevision - 1n}\n`);
   },
 };

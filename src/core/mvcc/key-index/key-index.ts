@@ -11,7 +11,7 @@ import { type KeyInterval, keyAfter } from "../../../base/collections/key-interv
 import { storeError } from "../../../base/etcd/errors.js";
 import type { KeyId, KeySource, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
-import { type Dropped, type KeyLeaf, KeyUse } from "./key-leaf.js";
+import { type DropListener, type KeyLeaf, KeyUse } from "./key-leaf.js";
 import type { KeyRevision } from "./key-revisions.js";
 import { KeyTable } from "./key-table.js";
 import { KeyTree } from "./key-tree.js";
@@ -168,7 +168,7 @@ export class KeyIndex implements KeySource {
     create: Revision,
     version: number,
     sizeBytes: number,
-    replaced?: Dropped,
+    replaced?: DropListener,
   ): KeyId {
     const { tree, live } = this;
     const revision = { main, sub, create, version, sizeBytes: version === 0 ? 0 : sizeBytes };
@@ -295,14 +295,14 @@ export class KeyIndex implements KeySource {
     from: string,
     compacted: Revision,
     examinedMax: number,
-    dropped: Dropped = () => {},
+    dropped: DropListener = () => {},
   ): string | undefined {
     const { tree } = this;
     tree.seek(from);
     let next: KeyLeaf | undefined = tree.leaf;
     const revisionsMax = examinedMax * examinedKeyRevisions;
     let revisions = 0;
-    const counted: Dropped = (main, sub) => {
+    const counted: DropListener = (main, sub) => {
       revisions++;
       dropped(main, sub);
     };

@@ -28,7 +28,7 @@ export class KeyUse {
 }
 
 /** Gets each revision that a compaction removes from the index. */
-export type Dropped = (main: Revision, sub: number) => void;
+export type DropListener = (main: Revision, sub: number) => void;
 
 /** A revision that a method returns is valid until the next call on any leaf. */
 export class KeyLeaf extends KeyNode {
@@ -125,7 +125,7 @@ export class KeyLeaf extends KeyNode {
    * Does a part of the work of `prune`: drops up to `rowsMax` of the oldest revisions of long histories. Returns true when at most one chunk
    * of each is left to drop.
    */
-  trimHistories(compacted: Revision, rowsMax: number, dropped: Dropped, arena: Arena): boolean {
+  trimHistories(compacted: Revision, rowsMax: number, dropped: DropListener, arena: Arena): boolean {
     let left = rowsMax;
     for (const history of this.histories?.values() ?? []) {
       if (history.sealedRows === 0) continue;
@@ -140,7 +140,7 @@ export class KeyLeaf extends KeyNode {
   /** Drops the revisions that no read at `compacted` or later can see. `removed` gets each key that has none left, with its last one. */
   prune(
     compacted: Revision,
-    dropped: Dropped,
+    dropped: DropListener,
     removed: (id: KeyId, main: Revision) => void,
     arena: Arena,
   ): void {
@@ -221,7 +221,7 @@ export class KeyLeaf extends KeyNode {
   }
 
   /** Returns how many bytes of the key's recent revisions stay. */
-  private pruneKey(slot: number, compacted: Revision, dropped: Dropped, arena: Arena): number {
+  private pruneKey(slot: number, compacted: Revision, dropped: DropListener, arena: Arena): number {
     const start = this.page.revisionsStart(slot);
     let keptBytes = 0;
     let isReplaced = false;
@@ -243,7 +243,7 @@ export class KeyLeaf extends KeyNode {
   }
 }
 
-function dropRows(history: KeyHistory, rows: number, dropped: Dropped, arena: Arena): void {
+function dropRows(history: KeyHistory, rows: number, dropped: DropListener, arena: Arena): void {
   for (let row = 0; row < rows; row++) {
     history.read(row, reader);
     dropped(reader.main, reader.sub);

@@ -15,7 +15,7 @@ import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import type { KeyId } from "../contract.js";
 import { Arena } from "./arena.js";
 import { KeyBranch, type KeyNode, separatorBytesMax } from "./key-branch.js";
-import { type Dropped, KeyLeaf } from "./key-leaf.js";
+import { type DropListener, KeyLeaf } from "./key-leaf.js";
 import { entriesBytesMax, KeyPage, pageKeysMax } from "./key-page.js";
 import type { KeyRevision, SizedRevision } from "./key-revisions.js";
 import { KeyTable } from "./key-table.js";
@@ -96,7 +96,7 @@ export class KeyTree {
   }
 
   /** Adds a revision to the key of the last seek. Returns the one before it. With `replaced`, that one is dropped. */
-  add(revision: SizedRevision, replaced?: Dropped): KeyRevision {
+  add(revision: SizedRevision, replaced?: DropListener): KeyRevision {
     const { main, sub, version, sizeBytes } = revision;
     const newest = this.leaf.newest(this.slot);
     assert(newest.isBefore(main, sub), "revisions of a key are added in ascending order");
@@ -109,7 +109,7 @@ export class KeyTree {
   }
 
   /** See `KeyLeaf.prune`. The leaf may leave the tree; the one after it stays. */
-  pruneLeaf(leaf: KeyLeaf, compacted: Revision, dropped: Dropped): void {
+  pruneLeaf(leaf: KeyLeaf, compacted: Revision, dropped: DropListener): void {
     const removed = (id: KeyId, main: Revision): void => {
       this.leafOfKey.remove(id);
       this.freedMain = Math.max(this.freedMain, main);

@@ -14,7 +14,7 @@ const column = { next: 0, previous: 1, leaseLow: 2, leaseHigh: 3 } as const;
 const halves = new DataView(new ArrayBuffer(8));
 
 /** What a running transaction has changed. It may detach millions of keys, but attaches only those that its request names. */
-class Moves {
+class AttachmentChanges {
   readonly attached = new Set<KeyId>();
   /** Keys that had a lease before it, and that lease for each. */
   readonly detached: KeyId[] = [];
@@ -30,7 +30,7 @@ export class LeasedKeys {
   keyBytes = 0;
   /** True while a transaction runs whose part so far nobody may see. */
   private isHidden = false;
-  private hidden: Moves | undefined;
+  private hidden: AttachmentChanges | undefined;
 
   constructor(
     private readonly book: LeaseBook,
@@ -87,7 +87,7 @@ export class LeasedKeys {
   move(id: KeyId, lease: LeaseId): void {
     const before = this.leaseOf(id);
     if (before === lease) return;
-    if (this.isHidden) this.hidden ??= new Moves();
+    if (this.isHidden) this.hidden ??= new AttachmentChanges();
     if (before !== 0n) this.detach(id, before);
     if (lease !== 0n) this.attach(id, lease);
   }

@@ -10,7 +10,7 @@ import { limits } from "../../../base/limits.js";
 import type { RevisionSlice } from "../contract.js";
 import { KeyValueHead } from "../key-value.js";
 import type { KeyIndex } from "./key-index.js";
-import type { Dropped } from "./key-leaf.js";
+import type { DropListener } from "./key-leaf.js";
 import type { LeasedKeys } from "./leased-keys.js";
 import { RevisionRun } from "./revision-run.js";
 
@@ -34,7 +34,7 @@ export class Restore {
      */
     private readonly unfinished: Revision | undefined,
     /** Gets each of them. */
-    private readonly dropped: Dropped,
+    private readonly dropped: DropListener,
   ) {}
 
   /** Takes the next revisions, which must be in ascending order. */

@@ -95,7 +95,7 @@ export class LongEvents {
    */
   next(): EncodedEvents {
     const { store, history, readable } = this.source();
-    if (!readable || !store.held.renew(this.hold)) throw overtaken();
+    if (!readable || !store.held.renew(this.hold)) throw overtakenError();
     const events: Event[] = [];
     let bytes = 0;
     let isMissing = false;
@@ -114,7 +114,7 @@ export class LongEvents {
       return true;
     });
     this.writesLeft -= passed;
-    if (next === undefined && this.writesLeft !== 0) throw overtaken();
+    if (next === undefined && this.writesLeft !== 0) throw overtakenError();
     this.sub = next;
     // A part that has not advanced has just walked these writes.
     const writes = this.sub === from ? undefined : this.fetchWrites(history);
@@ -204,7 +204,7 @@ export function writeOf(
 }
 
 /** The client watches again, and then learns what has happened. */
-export function overtaken(): StoreError {
+export function overtakenError(): StoreError {
   const text = "etcdserver: the events were compacted or replaced while they were sent";
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }

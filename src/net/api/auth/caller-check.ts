@@ -7,7 +7,7 @@ import type { Clock } from "../../../core/ports/clock.js";
 import type { CallContext, RequestStream } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { Member } from "../../../member/contract.js";
-import { type CallRow, permissionsFor, reading } from "../call-row.js";
+import { type CallRow, permissionsFor, readsKeys } from "../call-row.js";
 import { withdrawn } from "../routing/clients.js";
 import { CallRight, type CallRightDeps } from "./call-right.js";
 import type { Identification } from "./identification.js";
@@ -21,7 +21,7 @@ export interface Refusal {
   readonly identity: Identity;
 }
 
-export type Refused = (refusal: Refusal, error: unknown) => void;
+export type RefusalListener = (refusal: Refusal, error: unknown) => void;
 
 export interface CallerCheckDeps {
   readonly member: Pick<Member, "access" | "gate">;
@@ -45,7 +45,7 @@ export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
 }
 
 /** A request that had to wait for its caller. */
-export interface Waited {
+export interface DelayedRequest {
   readonly request: unknown;
   readonly caller: Caller;
 }
@@ -57,7 +57,7 @@ export class CallerCheck {
   private readonly isOneStep: boolean;
 
   constructor(
-    private readonly row: CallRow<unknown> & { readonly refused?: Refused },
+    private readonly row: CallRow<unknown> & { readonly refused?: RefusalListener },
     private readonly deps: CallerCheckDeps,
   ) {
     this.isOneStep = oneStep.test(row.path);
@@ -116,7 +116,7 @@ export class CallerCheck {
     call: CallContext,
     untilMs: number,
     { takesOld, keep }: WaitRules,
-  ): Caller | Promise<Waited> {
+  ): Caller | Promise<DelayedRequest> {
     const caughtUp = this.catchUp(call, untilMs);
     if (caughtUp === undefined) {
       const caller = this.admitNow(request, call, untilMs);
@@ -199,7 +199,12 @@ export class CallerCheck {
     return { identity, untilMs, way: call.way, call, oneStepCall: this.isOneStep ? call : undefined };
   }
 
-  private identify(request: unknown, call: CallContext, known?: Identity, refused?: Refused): Identity {
+  private identify(
+    request: unknown,
+    call: CallContext,
+    known?: Identity,
+    refused?: RefusalListener,
+  ): Identity {
     const { row } = this;
     const { member, identification } = this.deps;
     let identity: Identity = anonymous;
@@ -216,7 +221,7 @@ export class CallerCheck {
   private checkKeys(request: unknown, identity: Identity): void {
     const { auth, keys } = this.deps.member.access;
     checkIdentified(auth, identity);
-    const { read, changed } = this.row.keys?.(request) ?? reading();
+    const { read, changed } = this.row.keys?.(request) ?? readsKeys();
     for (const span of read) keys.checkRange(identity, span);
     for (const span of changed) keys.checkDeleteRange(identity, { ...span, prevKv: false });
   }

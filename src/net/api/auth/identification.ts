@@ -3,7 +3,7 @@
  * authentication is off.
  */
 
-import { explained, storeError } from "../../../base/etcd/errors.js";
+import { errorWithReason, storeError } from "../../../base/etcd/errors.js";
 import type { AuthStore } from "../../../core/auth/auth-store.js";
 import { anonymous, type Identity, ownServer } from "../../../core/auth/caller.js";
 import type { CallContext } from "../../../http2/rpc.js";
@@ -38,7 +38,7 @@ export class Identification {
       return identity;
     }
     if (!this.options.byCertificate) return anonymous;
-    if (call.ignoredName !== undefined) throw explained("UserEmpty", call.ignoredName.reason);
+    if (call.ignoredName !== undefined) throw errorWithReason("UserEmpty", call.ignoredName.reason);
     const name = call.certificateCommonName;
     return name === undefined ? anonymous : { kind: "user", name, authRevision: auth.revision };
   }

@@ -22,7 +22,7 @@ import type { AuthStore } from "../../../core/auth/auth-store.js";
 import type { Identity } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import type { LoggedIn, Tokens } from "./tokens.js";
+import type { AcceptedLogin, Tokens } from "./tokens.js";
 
 type Family = "rsa" | "rsaPss" | "ec" | "ed25519" | "secret";
 
@@ -57,7 +57,7 @@ export interface JwtOptions {
   readonly ttlMs: number;
 }
 
-interface Checked {
+interface VerifiedToken {
   readonly identity: Extract<Identity, { readonly kind: "user" }>;
   /** `loginOf` the password that it was issued for. Undefined in the tokens of other issuers. */
   readonly login: unknown;
@@ -77,7 +77,7 @@ export class JwtTokens implements Tokens {
   private readonly header: string;
   private readonly checkKey: KeyObject;
   /** A signature is checked once for each token; the oldest leave first. */
-  private readonly checked = new Map<string, Checked>();
+  private readonly checked = new Map<string, VerifiedToken>();
 
   constructor(
     private readonly options: JwtOptions,
@@ -97,7 +97,7 @@ export class JwtTokens implements Tokens {
     return "";
   }
 
-  async issue({ name, authRevision, passwordHash }: Omit<LoggedIn, "token">): Promise<string> {
+  async issue({ name, authRevision, passwordHash }: Omit<AcceptedLogin, "token">): Promise<string> {
     const expires = Math.floor((this.deps.clock.nowMs() + this.options.ttlMs) / 1_000);
     const claims = { exp: expires, login: loginOf(passwordHash), revision: authRevision, username: name };
     const signed = `${this.header}.${encode(claims)}`;
@@ -123,7 +123,7 @@ export class JwtTokens implements Tokens {
   }
 
   /** A member that lags behind the token cannot tell, and catches up first (identification.ts). */
-  private hasEnded({ identity, login }: Checked): boolean {
+  private hasEnded({ identity, login }: VerifiedToken): boolean {
     const { auth } = this.deps;
     if (login === undefined || identity.authRevision >= auth.revision) return false;
     const user = auth.user(identity.name);
@@ -136,7 +136,7 @@ export class JwtTokens implements Tokens {
     return signAsync(method.hash, Buffer.from(text), { key, ...signOptions(method) });
   }
 
-  private check(token: string): Checked | undefined {
+  private check(token: string): VerifiedToken | undefined {
     const parts = token.split(".");
     const [header, claims, signature] = parts;
     if (parts.length !== 3 || decode(header!)?.alg !== this.options.algorithm) return undefined;
@@ -178,7 +178,7 @@ export function expiryOf(token: string): number {
 }
 
 /** A token without a user or a revision is not valid. One without times never expires. */
-function checkedClaims(claims: Readonly<Record<string, unknown>> | undefined): Checked | undefined {
+function checkedClaims(claims: Readonly<Record<string, unknown>> | undefined): VerifiedToken | undefined {
   const { username, revision, nbf = Number.NEGATIVE_INFINITY, exp = Number.POSITIVE_INFINITY } = claims ?? {};
   if (typeof username !== "string" || typeof revision !== "number" || !(revision >= 1)) return undefined;
   if (typeof nbf !== "number" || typeof exp !== "number" || !Number.isSafeInteger(Math.floor(revision)))

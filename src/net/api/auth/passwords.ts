@@ -14,7 +14,7 @@ import { WrongTries } from "./wrong-tries.js";
 
 type CallOfClient = Pick<CallContext, "cancelled" | "onCancel" | "peer">;
 
-export interface LogIn {
+export interface LoginAttempt {
   readonly user: string;
   readonly password: string;
   /** Undefined for an unknown user. */
@@ -60,7 +60,7 @@ export class Passwords {
    * user: hashes can have another cost than new ones. After wrong passwords for this user from the same address, it waits
    * before the work. Errors: RequestTooManyRequests; Canceled.
    */
-  matches(logIn: LogIn, call: CallOfClient): Promise<boolean> {
+  matches(logIn: LoginAttempt, call: CallOfClient): Promise<boolean> {
     // Anybody can send a name and a password of a megabyte. They count in the account of the connection only while the call lasts, so the
     // queue gets short forms, and the caller stops waiting when its client has gone.
     const user = createHash("sha256").update(logIn.user).digest("base64");
@@ -72,7 +72,7 @@ export class Passwords {
     });
   }
 
-  private async check({ user, password, hash, decoy }: LogIn, call: CallOfClient): Promise<boolean> {
+  private async check({ user, password, hash, decoy }: LoginAttempt, call: CallOfClient): Promise<boolean> {
     const isUsable = (text: string | undefined): text is string =>
       text !== undefined && bcryptHash.test(text);
     const expected = [hash, decoy].find(isUsable) ?? hashOfNobody(this.options.cost);

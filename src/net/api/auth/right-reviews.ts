@@ -35,7 +35,10 @@ export function reviewedRights(gate: Pick<Gate, "authEpoch" | "onAuthChange">): 
 }
 
 /** A call that has ended takes no response, so none gets past a review. */
-export function guarded<Response>(sink: ResponseSink<Response>, right: CallRight): ResponseSink<Response> {
+export function guardedSink<Response>(
+  sink: ResponseSink<Response>,
+  right: CallRight,
+): ResponseSink<Response> {
   return {
     write: (response) => {
       right.reviewNow();

@@ -21,7 +21,7 @@ import type {
   RequestOf,
   ResponseOf,
 } from "../../../http2/grpc/generated-codec.js";
-import type { Answered, CallContext } from "../../../http2/rpc.js";
+import type { CallContext, HandlerResponse } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRow, Permission } from "../call-row.js";
 import { generatedHeader } from "../header.js";
@@ -54,20 +54,20 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
   readonly prepare?: (request: Request, call: CallContext, caller: Caller) => Promise<Request>;
-  readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => Answered<Response>;
+  readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => HandlerResponse<Response>;
   /** Of a change: etcd's message for the log of the server, and its fields. Never a secret. */
   readonly says?: string;
   readonly fields?: (request: Request) => LogFields;
 }
 
-type Logged = <Name extends CallName<Auth>, Field extends RequestField>(
+type LoggedMethodFactory = <Name extends CallName<Auth>, Field extends RequestField>(
   name: Name,
   method: LoggedMethod<Field, RequestOf<Auth, Name>, ResponseOf<Auth, Name>>,
 ) => ServiceMethod;
 
 export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
   const { member, logger } = deps;
-  const logged: Logged = (name, method) => {
+  const logged: LoggedMethodFactory = (name, method) => {
     const { entry = AuthDefinition.methods[name].requestType as GeneratedMessage<unknown> } = method;
     return unary(AuthDefinition, name, {
       json: method.json,
@@ -112,7 +112,7 @@ const hashCharactersMax = 128;
 
 const onlyHeader = (_result: unknown, header: ResponseHeader) => ({ header });
 
-function stateMethods(logged: Logged): readonly ServiceMethod[] {
+function stateMethods(logged: LoggedMethodFactory): readonly ServiceMethod[] {
   return [
     logged("authEnable", {
       json: ["auth/enable"],
@@ -139,7 +139,7 @@ function stateMethods(logged: Logged): readonly ServiceMethod[] {
   ];
 }
 
-function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly ServiceMethod[] {
+function userMethods(logged: LoggedMethodFactory, { member, passwords }: AuthDeps): readonly ServiceMethod[] {
   const hashed = async (password: string, call: CallContext, user?: User): Promise<string> =>
     base64Text(utf8Bytes(await passwords.hash(password, call, user && utf8Text(user.passwordHash))));
   return [
@@ -214,7 +214,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
   ];
 }
 
-function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMethod[] {
+function roleMethods(logged: LoggedMethodFactory, { member }: AuthDeps): readonly ServiceMethod[] {
   return [
     logged("roleAdd", {
       json: ["auth/role/add"],

@@ -5,7 +5,7 @@ import { storeError } from "../../../base/etcd/errors.js";
 import type { Identity } from "../../../core/auth/caller.js";
 import type { Member } from "../../../member/contract.js";
 
-export interface LoggedIn {
+export interface AcceptedLogin {
   readonly name: string;
   readonly authRevision: Revision;
   /** The one that the password was checked against. */
@@ -21,7 +21,7 @@ export interface Tokens {
    */
   draft(): string;
   /** The token for a user that has logged in. */
-  issue(user: LoggedIn): string | Promise<string>;
+  issue(user: AcceptedLogin): string | Promise<string>;
   identify(token: string): Identity | undefined;
   /** True if this member may know the token once it has applied more of the log. */
   mayComeLater(token: string): boolean;

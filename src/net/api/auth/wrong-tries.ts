@@ -17,7 +17,7 @@ interface Tries {
   readonly lastMs: number;
 }
 
-export interface TriesOf {
+export interface LoginThrottle {
   /** Returns the time until the next try, ms; 0 or less if it may come now. */
   waitMs(): number;
   add(wasRight: boolean): void;
@@ -30,7 +30,7 @@ export class WrongTries {
   constructor(private readonly deps: { readonly clock: Pick<Clock, "monotonicMs"> }) {}
 
   /** `user`: a hash of the name, which may be long. */
-  of(user: string, address: string): TriesOf {
+  of(user: string, address: string): LoginThrottle {
     const key = `${address} ${user}`;
     return {
       waitMs: () => {

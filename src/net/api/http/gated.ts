@@ -10,13 +10,13 @@ type Routes = Iterable<readonly [path: string, Endpoint]>;
 const exempt = new WeakSet<Endpoint>();
 
 /** Exempts endpoints that neither read nor change the store, and never ask for a login. */
-export function ungated(routes: Routes): ReadonlyMap<string, Endpoint> {
+export function ungatedEndpoints(routes: Routes): ReadonlyMap<string, Endpoint> {
   const endpoints = new Map(routes);
   for (const endpoint of endpoints.values()) exempt.add(endpoint);
   return endpoints;
 }
 
-export function gated(routes: Routes, gate: Gate): ReadonlyMap<string, Endpoint> {
+export function gatedEndpoints(routes: Routes, gate: Gate): ReadonlyMap<string, Endpoint> {
   return new Map(
     [...routes].map(([path, endpoint]) => [path, exempt.has(endpoint) ? endpoint : behind(gate, endpoint)]),
   );

@@ -6,7 +6,7 @@
  * The gateway calls the same methods as gRPC does, with encoded messages. So every service has only one entry.
  */
 
-import { followed } from "../../../base/async/later.js";
+import { runWithEndListener } from "../../../base/async/later.js";
 import { socketsRead } from "../../../base/async/next-turn.js";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
@@ -171,7 +171,7 @@ async function run(
     if (processLoop.samples.wasFrozen) await socketsRead();
     else call.isHalfClosed = call.cancelled;
     const handle = () => method.handle(request, call);
-    call.answer(await followed(handle, (_error, answer) => call.hold(answer)));
+    call.answer(await runWithEndListener(handle, (_error, answer) => call.hold(answer)));
   } else {
     call.beginStream();
     await method.handle(request, call, call);

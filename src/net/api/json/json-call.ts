@@ -1,16 +1,16 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
 import { performance } from "node:perf_hooks";
 import { partsBytes } from "../../../base/bytes.js";
-import { explained, failures } from "../../../base/etcd/errors.js";
+import { errorWithReason, failures } from "../../../base/etcd/errors.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { setTimeout } from "../../../base/timers.js";
 import type { CallMeter } from "../../../http2/grpc/call-meter.js";
 import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc/grpc-status.js";
 import { respond } from "../../../http2/http/respond.js";
 import {
-  type Answered,
   type CallContext,
   type ErrorMapper,
+  type HandlerResponse,
   type IgnoredName,
   type ResponseSink,
   RpcStatus,
@@ -57,7 +57,7 @@ const streamLine: Frame = { before: '{"result":', after: "}\n" };
 type Failure = Pick<RpcStatus, "code" | "message"> & { readonly error?: string };
 
 export interface JsonCallOptions<Response> {
-  readonly textOf: (response: Answered<Response>, frame: Frame) => LongText;
+  readonly textOf: (response: HandlerResponse<Response>, frame: Frame) => LongText;
   readonly mapError: ErrorMapper;
   readonly meter: CallMeter;
   readonly account: MemoryAccount;
@@ -165,7 +165,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     if (Array.isArray(response)) this.sender.hold(partsBytes(response));
   }
 
-  answer(response: Answered<Response>): void {
+  answer(response: HandlerResponse<Response>): void {
     if (this.over) {
       if (response instanceof LongMessage) response.close();
       return;
@@ -212,7 +212,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     if (ignoredName === undefined || !status.message.startsWith(error) || tokenOf(this) !== undefined)
       return status;
     this.options.refusedName(ignoredName);
-    return { code: status.code, message: explained("UserEmpty", ignoredName.reason).message, error };
+    return { code: status.code, message: errorWithReason("UserEmpty", ignoredName.reason).message, error };
   }
 
   /** The text of an answer is made after the end of its call. */

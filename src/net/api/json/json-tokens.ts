@@ -59,7 +59,7 @@ export class JsonTokens {
       if (blanks.includes(character)) continue;
       const kind = separators.includes(character) ? character : "a";
       const { takes, error } = this.state;
-      if (!takes.includes(kind)) throw invalid(`invalid character '${character}' ${error}`);
+      if (!takes.includes(kind)) throw invalidArgument(`invalid character '${character}' ${error}`);
       if (kind === ":") this.state = states.value;
       else if (kind === ",") this.state = this.isInObject ? states.name : states.value;
       else {
@@ -93,7 +93,7 @@ export class JsonTokens {
 
   /** Returns the error for the last token, in the form of protojson's errors. `reason` may name the token. */
   fault(reason: (written: string) => string): RpcStatus {
-    return invalid(`proto: (${this.positionText()}): ${reason(this.written())}`);
+    return invalidArgument(`proto: (${this.positionText()}): ${reason(this.written())}`);
   }
 
   /** Returns the error for the last token if another kind of token must stand there. */
@@ -124,7 +124,7 @@ export class JsonTokens {
 
   private begin(bracket: "{" | "["): void {
     if (this.depth === limits.jsonDepthMax)
-      throw invalid(`invalid character '${bracket}' exceeded max depth`);
+      throw invalidArgument(`invalid character '${bracket}' exceeded max depth`);
     this.open.push(bracket);
     this.state = bracket === "{" ? states.firstName : states.firstValue;
   }
@@ -155,7 +155,7 @@ export class JsonTokens {
   }
 
   private syntaxFault(reason: string): RpcStatus {
-    return invalid(`proto: syntax error (${this.positionText()}): ${reason}`);
+    return invalidArgument(`proto: syntax error (${this.positionText()}): ${reason}`);
   }
 
   /** The last token as it is written, shortened. */
@@ -171,12 +171,12 @@ export class JsonTokens {
   }
 }
 
-export function invalid(text: string): RpcStatus {
+export function invalidArgument(text: string): RpcStatus {
   return new RpcStatus(StatusCode.InvalidArgument, text);
 }
 
 function unexpectedEnd(): RpcStatus {
-  return invalid("unexpected EOF");
+  return invalidArgument("unexpected EOF");
 }
 
 /** Returns the position of the quote that ends a string, or -1. */

@@ -22,16 +22,16 @@ import {
   wireVarint,
 } from "../../../base/protobuf/protowire.js";
 import { RpcStatus } from "../../../http2/rpc.js";
-import { invalid, JsonTokens } from "./json-tokens.js";
+import { invalidArgument, JsonTokens } from "./json-tokens.js";
 import { enumNumber, numberCodecs } from "./scalars.js";
 
 /** An encoded message or value in parts, so that a long value is copied once, however deep it lies. */
 type Parts = readonly Uint8Array[];
 /** A number of 4 or 8 bytes. */
-interface Fixed {
+interface FixedWidthNumber {
   readonly fixed: Uint8Array;
 }
-type Value = Parts | string | bigint | boolean | Fixed | undefined;
+type Value = Parts | string | bigint | boolean | FixedWidthNumber | undefined;
 
 /** Each level of a transaction is two messages deep. The two levels more show a client that its transaction is too deep. */
 const messageDepthMax = 2 * (limits.txnDepthMax + 2);
@@ -52,7 +52,7 @@ export function* readMessage(type: DescMessage, text: string): Steps<Uint8Array>
   } catch (error) {
     // Most errors quote a part of the text.
     if (error instanceof RpcStatus && type.fields.some(({ name }) => name === "password"))
-      throw invalid(`proto: invalid ${type.name}; it is not shown, as it has a password`);
+      throw invalidArgument(`proto: invalid ${type.name}; it is not shown, as it has a password`);
     throw error;
   }
 }

@@ -9,7 +9,7 @@ import type { HttpRequest } from "../../../http2/server/server-contract.js";
 import type { Origin } from "../../../loop/client.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import { unlimitedAccount } from "../../../memory/budget.js";
-import { invalid } from "./json-tokens.js";
+import { invalidArgument } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
 
 /** About the text of one step of `readMessage`, where it is all brackets. */
@@ -122,6 +122,6 @@ export class RequestBody {
 
 function textOf(bytes: Buffer): string {
   if (isAscii(bytes)) return bytes.toString("latin1");
-  if (!isUtf8(bytes)) throw invalid("invalid UTF-8");
+  if (!isUtf8(bytes)) throw invalidArgument("invalid UTF-8");
   return bytes.toString("utf8");
 }

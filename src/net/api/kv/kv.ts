@@ -47,11 +47,11 @@ import type {
 } from "../../../core/mvcc/requests.js";
 import type { TxnResult } from "../../../core/mvcc/results.js";
 import { isLongResult, TxnReading } from "../../../core/mvcc/txn-reading.js";
-import type { Answered } from "../../../http2/rpc.js";
+import type { HandlerResponse } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
-import { changing, reading } from "../call-row.js";
+import { changesKeys, readsKeys } from "../call-row.js";
 import { afterReservation } from "../long-work.js";
-import { keepBytes, type Received } from "../received.js";
+import { keepBytes, type ReceivedRequest } from "../received.js";
 import type { ServiceMethod, UnaryService } from "../service.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
 import { keysIn } from "./kv-txn-keys.js";
@@ -60,7 +60,7 @@ import {
   lateAnswer,
   lateDeleteAnswer,
   longTxn,
-  type RangeBy,
+  type RangeCaller,
   rangeInSlices,
   rangeRow,
   rangeStreamMethod,
@@ -73,12 +73,12 @@ export interface KvOptions {
   readonly txnOpsMax: number;
 }
 
-type Encoded = readonly Uint8Array[];
+type EncodedResponse = readonly Uint8Array[];
 
 /** Returns a function that decodes a request again from a copy of its bytes. */
 function copier<Message>(
   decode: (bytes: Uint8Array) => Message,
-): (received: Received<Message>) => Received<Message> {
+): (received: ReceivedRequest<Message>) => ReceivedRequest<Message> {
   const decodeKept = keepBytes(decode);
   return ({ body }) => decodeKept(copyBytes(body));
 }
@@ -102,13 +102,13 @@ export function kvMethods(member: Member, options: KvOptions, deps: KvDeps): rea
 }
 
 /** The handlers return encoded responses, because most of each response is stored as bytes already. */
-const passThrough = (parts: Encoded): Encoded => parts;
+const passThrough = (parts: EncodedResponse): EncodedResponse => parts;
 
 function rangeMethod(
   member: Member,
   times: ReadTimes,
   rangeTimes: ReadTimes,
-): UnaryService<Received<RangeRequest>, Encoded> {
+): UnaryService<ReceivedRequest<RangeRequest>, EncodedResponse> {
   return {
     kind: "unary",
     path: "/etcdserverpb.KV/Range",
@@ -122,7 +122,7 @@ function rangeMethod(
     handle: (received, caller, call, renew) => {
       const { message } = received;
       const renewed = (): Caller => renew(received, caller, call);
-      const read = (): Encoded | Promise<Answered<Encoded>> =>
+      const read = (): EncodedResponse | Promise<HandlerResponse<EncodedResponse>> =>
         answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
       const answer = isShort(message)
         ? read
@@ -144,9 +144,9 @@ function isShort({ rangeEnd, countOnly }: RangeRequest): boolean {
 function answerRange(
   member: Member,
   request: RangeRequest,
-  by: RangeBy & { readonly renewed: () => Caller },
+  by: RangeCaller & { readonly renewed: () => Caller },
   times: ReadTimes,
-): Encoded | Promise<Answered<Encoded>> {
+): EncodedResponse | Promise<HandlerResponse<EncodedResponse>> {
   if (request.countOnly || (isShort(request) && !by.call.account.isCongested)) {
     return times.atOnce("Range", () => {
       const result = member.keys.rangeOrWait(request, by.caller);
@@ -161,12 +161,12 @@ function answerRange(
   return times.local("Range", () => rangeInSlices(member, request, by));
 }
 
-function encodeRange(member: Member, result: RangeResult): Encoded {
+function encodeRange(member: Member, result: RangeResult): EncodedResponse {
   return encodeRangeResponse(member.header(result.revision), result);
 }
 
-function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> {
-  const encode = ({ put }: ResultOf<typeof RequestField.Put>): Encoded =>
+function putMethod(member: Member): UnaryService<ReceivedRequest<PutRequest>, EncodedResponse> {
+  const encode = ({ put }: ResultOf<typeof RequestField.Put>): EncodedResponse =>
     encodePutResponse(member.header(put.revision), put);
   const keep = copier(decodePutRequest);
   return {
@@ -177,7 +177,7 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
       voter: true,
       caller: ({ message }, identity, { keys }) => keys.checkPut(identity, message),
     },
-    keys: ({ message }) => changing(oneKey(message.key)),
+    keys: ({ message }) => changesKeys(oneKey(message.key)),
     effect: "write",
     recheck: "never",
     logged: "changes of keys",
@@ -201,7 +201,9 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
   };
 }
 
-function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeRequest>, Encoded> {
+function deleteRangeMethod(
+  member: Member,
+): UnaryService<ReceivedRequest<DeleteRangeRequest>, EncodedResponse> {
   return {
     kind: "unary",
     path: "/etcdserverpb.KV/DeleteRange",
@@ -211,7 +213,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
       voter: true,
       caller: ({ message }, identity, { keys }) => keys.checkDeleteRange(identity, message),
     },
-    keys: ({ message }) => changing(message),
+    keys: ({ message }) => changesKeys(message),
     effect: "write",
     recheck: "never",
     logged: "changes of keys",
@@ -258,10 +260,10 @@ function txnMethod(
   member: Member,
   options: KvOptions,
   times: ReadTimes,
-): UnaryService<Received<TxnRequest | StoreError>, Encoded> {
+): UnaryService<ReceivedRequest<TxnRequest | StoreError>, EncodedResponse> {
   const decode = (bytes: Uint8Array): TxnRequest | StoreError => decodeTxn(bytes, options, member);
   const keep = copier(decode);
-  const run: UnaryService<Received<TxnRequest | StoreError>, Encoded>["handle"] = (
+  const run: UnaryService<ReceivedRequest<TxnRequest | StoreError>, EncodedResponse>["handle"] = (
     received,
     caller,
     call,
@@ -299,7 +301,7 @@ function txnMethod(
       permissions: ({ message }) =>
         "compares" in message && isTxnSerializable(message) ? "stored" : "current",
     },
-    keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
+    keys: ({ message }) => ("compares" in message ? keysIn(message) : readsKeys()),
     effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),
     recheck: "never",
     logged: "changes of keys",
@@ -326,17 +328,20 @@ function txnMethod(
   };
 }
 
-function encodeTxn(member: Member, txn: TxnResult): Encoded {
+function encodeTxn(member: Member, txn: TxnResult): EncodedResponse {
   return encodeTxnResponse(member.header(txn.revision), txn);
 }
 
 function readOnlyTxn(
   member: Member,
   request: TxnRequest,
-  { caller, call, renewed }: RangeBy & { readonly renewed: () => Caller },
+  { caller, call, renewed }: RangeCaller & { readonly renewed: () => Caller },
   times: ReadTimes,
-): Encoded | Promise<Answered<Encoded>> | Later<Encoded | Promise<Answered<Encoded>>> {
-  const read = (): Encoded | Promise<Answered<Encoded>> => {
+):
+  | EncodedResponse
+  | Promise<HandlerResponse<EncodedResponse>>
+  | Later<EncodedResponse | Promise<HandlerResponse<EncodedResponse>>> {
+  const read = (): EncodedResponse | Promise<HandlerResponse<EncodedResponse>> => {
     const steps = member.keys.readTxn(request, renewed());
     const first = steps.next();
     return first.done === true && !(first.value instanceof TxnReading)
@@ -356,7 +361,7 @@ function readOnlyTxn(
   return confirmed.map(() => times.since(confirmed.startedMs, "ReadonlyTxn", answer, subject));
 }
 
-function compactMethod(member: Member): UnaryService<Received<CompactionRequest>, Encoded> {
+function compactMethod(member: Member): UnaryService<ReceivedRequest<CompactionRequest>, EncodedResponse> {
   return {
     kind: "unary",
     path: "/etcdserverpb.KV/Compact",

@@ -12,7 +12,7 @@
  */
 
 import type { Later } from "../../../base/async/later.js";
-import { explained, StoreError, storeError } from "../../../base/etcd/errors.js";
+import { errorWithReason, StoreError, storeError } from "../../../base/etcd/errors.js";
 import { clientHas } from "../../../base/etcd/known-clients.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
 import type { Caller } from "../../../core/auth/caller.js";
@@ -25,10 +25,10 @@ import { passingShortage } from "../../../memory/data-limit.js";
 const overheadBytes = 256;
 
 /** "quota", or the shortage of the disk or the memory. That is asked only once for a request, because it may end at any moment. */
-type Lack = "quota" | { readonly shortage: string };
+type SpaceShortage = "quota" | { readonly shortage: string };
 
 /** Undefined if the member has free space for the data of this request. */
-export function lackOfSpace(member: Member, request: Uint8Array): Lack | undefined {
+export function lackOfSpace(member: Member, request: Uint8Array): SpaceShortage | undefined {
   const shortage = member.upkeep.shortage(request.length);
   if (shortage !== undefined) return { shortage };
   return request.length + overheadBytes >= member.keys.spaceLeftBytes ? "quota" : undefined;
@@ -39,7 +39,12 @@ export function lackOfSpace(member: Member, request: Uint8Array): Lack | undefin
  * disk or the memory is nearly full or the alarm is already raised, because refused requests must not fill the disk with
  * entries (etcd raises the alarm for each). With `call`, clientv3 is told to repeat it if the shortage will pass.
  */
-export function refuseForSpace(member: Member, lack: Lack, caller: Caller, call?: CallContext): Later<never> {
+export function refuseForSpace(
+  member: Member,
+  lack: SpaceShortage,
+  caller: Caller,
+  call?: CallContext,
+): Later<never> {
   if (lack !== "quota") throw shortageError(lack.shortage, call);
   if (member.upkeep.alarms().some(({ alarm }) => alarm === "NOSPACE")) throw storeError("NoSpace");
   const alarm = raiseAlarm({ memberId: member.memberId, alarm: "NOSPACE" });
@@ -76,5 +81,5 @@ export function shortageError(shortage: string, call: CallContext | undefined): 
     return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
-  return explained("NoSpace", shortage);
+  return errorWithReason("NoSpace", shortage);
 }

@@ -29,21 +29,21 @@ import { type AnswerPart, UnreadPairs } from "../../../core/mvcc/range/unread-pa
 import { type RangeRequest, SortTarget } from "../../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../../core/mvcc/results.js";
 import { TxnReading } from "../../../core/mvcc/txn-reading.js";
-import { type Answered, type ResponseSink, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { type HandlerResponse, type ResponseSink, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import { MemoryUse, Tally } from "../../../memory/budget.js";
 import type { BufferPool } from "../../../memory/port.js";
-import { type CallRow, reading } from "../call-row.js";
-import { nextTurnOf, partsFor, resultFor, turnOf, type Wanted } from "../long-work.js";
-import { keepBytes, type Received } from "../received.js";
+import { type CallRow, readsKeys } from "../call-row.js";
+import { type LongCall, nextTurnOf, partsFor, resultFor, turnOf } from "../long-work.js";
+import { keepBytes, type ReceivedRequest } from "../received.js";
 import type { ServerStreamService } from "../service.js";
 import type { ReadTimes } from "./read-times.js";
 
-type Encoded = readonly Uint8Array[];
+type EncodedResponse = readonly Uint8Array[];
 
-export interface RangeBy {
+export interface RangeCaller {
   readonly caller: Caller;
-  readonly call: Wanted;
+  readonly call: LongCall;
 }
 
 interface BegunTxn {
@@ -55,8 +55,8 @@ interface BegunTxn {
 export function rangeInSlices(
   member: Member,
   request: RangeRequest,
-  { caller, call }: RangeBy,
-): Encoded | Promise<Answered<Encoded>> {
+  { caller, call }: RangeCaller,
+): EncodedResponse | Promise<HandlerResponse<EncodedResponse>> {
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
   const { isSaturated } = call.account;
@@ -83,7 +83,7 @@ export function rangeInSlices(
   });
 }
 
-interface BegunRange extends Pick<RangeBy, "call"> {
+interface BegunRange extends Pick<RangeCaller, "call"> {
   readonly pool: BufferPool;
   readonly header: ResponseHeader;
   /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
@@ -95,7 +95,7 @@ async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
   begun: BegunRange,
-): Promise<Answered<Encoded>> {
+): Promise<HandlerResponse<EncodedResponse>> {
   const { call } = begun;
   const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
@@ -119,7 +119,7 @@ async function longRange(
   }
 }
 
-interface Reading extends Pick<RangeBy, "call"> {
+interface ReadContext extends Pick<RangeCaller, "call"> {
   readonly list: Tally;
 }
 
@@ -127,8 +127,8 @@ interface Reading extends Pick<RangeBy, "call"> {
 async function keptParts(
   cursor: RangeCursor,
   encoder: RangeEncoder,
-  { call, list }: Reading,
-): Promise<Encoded | undefined> {
+  { call, list }: ReadContext,
+): Promise<EncodedResponse | undefined> {
   for (let done = false; !done; ) {
     // By its first pairs, because what is read in vain is garbage, for which V8 marks the whole heap.
     if (encoder.bytes > cursor.readPart * limits.answerKeptBytesMax || call.account.isCongested) {
@@ -145,7 +145,7 @@ async function keptParts(
 
 async function unreadParts(
   cursor: RangeCursor,
-  { header, call, list, sliceBytes }: Reading & BegunRange,
+  { header, call, list, sliceBytes }: ReadContext & BegunRange,
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
@@ -161,8 +161,8 @@ async function unreadParts(
 export async function longTxn(
   member: Pick<Member, "header" | "memory">,
   { first, steps }: BegunTxn,
-  call: RangeBy["call"],
-): Promise<Answered<Encoded>> {
+  call: RangeCaller["call"],
+): Promise<HandlerResponse<EncodedResponse>> {
   const reading = await resultFor(call, steps, first);
   const header = member.header(reading.revision);
   return reading instanceof TxnReading
@@ -174,7 +174,7 @@ export async function longTxn(
 export function lateAnswer(
   reading: TxnReading,
   header: ResponseHeader,
-  call: RangeBy["call"],
+  call: RangeCaller["call"],
   pool: BufferPool,
 ): Promise<LongAnswer> {
   return answerLater(reading, call, pool, async (txn) => {
@@ -188,7 +188,7 @@ export function lateAnswer(
 export function lateDeleteAnswer(
   result: DeleteRangeResult,
   header: ResponseHeader,
-  call: RangeBy["call"],
+  call: RangeCaller["call"],
   pool: BufferPool,
 ): Promise<LongAnswer> {
   const { revision } = result;
@@ -205,7 +205,7 @@ export function lateDeleteAnswer(
 
 async function answerLater(
   reading: TxnReading,
-  call: RangeBy["call"],
+  call: RangeCaller["call"],
   pool: BufferPool,
   encode: (result: TxnResult) => Promise<readonly AnswerPart[]>,
 ): Promise<LongAnswer> {
@@ -228,13 +228,16 @@ async function answerLater(
 }
 
 /** Of both calls that read a range. */
-export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "effect" | "logged"> = {
+export const rangeRow: Pick<
+  CallRow<ReceivedRequest<RangeRequest>>,
+  "needs" | "keys" | "effect" | "logged"
+> = {
   needs: {
     voter: ({ message }) => !message.serializable,
     caller: "its keys",
     permissions: ({ message }) => (message.serializable ? "stored" : "current"),
   },
-  keys: ({ message }) => reading(message),
+  keys: ({ message }) => readsKeys(message),
   effect: "read",
   logged: "refusals",
 };
@@ -246,7 +249,7 @@ export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | 
 export function rangeStreamMethod(
   member: Member,
   times: ReadTimes,
-): ServerStreamService<Received<RangeRequest>, Encoded> {
+): ServerStreamService<ReceivedRequest<RangeRequest>, EncodedResponse> {
   return {
     kind: "serverStream",
     path: "/etcdserverpb.KV/RangeStream",
@@ -289,7 +292,7 @@ async function* streamRange(
     call,
     sink,
     times,
-  }: { readonly call: Wanted; readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
+  }: { readonly call: LongCall; readonly sink: ResponseSink<EncodedResponse>; readonly times: ReadTimes },
   renewed: () => Caller,
 ): AsyncGenerator<void, void> {
   const isListed = request.sortTarget !== SortTarget.Key;
@@ -333,7 +336,7 @@ async function* streamRange(
 const rangeResponseField = 1;
 
 /** Makes a RangeStreamResponse of an encoded RangeResponse without copying it: puts its tag and length before it. */
-function wrap(response: Encoded): Encoded {
+function wrap(response: EncodedResponse): EncodedResponse {
   const head = new ProtoWriter(8).varint(rangeResponseField * 8 + wireBytes).varint(partsBytes(response));
   return [head.finish(), ...response];
 }

@@ -4,12 +4,12 @@
  * not measured here; the member counts them (member/requests/requests.ts).
  */
 
-import { followed } from "../../../base/async/later.js";
+import { runWithEndListener } from "../../../base/async/later.js";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { userOf } from "../../../core/apply/request-subject.js";
 import {
-  type Measured,
+  type MeasuredRequest,
   noticedMs,
   type RequestName,
   type RequestTimes,
@@ -37,7 +37,7 @@ export class ReadTimes {
    * the clock, a get took a tenth more CPU time.
    */
   atOnce<Answer>(name: RequestName, answer: () => Answer): Answer {
-    return followed(answer, (error) => this.deps.times.observe(name, error === undefined, 0));
+    return runWithEndListener(answer, (error) => this.deps.times.observe(name, error === undefined, 0));
   }
 
   /** For other reads of local state. If `answer` returns a promise, the read ends when that settles. */
@@ -48,7 +48,7 @@ export class ReadTimes {
   /** For reads that arrived at `startedMs`. */
   since<Answer>(startedMs: number, name: RequestName, answer: () => Answer, subject?: ReadSubject): Answer {
     const { clock, times } = this.deps;
-    return followed(answer, (error, answered) => {
+    return runWithEndListener(answer, (error, answered) => {
       const tookMs = clock.monotonicMs() - startedMs;
       const isNoticed = tookMs >= noticedMs && subject !== undefined;
       times.observe(
@@ -61,7 +61,7 @@ export class ReadTimes {
   }
 }
 
-function measuredRead({ caller, key = emptyBytes }: ReadSubject, answer: unknown): Measured {
+function measuredRead({ caller, key = emptyBytes }: ReadSubject, answer: unknown): MeasuredRequest {
   return { about: () => ({ key, user: userOf(caller.identity), bytes: sizeOf(answer) }) };
 }
 

@@ -21,9 +21,9 @@ import type { RequestStream, RequestTaker, ResponseSink } from "../../../http2/r
 import type { Member } from "../../../member/contract.js";
 import { type MemoryAccount, MemoryUse } from "../../../memory/budget.js";
 import type { CallRow } from "../call-row.js";
-import type { Admit, BidiService } from "../service.js";
+import type { AdmitCaller, BidiService } from "../service.js";
 
-type Renewing = Pick<Member, "header" | "leases">;
+type RenewingMember = Pick<Member, "header" | "leases">;
 
 /** What a renewal counts for while it waits for the leader: mostly promises. Its request has a few bytes. */
 const renewalBytes = 2_048;
@@ -31,9 +31,9 @@ const renewalBytes = 2_048;
 const keepAlivesPerStep = 64;
 
 export function keepAliveMethod(
-  member: Renewing,
+  member: RenewingMember,
   needs: CallRow<LeaseId>["needs"] & { readonly voter: boolean },
-): BidiService<LeaseId, KeptAlive> {
+): BidiService<LeaseId, KeepAliveAnswer> {
   return {
     kind: "bidi",
     path: "/etcdserverpb.Lease/LeaseKeepAlive",
@@ -54,9 +54,9 @@ export function keepAliveMethod(
 }
 
 /** The answer to one keep-alive. It may be known before those to earlier requests. */
-class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
+class KeepAliveAnswer implements LaterListener<KeptSeconds | "gone"> {
   /** The answer to the next request of the stream. */
-  next: KeptAlive | undefined;
+  next: KeepAliveAnswer | undefined;
   /** Undefined until it is known, and after a failure. */
   outcome: KeptSeconds | "gone" | undefined;
   failure: { readonly error: unknown } | undefined;
@@ -84,8 +84,8 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
 
 class KeepAlives implements RequestTaker<LeaseId> {
   /** The answers that are not sent yet. */
-  private first: KeptAlive | undefined;
-  private last: KeptAlive | undefined;
+  private first: KeepAliveAnswer | undefined;
+  private last: KeepAliveAnswer | undefined;
   private count = 0;
   private taken = 0;
   /** True while no answer may be sent: the client is behind, or an answer has failed. */
@@ -94,9 +94,9 @@ class KeepAlives implements RequestTaker<LeaseId> {
   private fail: (error: unknown) => void = () => {};
 
   constructor(
-    private readonly member: Renewing,
-    private readonly admit: Admit<LeaseId>,
-    private readonly sink: ResponseSink<KeptAlive>,
+    private readonly member: RenewingMember,
+    private readonly admit: AdmitCaller<LeaseId>,
+    private readonly sink: ResponseSink<KeepAliveAnswer>,
     private readonly account: MemoryAccount,
   ) {}
 
@@ -119,7 +119,7 @@ class KeepAlives implements RequestTaker<LeaseId> {
   private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
     // Create the header before the renewal, so that its revision is not later. Otherwise a client could believe
     // that a lease is alive at a revision at which it was already revoked.
-    const answer = new KeptAlive(this, id, this.member.header());
+    const answer = new KeepAliveAnswer(this, id, this.member.header());
     if (this.first === undefined) this.first = answer;
     else this.last!.next = answer;
     this.last = answer;
@@ -182,7 +182,7 @@ const keptAlive = new ProtoWriter(allocateBytes(keptAliveBytesMax));
 let keptAliveBytes = emptyBytes;
 
 /** Encodes a LeaseKeepAliveResponse. The next call overwrites the returned bytes. */
-function encodeKeptAlive({ header, id, outcome }: KeptAlive): Uint8Array {
+function encodeKeptAlive({ header, id, outcome }: KeepAliveAnswer): Uint8Array {
   assert(outcome !== undefined, "an answer is encoded after its outcome is known");
   const ttlSeconds = outcome === "gone" ? 0 : outcome;
   keptAlive.reset();

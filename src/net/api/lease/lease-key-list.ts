@@ -5,9 +5,9 @@ import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/protobuf/long-message.js";
 import { bytesFieldSize, ProtoWriter } from "../../../base/protobuf/protowire.js";
 import type { KeyList } from "../../../core/mvcc/key-index/indexed-keys.js";
-import type { Answered } from "../../../http2/rpc.js";
+import type { HandlerResponse } from "../../../http2/rpc.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
-import { partsFor, type Wanted } from "../long-work.js";
+import { type LongCall, partsFor } from "../long-work.js";
 
 const keysField = 5;
 /** Of a key in the list. Its text belongs to the index. */
@@ -17,9 +17,9 @@ const referenceBytes = 8;
 export async function withKeys(
   head: Uint8Array,
   keys: KeyList,
-  call: Wanted,
+  call: LongCall,
   release: () => void,
-): Promise<Answered<readonly Uint8Array[]>> {
+): Promise<HandlerResponse<readonly Uint8Array[]>> {
   let bytes = head.length;
   for await (const part of partsFor(call, keys))
     for (const { length } of part) bytes += bytesFieldSize(length);

@@ -19,11 +19,11 @@ import { type Event, Event_EventType, KeyValue } from "../../../gen/kv.js";
 import { generatedCodec } from "../../../http2/grpc/generated-codec.js";
 import { type CallContext, type ResponseSink, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
-import { changing, reading } from "../call-row.js";
+import { changesKeys, readsKeys } from "../call-row.js";
 import { generatedHeader } from "../header.js";
 import type { LeaseOptions } from "../lease/lease.js";
 import { waitOrForward } from "../routing/queued-calls.js";
-import { type Renew, type ServerStreamService, type ServiceMethod, unary } from "../service.js";
+import { type RecheckCaller, type ServerStreamService, type ServiceMethod, unary } from "../service.js";
 import { KeyEventReader } from "../watch/key-events.js";
 import {
   candidateKey,
@@ -33,9 +33,9 @@ import {
   entering,
   findCandidate,
   ifCreatedAt,
-  type Listed,
   leaseFor,
   leaveQueue,
+  type PairAtRevision,
   putOp,
   type SharedRow,
   waitUntilFirst,
@@ -59,14 +59,14 @@ const leading: SharedRow<ProclaimRequest | ResignRequest> = {
       if (leader !== undefined) keys.checkDeleteRange(identity, { ...oneKey(leader.key), prevKv: true });
     },
   },
-  keys: ({ leader }) => (leader === undefined ? changing() : changing(oneKey(leader.key))),
+  keys: ({ leader }) => (leader === undefined ? changesKeys() : changesKeys(oneKey(leader.key))),
   effect: "write",
   logged: "changes of keys",
 };
 
 const observing: SharedRow<LeaderRequest> = {
   needs: { voter: true, caller: "its keys" },
-  keys: ({ name }) => reading(candidates(name)),
+  keys: ({ name }) => readsKeys(candidates(name)),
   effect: "read",
   logged: "refusals",
 };
@@ -167,8 +167,8 @@ async function findLeader(
   request: LeaderRequest,
   caller: Caller,
   call: CallContext,
-  renew: Renew<LeaderRequest>,
-): Promise<Listed> {
+  renew: RecheckCaller<LeaderRequest>,
+): Promise<PairAtRevision> {
   await member.requests.linearize(caller);
   const queue = candidates(request.name);
   const read = () => findCandidate(member, queue, call, () => renew(request, caller, call));
@@ -218,7 +218,7 @@ class Observation {
   ) {}
 
   /** Runs until the client is gone, and then throws RpcStatus Canceled. */
-  async run(first: Listed): Promise<void> {
+  async run(first: PairAtRevision): Promise<void> {
     const { member, name, call } = this;
     for (let listed = first; ; listed = await findCandidate(member, candidates(name), call)) {
       const { pair, revision } = listed;

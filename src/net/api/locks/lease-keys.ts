@@ -35,7 +35,7 @@ import type { CallContext } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
-import { type CallRow, changing } from "../call-row.js";
+import { type CallRow, changesKeys } from "../call-row.js";
 import { lackOfSpace, refuseForSpace } from "../kv/quota.js";
 import { grantLease, type LeaseOptions } from "../lease/lease.js";
 import { KeyEventReader } from "../watch/key-events.js";
@@ -67,7 +67,7 @@ export const entering: SharedRow<LockRequest | CampaignRequest> = {
     },
   },
   // Until a candidate has a lease, the whole queue stands for its key.
-  keys: ({ name }) => changing(candidates(name)),
+  keys: ({ name }) => changesKeys(candidates(name)),
   effect: "write",
   logged: "changes of keys",
 };
@@ -143,7 +143,7 @@ export function deleteOp(key: Uint8Array): RequestOp {
   return { request: { $case: "requestDeleteRange", value: { key, rangeEnd: emptyBytes, prevKv: false } } };
 }
 
-export interface Entered {
+export interface QueueEntry {
   /** Create revision of the candidate's key: its place in the queue. */
   readonly createRevision: Revision;
   /** False if the lease was already in the queue. */
@@ -158,7 +158,7 @@ export async function enter(
   member: Member,
   { key, value, lease }: { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease: LeaseId },
   caller: Caller,
-): Promise<Entered> {
+): Promise<QueueEntry> {
   const branches = { met: putOp(key, value, lease), unmet: getOp(key) };
   const { succeeded, responses, revision } = await ifCreatedAt(member, key, 0, branches, caller);
   if (succeeded) return { createRevision: revision, isNew: true, value, revision };
@@ -178,7 +178,7 @@ function createRevisionOf({ keys }: Member, key: Uint8Array): Revision {
 }
 
 /** A pair of the local state at `revision`. Later revisions may exist, and a compaction may have passed it. */
-export interface Listed {
+export interface PairAtRevision {
   readonly pair: Uint8Array | undefined;
   readonly revision: Revision;
 }
@@ -192,7 +192,7 @@ export async function findCandidate(
   wanted: KeySpan & Partial<RangeRequest>,
   call: CallContext,
   reader = (): Caller => ownServer,
-): Promise<Listed> {
+): Promise<PairAtRevision> {
   const cursor = member.keys.openRange({ ...firstCreated, ...wanted }, reader());
   let pair: Uint8Array | undefined;
   const sink = { take: (found: Uint8Array) => (pair = found) };

@@ -8,7 +8,7 @@ import { DeleteRangeRequest } from "../../../gen/etcdserver.js";
 import { LockDefinition, LockResponse } from "../../../gen/lock.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
-import { changing } from "../call-row.js";
+import { changesKeys } from "../call-row.js";
 import { generatedHeader } from "../header.js";
 import type { LeaseOptions } from "../lease/lease.js";
 import { waitOrForward } from "../routing/queued-calls.js";
@@ -70,7 +70,7 @@ function unlockMethod(member: Member): ServiceMethod {
   return unary(LockDefinition, "unlock", {
     json: ["lock/unlock"],
     needs: { voter: true, caller: "its keys" },
-    keys: ({ key }) => changing(oneKey(key)),
+    keys: ({ key }) => changesKeys(oneKey(key)),
     effect: "write",
     recheck: "never",
     logged: "changes of keys",

@@ -5,7 +5,7 @@
 import { limits } from "../../../base/limits.js";
 import { pause } from "../../../base/timers.js";
 import { Pressure } from "../../../memory/gauge.js";
-import type { Wanted } from "../long-work.js";
+import type { LongCall } from "../long-work.js";
 
 export class SnapshotRoom {
   private heldBytes = 0;
@@ -14,7 +14,7 @@ export class SnapshotRoom {
   constructor(private readonly bytesMax: () => number) {}
 
   /** For one caller at a time. Clients that do not read must not stop all backups, so while memory is free the wait has a limit. */
-  async wait(call: Wanted): Promise<void> {
+  async wait(call: LongCall): Promise<void> {
     while (this.heldBytes > this.bytesMax() && !call.cancelled) {
       this.freed = new AbortController();
       await pause(limits.snapshotWaitMs, this.freed.signal, false);

@@ -6,17 +6,17 @@ import type { Clock } from "../../../core/ports/clock.js";
 import type { ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { pause } from "../../../member/timers/pause.js";
-import { refused, withdrawn } from "./clients.js";
+import { refusedStatus, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
-import type { Forwarding } from "./forwarder.js";
-import { handedBack } from "./hand-back.js";
+import type { CallInTransit } from "./forwarder.js";
+import { handBackError } from "./hand-back.js";
 import { isLongLived } from "./needs.js";
 import { decide, type FailedForward, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
 import { isUnavailable, onlyResponse, type RelayedCall, wasRefused } from "./relay.js";
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
 const lateRefusalsMax = 2;
-const tooSlow = refused("etcdserver: the other member is too slow");
+const tooSlow = refusedStatus("etcdserver: the other member is too slow");
 
 export interface CallRouterDeps {
   /** The first one that does not serve a call decides. */
@@ -51,7 +51,7 @@ export class CallRouter {
   private failed: FailedForward | undefined;
   private startedMs = 0;
   /** Of the last forward. */
-  private channel: Forwarding["channel"] | undefined;
+  private channel: CallInTransit["channel"] | undefined;
 
   constructor(
     readonly routed: RoutedCall,
@@ -196,7 +196,7 @@ export class CallRouter {
   private async redirect(plan: Plan): ReturnType<RoutingPolicy["redirect"]> {
     this.count(plan);
     // The forwarding member knows the client, and may know another target.
-    if (this.routed.isForwarded) throw handedBack();
+    if (this.routed.isForwarded) throw handBackError();
     const next = await plan.policy.redirect(this.routed, this.failed);
     if (next === "serve") this.passed = [...this.passed, plan.policy];
     return next;

@@ -25,7 +25,7 @@ export function followsRedirects(routed: Call): boolean {
 }
 
 /** Resets the stream of a gRPC call that has had no effect. Other callers get the text. */
-export function refused(text: string): RefusedStatus {
+export function refusedStatus(text: string): RefusedStatus {
   return new RefusedStatus(StatusCode.Unavailable, text);
 }
 

@@ -10,7 +10,7 @@ import { type Decision, decideDegraded, type Situation } from "./degraded-decisi
 import type { Forwarder } from "./forwarder.js";
 import type { FailedForward, RoutedCall, RoutingPolicy } from "./policy.js";
 import { Retries } from "./retries.js";
-import { Waits } from "./waits.js";
+import { WaitingCalls } from "./waits.js";
 
 export interface DegradedDeps {
   readonly health: Health;
@@ -31,7 +31,7 @@ export class DegradedPolicy implements RoutingPolicy {
   /** Set while this member cannot serve. */
   private fault: { isStalled: boolean; readonly stopTimer: () => void } | undefined;
   private readonly retries: Retries;
-  private readonly waits: Waits;
+  private readonly waits: WaitingCalls;
   private listener: (() => void) | undefined;
   private readonly stopListening: () => void;
 
@@ -41,7 +41,7 @@ export class DegradedPolicy implements RoutingPolicy {
   ) {
     this.forwarder = deps.forwarder;
     this.retries = new Retries(deps.clock);
-    this.waits = new Waits(deps.clock);
+    this.waits = new WaitingCalls(deps.clock);
     this.stopListening = deps.health.onChange(() => this.update());
     deps.gate.onChange(() => {
       // Only a joining member is active without a fault.

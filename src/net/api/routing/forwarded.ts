@@ -51,14 +51,14 @@ export function namesClient(call: CallContext): boolean {
   return call.metadata(nameKey) !== undefined;
 }
 
-/** A google.rpc.Status with one empty detail. By its type, the forwarding member tells `unvouched` from a denial of its client. */
+/** A google.rpc.Status with one empty detail. By its type, the forwarding member tells `unvouchedError` from a denial of its client. */
 function unvouchedDetails(text: string): Uint8Array {
   const type = utf8Bytes("type.googleapis.com/quorate.peer.v1.Unvouched");
   const status = new ProtoWriter().int64Field(1, StatusCode.PermissionDenied).bytesField(2, utf8Bytes(text));
   return status.messageField(3, (detail) => detail.bytesField(1, type)).finish();
 }
 
-export function unvouched(forwarder: "member" | "standby", condition: string): RpcStatus {
+export function unvouchedError(forwarder: "member" | "standby", condition: string): RpcStatus {
   const text = `etcdserver: a ${forwarder} cannot forward the call of a user who is known by a certificate, unless ${condition}`;
   return new RpcStatus(StatusCode.PermissionDenied, text, unvouchedDetails(text));
 }

@@ -6,16 +6,16 @@ import { clientHas } from "../../../base/etcd/known-clients.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
-import { stretched, type Timers } from "../../../member/settings.js";
+import { scaledWaitMs, type Timers } from "../../../member/settings.js";
 import { pause } from "../../../member/timers/pause.js";
 import { tokenOf } from "../auth/identification.js";
-import { refused } from "./clients.js";
+import { refusedStatus } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
 import { isLongLived } from "./needs.js";
 import { cannotServe, isLate, RelayedCall } from "./relay.js";
 
-/** A call waits so long for a connection to its target, ms, before it is `stretched`. After a failure, the next attempt waits as long. */
+/** A call waits so long for a connection to its target, ms, before `scaledWaitMs`. After a failure, the next attempt waits as long. */
 const connectMs = 1_000;
 /** The same for the first answer on that connection. Either member may be short of CPU time, and the target may verify this one's key. */
 const greetingMs = 3 * connectMs;
@@ -43,7 +43,7 @@ export interface ForwarderDeps extends ClusterLinkDeps {
 type ForwardedMethod = Parameters<typeof isLongLived>[0] & { readonly path: string };
 
 /** A call on its way to a target. */
-export interface Forwarding {
+export interface CallInTransit {
   readonly relayed: RelayedCall;
   /** Closed when its member is no target any more. */
   readonly channel: GrpcChannel;
@@ -73,7 +73,7 @@ export class Forwarder {
       this.link?.drain();
       this.link = undefined;
     } else if (this.link === undefined) {
-      const options = { first: 0, reconnectPauseMs: stretched(connectMs, this.options.timers) };
+      const options = { first: 0, reconnectPauseMs: scaledWaitMs(connectMs, this.options.timers) };
       const connect = (endpoint: string) => this.connect(endpoint);
       this.link = new ClusterLink(endpoints, options, { ...this.deps, connect });
     } else this.link.setEndpoints(endpoints);
@@ -92,8 +92,8 @@ export class Forwarder {
   /** Rejects with RefusedStatus if no target is reached in time. */
   async connected(): Promise<GrpcChannel> {
     const channel =
-      this.link?.channel ?? (await this.link?.reached(stretched(connectMs, this.options.timers)));
-    if (channel === undefined) throw refused("etcdserver: no member takes forwarded calls");
+      this.link?.channel ?? (await this.link?.reached(scaledWaitMs(connectMs, this.options.timers)));
+    if (channel === undefined) throw refusedStatus("etcdserver: no member takes forwarded calls");
     return channel;
   }
 
@@ -102,7 +102,7 @@ export class Forwarder {
     { method, call }: { readonly method: ForwardedMethod; readonly call: CallContext },
     sink: ResponseSink<Uint8Array>,
     startedMs: number,
-  ): Promise<Forwarding> {
+  ): Promise<CallInTransit> {
     const channel = await this.connected();
     if (call.cancelled) throw cancelledStatus();
     // The token must still be valid here when this member serves again.
@@ -196,7 +196,7 @@ export class Forwarder {
   private async connect(endpoint: string): Promise<GrpcChannel> {
     const channel = await this.deps.connect(endpoint);
     try {
-      const timeoutMs = stretched(greetingMs, this.options.timers);
+      const timeoutMs = scaledWaitMs(greetingMs, this.options.timers);
       const asking = { timeoutMs, metadata: this.deps.introduction(endpoint) };
       await channel.unary(forwardedPath(greetingPath), emptyBytes, asking);
     } catch (error) {

@@ -6,13 +6,13 @@
  * is cut off, the forwarder leaves it when a call times out.
  */
 import type { Member } from "../../../member/contract.js";
-import { refused } from "./clients.js";
+import { refusedStatus } from "./clients.js";
 
 /** Errors: RefusedStatus if this member is joining, or was stopped by its cluster. */
 export function handBackUnlessServing({ gate, identity }: Pick<Member, "gate" | "identity">): void {
-  if (!gate.admits("current") || identity.stopReason !== undefined) throw handedBack();
+  if (!gate.admits("current") || identity.stopReason !== undefined) throw handBackError();
 }
 
-export function handedBack(): Error {
-  return refused("etcdserver: this member cannot serve a forwarded call");
+export function handBackError(): Error {
+  return refusedStatus("etcdserver: this member cannot serve a forwarded call");
 }

@@ -5,7 +5,7 @@ import type { TxnRequest } from "../../../core/mvcc/requests.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import type { RpcMethod } from "../../../http2/rpc.js";
 import type { CallRow } from "../call-row.js";
-import type { Received } from "../received.js";
+import type { ReceivedRequest } from "../received.js";
 
 /** What a call needs from the member that serves it. */
 export type Need =
@@ -67,6 +67,6 @@ export function isRepeatable({ effect }: Row, request: unknown): boolean {
 
 function txnIn(path: MethodPath, request: unknown): TxnRequest | undefined {
   if (path !== "/etcdserverpb.KV/Txn") return undefined;
-  const { message } = request as Received<TxnRequest | StoreError>;
+  const { message } = request as ReceivedRequest<TxnRequest | StoreError>;
   return message instanceof StoreError ? undefined : message;
 }

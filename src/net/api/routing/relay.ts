@@ -65,7 +65,7 @@ export function isLate({ timeoutMs }: Pick<CallContext, "timeoutMs">, startedMs:
   return timeoutMs !== undefined && performance.now() - startedMs >= 0.9 * timeoutMs;
 }
 
-export interface Relaying {
+export interface RelayOptions {
   readonly path: string;
   readonly metadata: CallMetadata;
   /** Its cancellation ends the relayed call, and its account pays for the responses. */
@@ -81,7 +81,7 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
   private onRoom: (() => void) | undefined;
   private hasEndedRequests = false;
 
-  constructor(channel: GrpcChannel, { path, metadata, call, sink }: Relaying) {
+  constructor(channel: GrpcChannel, { path, metadata, call, sink }: RelayOptions) {
     let settle: (status: RpcStatus) => void;
     this.ended = new Promise((resolve, reject) => {
       settle = (status) => (status.code === StatusCode.Ok ? resolve() : reject(status));

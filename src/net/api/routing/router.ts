@@ -30,7 +30,7 @@ import { accepted, routeStream } from "./streams.js";
 export type AdmitForwarded = (call: CallContext, row: ServiceMethod) => CallContext | Promise<CallContext>;
 
 /** A response of another member. */
-class Relayed {
+class RelayedResponse {
   constructor(readonly bytes: Uint8Array) {}
 }
 
@@ -113,7 +113,7 @@ export class Router {
   private front(entry: Entry): RpcMethod {
     const { row, method } = entry;
     const encode = (response: unknown) =>
-      response instanceof Relayed ? response.bytes : method.encode(response);
+      response instanceof RelayedResponse ? response.bytes : method.encode(response);
     const codec = { decode: (bytes: Uint8Array) => bytes, encode };
     switch (method.kind) {
       case "unary": {
@@ -154,7 +154,7 @@ export class Router {
     const run = (): Promise<unknown> =>
       router.run<unknown>({
         serve: () => router.interruptible(serve()),
-        forward: async (plan) => new Relayed(await onlyResponse((sink) => router.send(plan, sink))),
+        forward: async (plan) => new RelayedResponse(await onlyResponse((sink) => router.send(plan, sink))),
         isRepeatable: mayRepeat,
       });
     if (isLongLived(row)) allowQueueing(router);
@@ -193,7 +193,7 @@ export class Router {
     return routeStream(this.routerOf(entry, call, emptyBytes, undefined), {
       requests,
       serve: (observed) => {
-        if (mustAccept) sink.write(new Relayed(accepted));
+        if (mustAccept) sink.write(new RelayedResponse(accepted));
         mustAccept = false;
         return method.handle(observed, call, sink);
       },
@@ -216,7 +216,7 @@ export class Router {
 }
 
 function relayingTo(sink: Sink): ResponseSink<Uint8Array> {
-  return { write: (bytes) => sink.write(new Relayed(bytes)), drained: () => sink.drained() };
+  return { write: (bytes) => sink.write(new RelayedResponse(bytes)), drained: () => sink.drained() };
 }
 
 function decoded(method: Pick<RpcMethod, "decode" | "kind">, bytes: Uint8Array): unknown {

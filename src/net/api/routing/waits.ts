@@ -1,7 +1,7 @@
 import type { Clock } from "../../../core/ports/clock.js";
 
 /** Calls that wait for a policy to change. */
-export class Waits {
+export class WaitingCalls {
   private readonly ends = new Set<() => void>();
 
   constructor(private readonly clock: Pick<Clock, "after">) {}

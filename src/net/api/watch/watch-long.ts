@@ -7,7 +7,7 @@ import { LongMessage } from "../../../base/protobuf/long-message.js";
 import type { ResponseHeader } from "../../../core/mvcc/encode.js";
 import { encodeWatchAnswer, encodeWatchEvents } from "../../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../../core/mvcc/watch/event-batch.js";
-import { type LongEvents, overtaken } from "../../../core/mvcc/watch/long-events.js";
+import { type LongEvents, overtakenError } from "../../../core/mvcc/watch/long-events.js";
 import type { WatchId } from "../../../core/mvcc/watch/watch.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import type { Origin } from "../../../loop/client.js";
@@ -95,7 +95,8 @@ class LongResponse extends LongMessage {
     this.head = [];
     this.sentBytes += partsBytes(parts);
     // The length was announced: the sender would wait for the rest for ever, or the client would misread it.
-    if (this.events.isDone ? this.sentBytes !== this.bytes : this.sentBytes > this.bytes) throw overtaken();
+    if (this.events.isDone ? this.sentBytes !== this.bytes : this.sentBytes > this.bytes)
+      throw overtakenError();
     return parts.filter(({ length }) => length > 0);
   }
 

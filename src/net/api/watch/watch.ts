@@ -36,10 +36,10 @@ import type { CallContext, RequestStream, ResponseSink } from "../../../http2/rp
 import { processLoop } from "../../../loop/process-loop.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRight } from "../auth/call-right.js";
-import { reading } from "../call-row.js";
+import { readsKeys } from "../call-row.js";
 import { errorText, goErrorText } from "../error-table.js";
 import type { ResumableTaker } from "../routing/streams.js";
-import type { Admit, BidiService, ServiceMethod } from "../service.js";
+import type { AdmitCaller, BidiService, ServiceMethod } from "../service.js";
 import { keepOnly } from "./lost-watches.js";
 import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
 import { WatchMemory } from "./watch-memory.js";
@@ -61,7 +61,7 @@ export interface WatchDeps {
   readonly random: () => number;
 }
 
-type Encoded = Exclude<WatchResponseBytes, LongMessage>;
+type EncodedResponse = Exclude<WatchResponseBytes, LongMessage>;
 
 /** A watch that waits for memory looks this often, ms. */
 const memoryLookMs = 50;
@@ -85,12 +85,12 @@ export function watchMethods(
 ): readonly ServiceMethod[] {
   const backlog: Backlog = { events: 0 };
   deps.registry.gauge("etcd_debugging_mvcc_pending_events_total").follow(() => backlog.events);
-  const method: BidiService<WatchRequest, Encoded> = {
+  const method: BidiService<WatchRequest, EncodedResponse> = {
     kind: "bidi",
     path: "/etcdserverpb.Watch/Watch",
     json: ["watch"],
     needs: { voter: true, caller: "its keys" },
-    keys: (request) => reading(watchedKeys(request)),
+    keys: (request) => readsKeys(watchedKeys(request)),
     effect: "read",
     recheck: "watches",
     logged: "refusals",
@@ -128,7 +128,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private readonly openedRevision: Revision;
   private readonly memory: WatchMemory;
   /** While a large revision is being sent: the answers that must follow it. */
-  private deferred: Encoded[] | undefined;
+  private deferred: EncodedResponse[] | undefined;
 
   constructor(
     private readonly sink: ResponseSink<WatchResponseBytes>,
@@ -136,7 +136,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     private readonly deps: WatchDeps & {
       readonly member: Member;
       readonly backlog: Backlog;
-      readonly admit: Admit<WatchRequest>;
+      readonly admit: AdmitCaller<WatchRequest>;
       readonly call: CallContext;
       readonly right: CallRight;
     },
@@ -220,7 +220,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private async sendLong(watch: Watch, events: LongEvents, revision: Revision): Promise<void> {
     const { member, call } = this.deps;
     const delivery = { header: member.header(revision), watchId: watch.id, sink: this.sink, call };
-    const deferred: Encoded[] = [];
+    const deferred: EncodedResponse[] = [];
     this.deferred = deferred;
     try {
       const count = await (watch.has(WatchOption.Fragment)
@@ -283,7 +283,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   private createIfAdmitted(request: Extract<WatchRequest, { kind: "create" }>): Promise<void> | undefined {
-    let caller: ReturnType<Admit<WatchRequest>>;
+    let caller: ReturnType<AdmitCaller<WatchRequest>>;
     try {
       caller = this.deps.admit(request);
     } catch (error) {
@@ -345,7 +345,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return this.write(encodeWatchAnswer(this.deps.member.header(revision), answer));
   }
 
-  private write(parts: Encoded): boolean {
+  private write(parts: EncodedResponse): boolean {
     if (this.deferred !== undefined) {
       this.deferred.push(parts);
       return false;

@@ -4,9 +4,9 @@ import { isTestedEtcd } from "../../../base/etcd/version.js";
 import type { Logger } from "../../../base/logger.js";
 import type { ClusterDirectory } from "../../../core/ports/peer-rpcs.js";
 import type { Disk } from "../../../core/start/disk.js";
-import type { HeardMember, Round } from "../../../core/start/next-step.js";
+import type { MemberReport, Round } from "../../../core/start/next-step.js";
 import { formatId } from "../../../member/cluster/ids.js";
-import { type MemberIdentity, stretched } from "../../../member/settings.js";
+import { type MemberIdentity, scaledWaitMs } from "../../../member/settings.js";
 import type { InitialMember } from "../../../member/start/bootstrap.js";
 import { describeByHttp } from "../../../net/etcd-peer/etcd-rpcs.js";
 import { askAt } from "../../../net/peer/ask.js";
@@ -16,7 +16,7 @@ import type { ServerConfig } from "../../flags/server-config.js";
 import { urlTexts } from "../../flags/urls.js";
 import type { PeerDialers } from "../../network/peer-connector.js";
 import { patientResolver } from "./host-resolver.js";
-import { foundingOf, type InitialCluster, parseInitialCluster } from "./initial-cluster.js";
+import { type InitialCluster, newClusterOf, parseInitialCluster } from "./initial-cluster.js";
 import { matchMembers } from "./join.js";
 import { findInitialCluster } from "./resolve.js";
 
@@ -26,7 +26,7 @@ export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
   readonly logger: Logger;
 }
 
-interface Founding extends MemberIdentity {
+interface NewCluster extends MemberIdentity {
   readonly initialMembers: readonly InitialMember[];
   /** Peer URLs of the others. */
   readonly otherUrls: readonly string[];
@@ -38,7 +38,7 @@ const knownTimeoutMs = 1_000;
 export const joinTimeoutMs = 10_000;
 
 export class Bootstrap {
-  private founding: Promise<Founding> | undefined;
+  private founding: Promise<NewCluster> | undefined;
 
   constructor(
     private readonly config: ServerConfig,
@@ -49,7 +49,7 @@ export class Bootstrap {
   async hear(
     disk: Disk,
     urls: readonly string[] | undefined,
-    isEnough: (answers: readonly HeardMember[]) => boolean,
+    isEnough: (answers: readonly MemberReport[]) => boolean,
   ): Promise<Pick<Round, "answers" | "initial">> {
     try {
       if (urls || disk.kind !== "empty")
@@ -65,7 +65,7 @@ export class Bootstrap {
     }
   }
 
-  /** As `Surroundings.describeAt`. */
+  /** As `SharedPorts.describeAt`. */
   describeAt(url: string): Promise<ClusterDirectory> {
     return this.ask(url, joinTimeoutMs);
   }
@@ -87,7 +87,7 @@ export class Bootstrap {
     if (state === "existing") return undefined;
     if (state === "auto") {
       // The cluster id is random, but only initial members have ids that derive from the flags.
-      const { initialMembers } = foundingOf(parseInitialCluster(initialCluster), token);
+      const { initialMembers } = newClusterOf(parseInitialCluster(initialCluster), token);
       return initialMembers.some(({ id }) => id === own.memberId) ? initialMembers : undefined;
     }
     try {
@@ -105,16 +105,16 @@ export class Bootstrap {
     }
   }
 
-  private async askAll(urls: readonly string[]): Promise<readonly HeardMember[]> {
+  private async askAll(urls: readonly string[]): Promise<readonly MemberReport[]> {
     const hear = async (url: string) => heardAt(url, await this.ask(url, knownTimeoutMs));
     return (await Promise.all(urls.map((url) => hear(url).catch(() => [])))).flat();
   }
 
   /** A silent member, or a host that DNS has forgotten, costs many seconds. So this asks and resolves no more than it must. */
-  private async askOneByOne(isEnough: (answers: readonly HeardMember[]) => boolean) {
+  private async askOneByOne(isEnough: (answers: readonly MemberReport[]) => boolean) {
     const { name } = this.config;
     const { cluster, resolveHost } = await this.initialCluster();
-    const answers: HeardMember[] = [];
+    const answers: MemberReport[] = [];
     for (const url of otherUrls(name, cluster)) {
       const directory = await this.describeAt(url).catch((error: unknown) => {
         if (error instanceof ConfigError) throw error;
@@ -129,15 +129,15 @@ export class Bootstrap {
   }
 
   /** Asks once only: a second answer of DNS could differ. */
-  private found(): Promise<Founding> {
+  private found(): Promise<NewCluster> {
     this.founding ??= this.findInitialMembers();
     return this.founding;
   }
 
-  private async findInitialMembers(): Promise<Founding> {
+  private async findInitialMembers(): Promise<NewCluster> {
     const { name, bootstrap } = this.config;
     const { cluster } = await this.initialCluster();
-    const { initialMembers, clusterId } = foundingOf(cluster, bootstrap.token);
+    const { initialMembers, clusterId } = newClusterOf(cluster, bootstrap.token);
     const memberId = initialMembers.find((member) => member.name === name)!.id;
     return { memberId, clusterId, initialMembers, otherUrls: otherUrls(name, cluster) };
   }
@@ -149,7 +149,7 @@ export class Bootstrap {
   }
 
   private async ask(url: string, defaultMs: number): Promise<ClusterDirectory> {
-    const timeoutMs = stretched(defaultMs, this.config.member);
+    const timeoutMs = scaledWaitMs(defaultMs, this.config.member);
     const { connect, openRequest } = this.deps;
     try {
       return await askAt([url], "describe", undefined, { connect, metadata: {}, timeoutMs });
@@ -166,7 +166,7 @@ export class Bootstrap {
   }
 }
 
-function heardAt(url: string, directory: ClusterDirectory): HeardMember {
+function heardAt(url: string, directory: ClusterDirectory): MemberReport {
   return { kind: "member", at: { url }, name: undefined, directory };
 }
 

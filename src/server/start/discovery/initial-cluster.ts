@@ -41,7 +41,7 @@ export function readableCluster(text: string): InitialCluster {
 }
 
 /** The members of a new cluster, and its id, as etcd computes them. */
-export function foundingOf(cluster: InitialCluster, token: string) {
+export function newClusterOf(cluster: InitialCluster, token: string) {
   const initialMembers = [...cluster].map(([name, urls]): InitialMember => {
     const peerUrls = [...urlTexts(urls)].sort();
     return { id: memberIdOf(peerUrls, token), name, peerUrls };

@@ -10,7 +10,7 @@ import { bucketFlag, encodeBucketValue, encodeMetaPage, pageBytes, pageKinds } f
 import { PageBuilder } from "./page-builder.js";
 
 /** Takes pages in the order of the file. Their memory is reused after the call. */
-export type TakePages = (bytes: Uint8Array) => void;
+export type PageSink = (bytes: Uint8Array) => void;
 
 interface Child {
   readonly firstKey: Uint8Array;
@@ -97,7 +97,7 @@ export class DatabaseWriter {
   private pageCount = 2;
 
   /** Without `take`, the database is not written: this finds its layout. */
-  constructor(private readonly take?: TakePages) {}
+  constructor(private readonly take?: PageSink) {}
 
   /** Buckets may be filled at the same time. `name` is ASCII. */
   bucket(name: string): BucketWriter {

@@ -39,7 +39,7 @@ export function findDamagedTable(directory: string, list: string): string | unde
 export function tableDamage(bytes: Uint8Array, sizeBytes: number): string | undefined {
   if (bytes.length < sizeBytes) return `has ${bytes.length} bytes instead of ${sizeBytes}`;
   if (!equalBytes(bytes.subarray(-magic.length), magic)) return "does not end like a table";
-  const footer = new Numbers(bytes, bytes.length - footerBytes);
+  const footer = new VarintReader(bytes, bytes.length - footerBytes);
   const listings = [footer.handle(), footer.handle()];
   // A listing is read only if its own checksum is right.
   const handles = listings.flatMap((listing) =>
@@ -51,7 +51,7 @@ export function tableDamage(bytes: Uint8Array, sizeBytes: number): string | unde
 
 function* listedHandles(bytes: Uint8Array, { start, end }: BlockHandle): Generator<BlockHandle> {
   const restartPoints = viewOf(bytes).getUint32(end - 4, true);
-  const entries = new Numbers(bytes, start);
+  const entries = new VarintReader(bytes, start);
   while (entries.at < end - 4 - 4 * restartPoints) {
     entries.next();
     const keyBytes = entries.next();
@@ -68,7 +68,7 @@ function isSound(bytes: Uint8Array, { start, end }: BlockHandle): boolean {
 }
 
 /** Reads numbers of seven bits a byte, lowest first; the last byte is below 128. */
-class Numbers {
+class VarintReader {
   constructor(
     private readonly bytes: Uint8Array,
     public at: number,

@@ -29,7 +29,7 @@ import type { PairExtent } from "../blocks/pair-directory.js";
 import type { BlockLocation } from "../keys.js";
 import type { FilePart } from "./file-runs.js";
 
-interface Wanted extends RevisionId {
+interface WantedValue extends RevisionId {
   /** Only the whole block will do. */
   readonly needsBlock: boolean;
   /** Of a scan, once it is read. */
@@ -37,7 +37,7 @@ interface Wanted extends RevisionId {
 }
 
 interface WantedPair extends FilePart {
-  readonly wanted: Wanted;
+  readonly wanted: WantedValue;
   readonly indexed: IndexedBlock;
   readonly extent: PairExtent;
 }
@@ -46,12 +46,12 @@ interface WantedPair extends FilePart {
 interface CacheRead {
   readonly indexed: IndexedBlock;
   readonly extent: PairExtent | undefined;
-  readonly served: readonly Wanted[];
+  readonly served: readonly WantedValue[];
 }
 
 interface Plan {
   readonly pairs: readonly WantedPair[];
-  readonly whole: ReadonlyMap<IndexedBlock, Wanted[]>;
+  readonly whole: ReadonlyMap<IndexedBlock, WantedValue[]>;
 }
 
 /** What the fetches of one store share. */
@@ -144,7 +144,7 @@ const attemptsMax = 3;
 
 export class ValueFetch implements Fetch {
   bytes = 0;
-  private wanted: Wanted[] = [];
+  private wanted: WantedValue[] = [];
   /** The blocks that `bytes` counts as a whole. */
   private counted: Set<IndexedBlock> | undefined;
   private state: "open" | "reading" | "over" = "open";
@@ -255,8 +255,8 @@ export class ValueFetch implements Fetch {
   }
 
   /** Sorts what is still missing by how it is read. A block is read as a whole if `blockPartMin` of it is wanted. */
-  private plan(wantedNow: readonly Wanted[], blockPartMin: number): Plan {
-    const whole = new Map<IndexedBlock, Wanted[]>();
+  private plan(wantedNow: readonly WantedValue[], blockPartMin: number): Plan {
+    const whole = new Map<IndexedBlock, WantedValue[]>();
     for (const wanted of wantedNow) {
       const indexed = this.shared.blocks.index.holderOf(wanted.main, wanted.sub);
       if (indexed === undefined || indexed.cached !== undefined) continue;
@@ -289,7 +289,7 @@ export class ValueFetch implements Fetch {
     }
   }
 
-  private readsOf(wanted: readonly Wanted[]): readonly CacheRead[] {
+  private readsOf(wanted: readonly WantedValue[]): readonly CacheRead[] {
     // Most fetches are for one value, and a plan would cost as much as its read.
     if (wanted.length === 1 && !this.isScan) {
       const { main, sub, needsBlock } = wanted[0]!;
@@ -325,7 +325,7 @@ export class ValueFetch implements Fetch {
 }
 
 /** Those of the wanted revisions of a block that can be read without it. */
-function pairsOf(indexed: IndexedBlock, served: readonly Wanted[]): WantedPair[] {
+function pairsOf(indexed: IndexedBlock, served: readonly WantedValue[]): WantedPair[] {
   const pairs: WantedPair[] = [];
   for (const wanted of served) {
     const extent = wanted.needsBlock ? undefined : pairToRead(indexed, wanted.main, wanted.sub);
