@@ -6,7 +6,7 @@ import { limits } from "./limits.js";
 
 let listener: ((bytes: number) => void) | undefined;
 
-/** For the composition root. */
+/** Only the composition root sets the listener. */
 export function setAllocationListener(hear: (bytes: number) => void): void {
   listener = hear;
 }

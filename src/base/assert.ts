@@ -11,7 +11,7 @@ export function assert(condition: boolean, invariant: string): asserts condition
   if (!condition) throw new AssertionError(invariant);
 }
 
-/** For the default case of an exhaustive switch. The type `never` lets the compiler prove that it cannot be reached. */
+/** Fails in the default case of an exhaustive switch. The type `never` lets the compiler prove that it cannot be reached. */
 export function unreachable(value: never, what: string): never {
   throw new AssertionError(`unreachable ${what}: ${String(value)}`);
 }

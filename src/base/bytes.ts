@@ -54,7 +54,10 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
-/** As `bytesToLatin1`, for records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
+/**
+ * Decodes like `bytesToLatin1`, for records that a member keeps. The text lies in the heap, whose measurement decides whether more is
+ * accepted.
+ */
 export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const split = start + limits.heapTextBytesMax;
   if (end <= split) return bytesToLatin1(bytes, start, end);

@@ -73,7 +73,7 @@ export async function dial<Link>(
   });
 }
 
-/** For `open`: resolves when the socket has connected, and destroys it when `signal` is aborted before. */
+/** A helper for `open`: resolves when the socket has connected, and destroys it if `signal` is aborted before. */
 export function whenConnected<S extends Socket>(
   socket: S,
   signal: AbortSignal,

@@ -16,7 +16,7 @@ export class KeyPrefix {
     this.limit = prefixEnd(bytes);
   }
 
-  /** For the beginning of keys, such as the name of a lock. It may be empty. */
+  /** Prefixes the beginning of keys, such as the name of a lock. `start` may be empty. */
   before(start: Uint8Array): Uint8Array {
     return concatBytes([this.bytes, start]);
   }
@@ -26,7 +26,7 @@ export class KeyPrefix {
     return key.length === 0 ? key : this.before(key);
   }
 
-  /** For requests in which an empty key stands for the first of all. */
+  /** Prefixes the key of a request in which an empty key stands for the first of all. */
   firstKey(key: Uint8Array): Uint8Array {
     return this.before(key.length === 0 ? zeroByte : key);
   }

@@ -369,7 +369,7 @@ export const limits = {
   knownAddressesMax: 32,
   /** Length of the list of URLs that a peer sends about itself, in characters: a dozen long URLs. */
   peerUrlsCharactersMax: 2_048,
-  /** Of a password. Bcrypt ignores the bytes after these. */
+  /** Bcrypt ignores the bytes of a password after these. */
   passwordBytesMax: 72,
   /** Longer frames take new memory as they arrive. Most are shorter (appendMessageBytesMax). */
   peerReusedFrameBytesMax: 4 * mib,

@@ -1,5 +1,5 @@
 /**
- * Whether some voters would be a quorum by themselves. Every check that protects the quorum, and every statement of fault tolerance,
+ * Decides whether some voters would be a quorum by themselves. Every check that protects the quorum, and every statement of fault tolerance,
  * counts here.
  *
  * Raft needs one voter that reaches a majority. Only direct links count, because the member that leaves may be the relay.

@@ -59,7 +59,7 @@ export async function removeOld(
   if (failures.length > 0) throw failures[0];
 }
 
-/** In UTC. */
+/** The time stamp for a file name, in UTC. */
 export function stampOf(epochMs: number): string {
   return new Date(epochMs).toISOString().slice(0, -1).replaceAll(":", "-");
 }

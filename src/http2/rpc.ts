@@ -34,7 +34,7 @@ export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no c
 /** The name in a certificate that may be a proxy's, and so logs no JSON call in. */
 export interface IgnoredName {
   readonly name: string;
-  /** For the client. */
+  /** The explanation that the client gets. */
   readonly reason: string;
 }
 
@@ -75,8 +75,8 @@ export interface CallContext {
   /** The memory account of the call's connection. */
   readonly account: MemoryAccount;
   /**
-   * For work that takes about `bytes` (memory/reservations.ts). Returns a promise if it must wait for the reservation; that also resolves when the
-   * call is cancelled. The turn ends with the call. `account`: by default that of the call.
+   * Reserves memory for work that takes about `bytes` (memory/reservations.ts). Returns a promise if it must wait for the reservation; that
+   * also resolves when the call is cancelled. The turn ends with the call. `account`: by default that of the call.
    */
   reserve(bytes: number, account?: MemoryAccount): Promise<void> | undefined;
 }
@@ -128,7 +128,7 @@ export type HandlerResponse<Response> = Response | LongMessage;
 
 export interface ServerStreamMethod<Request, Response> extends MethodBase<Request, Response> {
   readonly kind: "serverStream";
-  /** As of `UnaryMethod`. */
+  /** See `UnaryMethod.requestBytesMax`. */
   readonly requestBytesMax?: number;
   handle(request: Request, call: CallContext, sink: ResponseSink<Response>): Promise<void>;
 }
@@ -144,7 +144,7 @@ export interface RequestTaker<Request> {
  * `for await` it cost 9 to 14.
  */
 export interface RequestStream<Request> {
-  /** To be called once. Resolves after the last request; rejects when the call is over or `take` fails. */
+  /** Call it only once. Resolves after the last request; rejects when the call is over or `take` fails. */
   takeEach(reserver: RequestTaker<Request>): Promise<void>;
   /** How many requests the taker was given, and how many have arrived at least. Absent if the transport does not count them. */
   readonly counts?: { readonly taken: number; readonly arrived: number } | undefined;

@@ -35,7 +35,7 @@ export interface Flow<Item> {
 
 export class FairQueue<Item> {
   size = 0;
-  /** By client. */
+  /** The flow of each client. */
   readonly flows = new Map<unknown, Flow<Item>>();
   private readonly flowsOfHost = new Map<string, number>();
   private readonly order = new MinHeap<Flow<Item>>();

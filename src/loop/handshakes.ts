@@ -29,13 +29,13 @@ export class Handshakes {
   private readonly passed = new Set<{ readonly fromMs: number; readonly toMs: number }>();
   private passedMs = 0;
   private isPacing = false;
-  /** Since when each turn has accepted a connection. Only a turn without one shows that none waits in the kernel. */
+  /** The time since which each turn has accepted a connection. Only a turn without one shows that none waits in the kernel. */
   private acceptingSinceMs: number | undefined;
   private hasAccepted = false;
 
   constructor(private readonly source: LoopSource) {}
 
-  /** To be called in the turn that accepts a connection. Returns the earliest time since which it can have waited. */
+  /** Call it in the turn that accepts a connection. Returns the earliest time since which it can have waited. */
   noteAccepted(): number {
     this.hasAccepted = true;
     if (this.acceptingSinceMs === undefined) void this.watchAccepting();

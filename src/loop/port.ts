@@ -15,7 +15,7 @@ export interface LoopReadings {
 
 /** Node.js is one source (process-loop.ts), and the simulator another. */
 export interface LoopSource extends LoopReadings {
-  /** As `loopFigures.sliceMs`. It is 0 where code takes no time, so that events can come between any two steps. */
+  /** The length of a slice, normally `loopFigures.sliceMs`. It is 0 where code takes no time, so that events can come between any two steps. */
   readonly sliceMs: number;
   /** Monotonic, and includes the time that the running code has taken. */
   nowMs(): number;
@@ -36,7 +36,7 @@ export interface LoopPort {
   readonly nextStep: (origin?: Origin) => Promise<void>;
   /** A stream awaits this after many keep-alives, and a connection after sending much. They share the time of a turn with lists. */
   nextShare(origin: Origin | undefined): Promise<void>;
-  /** To be called in each turn that appends or applies entries. Long work then gives way. */
+  /** Call it in each turn that appends or applies entries. Long work then gives way. */
   noteWrite(): void;
   /** True while clients ask for more than the turns have time for. */
   readonly isOverloaded: boolean;

@@ -31,7 +31,7 @@ export type MemoryUse = (typeof MemoryUse)[keyof typeof MemoryUse];
 
 /** While large work runs or waits in tight memory, it is measured this often. Nothing tells of garbage, a collection or a freed page. */
 const lookIntervalMs = 25;
-/** As parts of the limit: clients that hold less together are not the cause of a shortage; so much is given up at once. */
+/** Parts of the limit. Clients that together hold less than the first are not the cause of a shortage. One eviction frees the second. */
 const causePart = 1 / 32;
 const evictedPart = 1 / 16;
 /** While memory is tight, work in progress may take this part of what is left until it is critical. */
@@ -51,7 +51,7 @@ export class MemoryBudget {
   evictions = 0;
   readonly gauge: MemoryGauge;
   readonly reservations: Reservations;
-  /** By `MemoryUse`. An event that waits for many watchers counts for each. */
+  /** The bytes held for each `MemoryUse`. An event that waits for many watchers counts for each. */
   readonly bytesByUse = new Float64Array(Object.keys(MemoryUse).length);
   /** The part of the answers that waits in streams which their clients have paused. */
   stalledBytes = 0;
@@ -84,7 +84,7 @@ export class MemoryBudget {
     return this.usedBytes > limitBytesOf(this.gauge.source) * causePart;
   }
 
-  /** Of the requests and answers that are on their way. */
+  /** The bytes of the requests and answers that are in flight. */
   get passingBytes(): number {
     const bytes = this.bytesByUse;
     return bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
@@ -169,7 +169,7 @@ export class MemoryBudget {
     return Math.min(this.spareBytes, this.passingBytesMax);
   }
 
-  /** For work in progress. Memory can stay tight for good, and writes that run one at a time share no sync of the disk. */
+  /** The memory that work in progress may take. Memory can stay tight for good, and writes that run one at a time share no sync of the disk. */
   private get spareBytes(): number {
     const { gauge } = this;
     const tightBytes = tightSparePart * gauge.bytesBelow(Pressure.Critical);
@@ -196,7 +196,7 @@ export class MemoryBudget {
 
 /** What is held for one connection, roughly. Whatever is counted must be taken off again, also after the connection has closed. */
 export class MemoryAccount {
-  /** Without the connection itself. */
+  /** The bytes held for the connection, without its own fixed cost. */
   heldBytes = 0;
   private unsentBytes = 0;
   /** The part of `unsentBytes` that waits in paused streams. */
@@ -273,19 +273,19 @@ export class MemoryAccount {
     this.stalledBytes = stalledBytes;
   }
 
-  /** For work that may have taken so much, and is not counted: it brings the next measurement nearer. */
+  /** Reports work that may have allocated `bytes` and is not counted. That brings the next measurement nearer. */
   note(bytes: number): void {
     this.budget?.note(bytes);
   }
 
-  /** As `Reservations.take`. */
+  /** Reserves memory for this account: see `Reservations.take`. */
   reserve(job: object, bytes: number): Promise<void> | undefined {
     const reserved = this.budget?.reservations.take(this, job, bytes);
     if (reserved !== undefined) this.budget!.lookSoon();
     return reserved;
   }
 
-  /** As `Reservations.end`. */
+  /** See `Reservations.end`. */
   endReservation(job: object): void {
     this.budget?.reservations.end(job);
   }
@@ -329,5 +329,5 @@ export class Tally {
   }
 }
 
-/** For other members, and for the client's side of a connection. It admits everything. */
+/** The account of other members, and of the client's side of a connection. It admits everything. */
 export const unlimitedAccount = new MemoryAccount(undefined, () => {});

@@ -23,13 +23,13 @@ interface FreeBuffers {
 }
 
 export class BufferPool {
-  /** By size. */
+  /** The free buffers, by size. */
   private readonly free = new Map<number, FreeBuffers>();
   private freeBytes = 0;
   /** The number of owners of each buffer; 0 while it is free. */
   private readonly owners = new WeakMap<ArrayBufferLike, number>();
   private readonly lent = new WeakMap<Uint8Array, Uint8Array>();
-  /** For tests: what is used too late is then wrong at once. */
+  /** Tests set this, so that a buffer that is used after its release has wrong bytes at once. */
   overwritesFree = false;
 
   constructor(private readonly shares: Pick<MemoryShares, "reusedBytesMax">) {}

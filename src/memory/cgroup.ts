@@ -17,7 +17,10 @@ export interface CgroupMemory {
   readonly socketBytes: number;
 }
 
-/** By the list of controllers in /proc/self/cgroup. Above memory.high, the kernel slows a process down instead of ending it. */
+/**
+ * The limit files of each cgroup version, by its list of controllers in /proc/self/cgroup. Above memory.high, the kernel slows a process down
+ * instead of ending it.
+ */
 const hierarchies = new Map([
   ["", { root: "/sys/fs/cgroup", files: ["memory.max", "memory.high"] }],
   ["memory", { root: "/sys/fs/cgroup/memory", files: ["memory.limit_in_bytes"] }],

@@ -22,7 +22,7 @@ const noRest: MeasuredRest = { residentBytes: Number.NEGATIVE_INFINITY, heapByte
 
 export interface DataSizes extends CountedData {
   readonly keys: number;
-  /** Of all revisions, on disk or on their way there. */
+  /** The size of all revisions, on disk or on their way there. */
   readonly storedBytes: number;
   /** The cache is emptied before memory runs out. */
   readonly cachedBytes: number;
@@ -81,7 +81,10 @@ export class DataGuard {
     return hasRoom(kind, wasRefused, data, this.confirmed, readings);
   }
 
-  /** Without what clients hold: their connections are refused instead, or the watches of one would stop the writes of all. */
+  /**
+   * The memory in use beside the data. What clients hold does not count: their connections are refused instead, or the watches of one would
+   * stop the writes of all.
+   */
   private restBeside({ keyBytes, recordBytes, cachedBytes }: DataSizes): MeasuredRest {
     const { gauge, bytesByUse } = this.memory.budget;
     const clientBytes =

@@ -8,7 +8,7 @@
 import { pressureParts } from "../base/limits.js";
 import { dividedBytesOf } from "./shares.js";
 
-/** For queues, caches, clients and garbage. */
+/** The part of the memory that is left for queues, caches, clients and garbage. */
 const reservePart = 1 / 3;
 /** Data below this part of its limit is not the cause of a shortage, and refusing it would save nothing. */
 const negligiblePart = 1 / 8;
@@ -40,7 +40,7 @@ export interface MeasuredRest {
   readonly heapBytes: number;
 }
 
-/** As in readings.ts, which needs Node.js. The pure core compiles this file through port.ts. */
+/** Repeats fields of readings.ts, which needs Node.js. The pure core compiles this file through port.ts. */
 type Limits = Readonly<Record<"plannedBytes" | "containerBytes" | "heapLimitBytes", number>>;
 
 export function dataRoomBytes(containerBytes: number): number {

@@ -13,7 +13,7 @@ export const Pressure = { None: 0, Tight: 1, Full: 2, Critical: 3 } as const;
 export type Pressure = (typeof Pressure)[keyof typeof Pressure];
 
 export interface MemorySource {
-  /** Of V8's old generation. */
+  /** The limit of V8's old generation. */
   readonly heapLimitBytes: number;
   readonly containerBytes: number;
   heapBytes(): number;
@@ -72,7 +72,7 @@ class Figure {
 }
 
 export class MemoryGauge {
-  /** As of the last measurement. */
+  /** The pressure at the last measurement. */
   pressure: Pressure = Pressure.None;
   private readonly heap: Figure;
   private readonly resident: Figure;
@@ -104,7 +104,7 @@ export class MemoryGauge {
     if (this.isCollectionDue()) this.collect();
   }
 
-  /** As of the last measurement. */
+  /** The size of the heap at the last measurement. */
   get heapBytes(): number {
     return this.heap.bytes;
   }

@@ -7,15 +7,15 @@ import v8 from "node:v8";
 import threads, { type ResourceLimits } from "node:worker_threads";
 
 const mib = 1024 * 1024;
-/** By default: up to 48 MiB with Node.js 20, and up to 192 MiB with Node.js 24. */
+/** V8's default for the young generation is up to 48 MiB with Node.js 20, and up to 192 MiB with Node.js 24. */
 const youngBytesMax = 192 * mib;
 /** Where V8 divides the heap by itself, also with --max-heap-size, the young generation is at most this part. */
 const youngPartMax = 1 / 10;
 
 export interface HeapOptions {
-  /** Of both generations. */
+  /** The limit that V8 reports for both generations together. */
   readonly reportedBytes: number;
-  /** In the order in which V8 gets them. */
+  /** The flags in the order in which V8 gets them. */
   readonly flags: string;
   /** What --max-old-space-size-percentage refers to. */
   readonly systemBytes: number;

@@ -61,7 +61,7 @@ export class Memory implements MemoryPort, MemorySource {
     this.budget.note(bytes);
   }
 
-  /** To be called before a member opens its store. The shares of all others shrink. */
+  /** A member calls this before it opens its store. The shares of all others shrink. */
   join(): Tenant {
     const tenant: TenantHooks = {};
     if (this.tenants.size === 0)
@@ -82,7 +82,7 @@ export class Memory implements MemoryPort, MemorySource {
     };
   }
 
-  /** Of all members together: they share one limit for data, and may all delete their keys at once. */
+  /** The sizes of all members' data together: they share one limit for data, and may all delete their keys at once. */
   dataSizes(): DataSizes {
     const sum = {
       keys: 0,

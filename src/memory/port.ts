@@ -7,7 +7,7 @@ import type { MemoryShares } from "./shares.js";
 export type { BufferPool, DataKind, MemoryShares };
 
 export interface MemoryLimits {
-  /** Of V8's old generation. */
+  /** The limit of V8's old generation. */
   readonly heapLimitBytes: number;
   readonly containerBytes: number;
 }
@@ -16,10 +16,10 @@ export interface MemoryPort {
   /** They change with the container's limit and the number of members. Keep this object, and read a share where it is used. */
   readonly shares: MemoryShares;
   readonly pool: BufferPool;
-  /** Of the whole process. They can change too. */
+  /** The limits of the whole process. They can change too. */
   readonly limits: MemoryLimits;
   /**
-   * For work that no connection counts: so many bytes were handled, which may have left many times as much garbage. That brings the next
+   * Reports work that no connection counts: `bytes` were handled, which may have left many times as much garbage. That brings the next
    * measurement nearer, which may collect garbage and empty the caches before this returns.
    */
   noteGarbage(bytes: number): void;

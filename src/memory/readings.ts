@@ -16,7 +16,7 @@ export type ProcessOwner = "member" | "program";
 
 /** The fields are as of the last `refresh`. The methods measure now. */
 export interface MemoryReadings {
-  /** Of V8's old generation. */
+  /** The limit of V8's old generation. */
   readonly heapLimitBytes: number;
   /** The limit of the control group, or the memory of the host. */
   readonly systemBytes: number;

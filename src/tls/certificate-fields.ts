@@ -23,10 +23,10 @@ export interface CertificateFields {
 }
 
 export interface Extensions {
-  /** From `basicConstraints`; undefined without that extension. */
+  /** The CA flag of `basicConstraints`; undefined without that extension. */
   isCa?: boolean;
   pathLengthMax?: number;
-  /** From `keyUsage`; undefined without that extension. */
+  /** True if `keyUsage` allows signing certificates; undefined without that extension. */
   signsCertificates?: boolean;
   extendedKeyUsages?: readonly string[];
   /** The value of `subjectAltName`. */

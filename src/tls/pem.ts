@@ -62,7 +62,7 @@ export function pemBlocks(bytes: Buffer): readonly PemBlock[] {
   });
 }
 
-/** At least one. Throws an Error if there is none, or if one is damaged. */
+/** Returns at least one certificate. Throws an Error if there is none, or if one is damaged. */
 export function readCertificates(file: PemFile): readonly X509Certificate[] {
   const certificates = pemBlocks(file.bytes).filter(({ label }) =>
     /^(X509 |TRUSTED )?CERTIFICATE$/.test(label),

@@ -48,7 +48,7 @@ export function chainError(code: ChainFault): TlsSocketError {
   return Object.assign(new Error(chainTexts[code]), { code });
 }
 
-/** For a certificate with these alternative names that is not valid for `host`. */
+/** The error for a certificate with these alternative names that is not valid for `host`. */
 export function wrongHostError(
   { addresses, names }: { readonly addresses: readonly string[]; readonly names: readonly string[] },
   host: string,
@@ -72,7 +72,7 @@ export function tlsErrorText(error: TlsSocketError): string {
   return code.includes("_ALERT_") ? `remote error: ${reason}` : (reason ?? message);
 }
 
-/** For a server that closes a connection after the handshake, without an answer. */
+/** The text for a server that closes a connection after the handshake, without an answer. */
 export const closedAfterHandshake =
   "the server closed the connection after the TLS handshake; it may not accept the client certificate";
 

@@ -1,6 +1,6 @@
 /**
- * For work on a disk that may hang. Each hung call keeps a thread of the pool, which DNS and password hashing need too. So a task
- * runs once at a time, however often it is asked for.
+ * Guards work on a disk that may hang. Each hung call keeps a thread of the pool, which DNS and password hashing need too. So a task runs
+ * once at a time, however often it is asked for.
  */
 
 import { setTimeout } from "../timers.js";

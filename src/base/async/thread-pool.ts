@@ -43,7 +43,7 @@ export function poolThreadsOf(variable: string | undefined, names: readonly stri
   return names.length === 0 || names.length > requested ? requested : defaultThreads;
 }
 
-/** Of all threads of this process. Empty without /proc. */
+/** The ids of all threads of this process. Empty without /proc. */
 export function threadIds(): readonly number[] {
   try {
     return readdirSync("/proc/self/task").map(Number);

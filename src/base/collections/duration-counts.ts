@@ -7,7 +7,7 @@
 const longestUs = 2 ** 30;
 
 export class DurationCounts {
-  /** By bucket. */
+  /** The number of durations in each bucket. */
   readonly counts: number[] = [];
 
   add(durationMs: number): void {

@@ -70,7 +70,7 @@ export function rangeOf(span: KeySpan): KeyInterval {
   return end === undefined || end > start ? { start, end } : keyAlone(start);
 }
 
-/** From the end to the key of a request whose end is below its key; undefined for all others. */
+/** The interval from the end to the key of a request whose end is below its key; undefined for all others. */
 export function gapOf({ key, rangeEnd }: KeySpan): KeyInterval | undefined {
   if (rangeEnd.length === 0 || isOpenEnd(rangeEnd)) return undefined;
   const [start, end] = [bytesToLatin1(rangeEnd), bytesToLatin1(key)];
@@ -143,7 +143,7 @@ export class KeySet {
   }
 }
 
-/** From the start of one range to the end of another. */
+/** The interval from the start of one range to the end of another. */
 function joined(first: KeyInterval, last: KeyInterval): KeyInterval {
   return first.cut || last.cut ? new JoinedRange(first, last) : { start: first.start, end: last.end };
 }

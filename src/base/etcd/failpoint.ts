@@ -75,7 +75,7 @@ export type FailpointAction = (onSleep?: SleepHandler) => string | undefined;
 /** Set by extensions/failpoints/failpoints.ts, from GOFAIL_FAILPOINTS and GOFAIL_HTTP, and by the simulator. */
 export const failpoints: { [Name in FailpointName]?: FailpointAction | undefined } = {};
 
-/** For asynchronous code. Returns a promise for the end of the sleep, or undefined if the failpoint does not sleep. */
+/** Reaches a failpoint in asynchronous code. Returns a promise for the end of the sleep, or undefined if the failpoint does not sleep. */
 export function sleepAt(name: FailpointName): Promise<void> | undefined {
   const action = failpoints[name];
   return action === undefined ? undefined : reach(action);

@@ -71,7 +71,7 @@ type NameOf<Catalogue, Kind extends MetricSpec["kind"]> = {
 
 interface Family {
   readonly spec: MetricSpec;
-  /** By their label text. Label values come from code, not from users, so there are few. */
+  /** The series, by their label text. Label values come from code, not from users, so there are few. */
   readonly series: Map<string, Series>;
 }
 

@@ -4,7 +4,7 @@
 export const etcdVersion = "3.7.1";
 /** The same release with patch 0. The members of a cluster agree on this version. */
 export const clusterVersion = "3.7.0";
-/** Below all releases that can be members. An etcd that leads a new cluster sets it until it has heard all members. */
+/** A version below all releases that can be members. An etcd that leads a new cluster sets it until it has heard all members. */
 export const oldestClusterVersion = "3.0.0";
 /** Version of the stored data, in etcd's numbering. */
 export const storageVersion = "3.7.0";

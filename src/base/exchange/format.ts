@@ -128,7 +128,7 @@ export function checkNames(
 
 const shownLengthMax = 80;
 
-/** For a message. */
+/** Quotes the start of `text` for an error message. */
 export function quotedExcerpt(text: string): string {
   return JSON.stringify(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}…` : text);
 }

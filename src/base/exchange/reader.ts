@@ -31,12 +31,12 @@ export class ExchangeReader {
   private readonly converter = new Utf8Converter({ fatal: true });
   /** Undefined before the first line with text. */
   private file: { readonly kind: "json" | RowReader; readonly contents: Contents } | undefined;
-  /** From a line before a table's header. */
+  /** The separator that a line such as "sep=;" has named before a table's header. */
   private separator: string | undefined;
   /** The parts of a line whose end has not come yet. */
   private parts: Uint8Array[] = [];
   private lines = 0;
-  /** Of the line or the row that is being read. A row can have several lines. */
+  /** The first line and the size of the JSON line or table row that is being read. A row can have several lines. */
   private entry = { line: 1, bytes: 0 };
 
   /** `reading`: the user's choice for a file that is no export. Without one, an ambiguous file is refused. */
@@ -162,7 +162,7 @@ export function errorAt(line: number, text: string, choices: readonly Reading[] 
   return new FormatError(`Line ${line}: ${text}`, choices);
 }
 
-/** For two pairs with the same key. Errors: FormatError unless one only repeats the other. */
+/** Checks two pairs with the same key. Errors: FormatError unless one only repeats the other. */
 export function checkRepetition(first: Omit<ReadPair, "key">, second: Omit<ReadPair, "key">): void {
   if (first.lease !== second.lease || compareBytes(first.value, second.value) !== 0)
     throw errorAt(second.line, `line ${first.line} has the same key, with another value or lease`);

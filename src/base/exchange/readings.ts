@@ -56,8 +56,8 @@ export function bytesOf(field: Field, reading: Reading, what: string): Uint8Arra
 }
 
 /**
- * For a cell outside an export. It may be a password that begins so, or come from an export that has no mark: the dashboard of 0.7.0 wrote
- * none, and people copy rows. Errors: FormatError with choices.
+ * Refuses a cell outside an export that looks escaped. It may be a password that begins so, or come from an export that has no mark: the
+ * dashboard of 0.7.0 wrote none, and people copy rows. Errors: FormatError with choices.
  */
 export function checkNotEscaped(cell: Field, what: string): void {
   if (typeof cell !== "string") return;
@@ -75,7 +75,7 @@ export function readsAsBase64(field: Field): field is string {
   return typeof field === "string" && field.length % 4 === 0 && !/\s/.test(field) && isBase64(field);
 }
 
-/** For a file of which all keys and values read as base64. `key` is one of them. */
+/** The error for a file of which all keys and values read as base64. `key` is one of them. */
 export function base64Ambiguity(key: string): FormatError {
   const decoded = readableText(fromBase64(key, "the key"));
   return new FormatError(

@@ -64,7 +64,7 @@ export class RowReader {
 
   private constructor(
     private readonly table: TableReader,
-    /** In lower case. */
+    /** The names of the columns, in lower case. */
     private readonly names: readonly string[],
     /** The cells of the header, with the empty ones at its end. */
     private readonly width: number,

@@ -14,7 +14,7 @@ export function tableRow(cells: readonly string[], separator: string): string {
 }
 
 export interface TableDialect {
-  /** Between the cells. */
+  /** The character between the cells. */
   readonly separator: string;
   /** True if spaces around a cell are layout, as in "key, value". In RFC 4180 they belong to the cell. */
   readonly isPadded: boolean;

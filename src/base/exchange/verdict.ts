@@ -6,7 +6,7 @@ export type ChangeKind = "create" | "change" | "delete";
 export type Verdict = ChangeKind | "equal" | "hadLease" | "hasLease";
 
 export interface KeyState {
-  /** Of its last change. 0: it does not exist. */
+  /** The revision of the key's last change; 0 if the key does not exist. */
   readonly revision: bigint;
   readonly lease: bigint;
   readonly isAsWanted: boolean;

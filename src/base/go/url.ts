@@ -16,7 +16,7 @@ export interface AddressUrl {
   readonly host: string;
   /** 0 for unix, and if nothing follows the colon. */
   readonly port: number;
-  /** As Go prints it: the scheme in lower case, and %XX for what is not ASCII. */
+  /** The URL as Go prints it: the scheme in lower case, and %XX for what is not ASCII. */
   readonly text: string;
 }
 
@@ -85,7 +85,7 @@ function readLiteral(literal: string, url: string): string {
 
 const ipv4Tail = /(?<=:)(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?=\d)|$)){4}$/;
 
-/** As `isIPv6` of node:net, which this file must do without: it is also used in the core and in a browser. */
+/** Replaces `isIPv6` of node:net, because this file is also used in the core and in a browser. */
 function isIpv6(address: string): boolean {
   const halves = address.replace(ipv4Tail, "0:0").split("::");
   const fields = halves.flatMap((half) => (half === "" ? [] : half.split(":")));

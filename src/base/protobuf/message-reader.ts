@@ -13,7 +13,7 @@ type ReadMessage<Message> = (reader: ProtoReader) => Message;
 export interface Field<Value> {
   /** Its value in a message without it. */
   readonly absent: Value;
-  /** By tag: field number × 8 + wire type. They get the value so far. */
+  /** The readers by tag: field number × 8 + wire type. They get the value so far. */
   readonly readers: Readonly<Record<number, (reader: ProtoReader, before: Value) => Value>>;
 }
 

@@ -9,7 +9,7 @@ import { ProtoWriter, wireBytes } from "./protowire.js";
 export class PartWriter<Inserted extends { readonly bytes: number } = never> {
   readonly small: ProtoWriter;
   private readonly parts: (Uint8Array | Inserted)[] = [];
-  /** For each part in `parts`, its position in `small`. */
+  /** The position in `small` of each part in `parts`. */
   private readonly offsets: number[] = [];
   private partsBytes = 0;
 

@@ -8,7 +8,7 @@ import { allocatePooledBytes } from "../bytes.js";
 export const wireVarint = 0;
 export const wireFixed64 = 1;
 export const wireBytes = 2;
-/** Of old .proto files. None of ours has such a field. */
+/** The wire type of groups in old .proto files. None of ours has such a field. */
 const wireGroup = 3;
 const wireGroupEnd = 4;
 export const wireFixed32 = 5;

@@ -53,7 +53,7 @@ export function collectNow(): void {
   collectors.now({ type: "minor" });
 }
 
-/** Without a long pause. The garbage that is made meanwhile stays, so a finalizer cannot tell when the collection has ended. */
+/** Collects garbage without a long pause. The garbage that is made meanwhile stays, so a finalizer cannot tell when the collection has ended. */
 export function collectInSteps(done: () => void): void {
   collectors.inSteps ??= garbageCollector();
   new PerformanceObserver((list, observer) => {

@@ -1,6 +1,6 @@
 /** Rounded times for people, in the dashboard and in `quorate why`. */
 
-/** In one unit: 40 s, 40 min, 1.5 h, 3 days. */
+/** Formats an age in one unit: 40 s, 40 min, 1.5 h, 3 days. */
 export function ageText(seconds: number): string {
   if (seconds < 60) return `${Math.round(seconds)} s`;
   if (seconds < 3_600) return `${Math.round(seconds / 60)} min`;

@@ -57,7 +57,7 @@ export function shell(
 }
 
 const needsNoQuotes = /^[\w@%+:,./-][\w@%+:,./=-]*$/;
-/** Without the backslash, which fish reads as an escape between single quotes too. So also without bytes that are not UTF-8. */
+/** Excludes the backslash, which fish reads as an escape between single quotes too, and so also bytes that are not UTF-8. */
 const fitsSingleQuotes = /^(?:(?!\\)[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;
 
 function shellWord(value: string | Uint8Array): string {

@@ -11,7 +11,7 @@ export interface DeclaredFlag {
   readonly isSecret?: boolean;
 }
 
-/** Of an age private key. */
+/** The start of an age private key. */
 export const privateKeyPrefix = /AGE-SECRET-KEY-/i;
 
 /** Other tools take credentials in a URL, or a private key in place of its file. Neither works here, but flags are logged before their use. */

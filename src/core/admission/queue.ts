@@ -38,7 +38,7 @@ export interface QueueEvents<Call> {
 export class AdmissionQueue<Call extends QueuedCall<Call>> {
   private readonly queue = new FairQueue<Call>();
   private readonly misses = new Map<unknown, RefusalSeries>();
-  /** Of the last call that had to wait. */
+  /** The cost of the last call that had to wait. */
   private lastCost = 0;
   private passes = 0;
 

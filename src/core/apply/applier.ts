@@ -143,7 +143,7 @@ export class Applier {
     }
   }
 
-  /** As `apply`, but returns an entry that is not complete after its first step. */
+  /** Works like `apply`, but returns an entry that is not complete after its first step. */
   begin(data: Uint8Array, index: Index, awaited = always): AppliedRequest | LongEntry | undefined {
     if (data.length === 0) return undefined;
     let request: RaftRequest;

@@ -91,7 +91,7 @@ function logIn(auth: AuthStore, { body, tokenIndex }: AuthEntry): ApplyResult {
   return { kind: "loggedIn", token, authRevision: auth.revision };
 }
 
-/** In AuthRoleGrantPermissionRequest. Members of etcd pass over it. */
+/** The number of our own field in AuthRoleGrantPermissionRequest. Members of etcd ignore it. */
 const mergeField = 20_000;
 
 /**

@@ -66,21 +66,21 @@ export class KeyAccess {
     if (grants !== undefined) this.txnBy(grants, request);
   }
 
-  /** To end or to keep a lease: that deletes or keeps all keys attached to it. */
+  /** Checks the right to revoke or renew a lease: that deletes or keeps all keys attached to it. */
   checkLeaseWrite(identity: Identity, id: LeaseId): void {
     const lease = this.deps.leases.find(id);
     if (lease === undefined || isAdmin(this.deps.auth, identity) || lease.keyCount === 0) return;
     this.checkLeaseKeys(lease, grantsFor(this.deps.auth, identity));
   }
 
-  /** To see the names of these keys, in latin1. */
+  /** Checks the right to see the names of `keys`, which are in latin1. */
   checkKeysRead(identity: Identity, keys: KeyList): void {
     if (keys.length === 0 || isAdmin(this.deps.auth, identity)) return;
     const grants = grantsFor(this.deps.auth, identity);
     for (const key of keys) checkRead(grants, keyAlone(key));
   }
 
-  /** To see that the leases exist. */
+  /** Checks the right to see that the leases exist. */
   checkAllLeasesRead(identity: Identity): void {
     if (isAdmin(this.deps.auth, identity)) return;
     let grants: Grants | undefined;

@@ -21,7 +21,7 @@ import { decodeV2Request } from "./v2-request.js";
 
 /** etcd's requests, by their field numbers in InternalRaftRequest. */
 const etcdFields = {
-  /** Of etcd's API v2 (v2-request.ts). */
+  /** A request of etcd's API v2 (v2-request.ts). */
   V2: 2,
   Range: 3,
   Put: 4,
@@ -62,13 +62,13 @@ export const firstOwnField = 20_000;
 /** What etcd does not know. */
 const ownFields = {
   UsageLimitSet: 20_000,
-  /** Of a cluster that follows another one, or has such a standby (core/timelines/state.ts). */
+  /** An entry of a cluster that follows another one, or has such a standby (core/timelines/state.ts). */
   Standby: 20_001,
   /** The same, for what the release of commit c6811559 does not know. */
   Place: 20_002,
   /** The same, for what c430cf51 does not know. */
   Site: 20_003,
-  /** Of self-managed membership (core/membership/self-managed-record.ts). */
+  /** An entry of self-managed membership (core/membership/self-managed-record.ts). */
   Lifecycle: 20_004,
 } as const;
 

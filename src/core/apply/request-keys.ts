@@ -11,7 +11,7 @@ export function namedKeys(field: number, body: Uint8Array): readonly Uint8Array[
 }
 
 export interface ChangedKeys {
-  /** At least one. */
+  /** Holds at least one span. */
   readonly spans: readonly KeySpan[];
   /** How many keys of a large lease are not among them. */
   readonly omitted?: number;

@@ -40,7 +40,7 @@ export interface CountedState {
 export interface RequestRow {
   readonly concerns: Concern | ((body: Uint8Array) => Concern);
   readonly keys: RequestKeys | "none";
-  /** For a request that may take long: about how many keys it touches. Many keys take several steps. */
+  /** Estimates how many keys a request touches, if it may take long. Many keys take several steps. */
   readonly touched: ((body: Uint8Array, state: CountedState) => number) | "few";
 }
 

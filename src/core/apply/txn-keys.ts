@@ -15,7 +15,7 @@ function keysOfOp(op: RequestOp): readonly Uint8Array[] {
   return op.kind === "txn" ? keysOfTxn(op.request) : [op.request.key];
 }
 
-/** Of the branch that ran. */
+/** The keys that the executed branch has changed. */
 export function changedByTxn(request: TxnRequest, { succeeded, responses }: TxnResult): readonly KeySpan[] {
   const ran: readonly RequestOp[] = succeeded ? request.success : request.failure;
   return ran.flatMap((op, at) => {

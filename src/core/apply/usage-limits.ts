@@ -54,7 +54,7 @@ interface Writes {
 
 export class UsageLimits {
   private readonly byUser = new Map<string, UsageLimit>();
-  /** By prefix in latin1. */
+  /** The limits, by prefix in latin1. */
   private readonly byPrefix = new Map<string, UsageLimit>();
   private prefixLengths: readonly number[] = [];
 

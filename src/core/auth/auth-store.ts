@@ -60,7 +60,7 @@ export interface AuthStoreDeps {
 export class AuthStore {
   /** Replaced by each change that may take a right from somebody, and when authentication is switched or the records are replaced. */
   epoch!: symbol;
-  /** Of the entry that has last enabled authentication, in the log that it was first written to. 0 if none has since `reload`. */
+  /** The index of the entry that has last enabled authentication, in the log that it was first written to. 0 if none has since `reload`. */
   enabledIndex!: Index;
   private isEnabled!: boolean;
   /** The `epoch` in which authentication was last enabled. */
@@ -72,7 +72,7 @@ export class AuthStore {
   private readonly grants = new Map<string, Grants>();
   /** The same by the list of roles. Thousands of users may share a role with thousands of permissions. */
   private readonly grantsByRoles = new Map<string, Grants>();
-  /** Of these. Users with different lists have a copy each of the permissions that they share. */
+  /** The memory of the cached grants. Users with different lists have a copy each of the permissions that they share. */
   private grantsBytes = 0;
 
   constructor(private readonly deps: AuthStoreDeps) {
@@ -109,7 +109,7 @@ export class AuthStore {
     return this.users.memoryBytes + this.roles.memoryBytes;
   }
 
-  /** Of the users and roles together. */
+  /** The length of the names of all users and roles together. */
   get nameCharacters(): number {
     return this.users.nameCharacters + this.roles.nameCharacters;
   }

@@ -53,7 +53,7 @@ export function isCancelled({ call }: Caller): boolean {
   return call?.cancelled === true && call.isHalfClosed !== true;
 }
 
-/** For a write that completes what the call has begun. It is proposed also if the client has gone. */
+/** The caller for a write that completes what the call has begun. It is proposed also if the client has gone. */
 export function withoutCancel(caller: Caller): Caller {
   return { ...caller, untilMs: Number.POSITIVE_INFINITY, call: undefined };
 }

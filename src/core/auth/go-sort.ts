@@ -132,7 +132,7 @@ class Sorter<Item> {
     return this.exchange(start + 1, end - 1, (at) => !this.less(start, at)).low;
   }
 
-  /** From both ends, exchanges items that are on the wrong side. */
+  /** Walks inward from both ends, and exchanges items that are on the wrong side. */
   private exchange(
     first: number,
     last: number,

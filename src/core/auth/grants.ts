@@ -20,7 +20,7 @@ export interface Grants {
   readonly writable: readonly KeyInterval[];
 }
 
-/** Of the role root, of this server, and of everybody while authentication is off. */
+/** The grants of the role root, of this server, and of everybody while authentication is off. */
 export const fullGrants: Grants = {
   mayRead: () => true,
   mayWrite: () => true,
@@ -44,7 +44,10 @@ export function grantsOfRoles(roles: readonly Role[]): Grants {
   };
 }
 
-/** Of the bounds of one permission. Nothing can refuse a caller's grants, so they must take little more memory than its roles. */
+/**
+ * The bounds of one permission are copied only up to this size. Nothing can refuse a caller's grants, so they must take little more memory
+ * than its roles.
+ */
 const copiedBytesMax = 512;
 
 function isCopied({ key, rangeEnd }: KeySpan): boolean {
@@ -72,7 +75,7 @@ class LongRange implements KeyInterval {
 /** The objects of one permission in both sets. */
 const intervalBytes = 240;
 
-/** About the memory that `grantsOfRoles` takes. */
+/** Estimates the memory that `grantsOfRoles` takes. */
 export function grantsBytes(roles: readonly Role[]): number {
   let bytes = 0;
   for (const { permissions } of roles)

@@ -5,8 +5,8 @@ import type { Permission } from "../../gen/auth.js";
 import { sortAsGo } from "./go-sort.js";
 
 /**
- * As etcd does: it looks for the same range only at the first permission with this key. So a role can hold one range twice, and both
- * types then count.
+ * Adds a permission as etcd does, which looks for the same range only at the first permission with this key. So a role can hold one range
+ * twice, and both types then count.
  *
  * Example: `a–b` is read only, `a–c` too. Granting `a–c` for writing adds a third permission; granting `a–b` changes the first.
  */

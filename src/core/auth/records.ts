@@ -2,7 +2,7 @@
 import { emptyBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { type Permission, Role as RoleRecord, User as UserRecord } from "../../gen/auth.js";
 
-/** Of all keys in `authRecords`. */
+/** The prefix of all keys in `authRecords`. */
 export const authPrefix = "auth/";
 
 /** Keys of the records. After each prefix stands the auth revision that added the user or role. */

@@ -16,11 +16,11 @@ export interface Sessions {
   endAll(): void;
 }
 
-/** As another member gets it. */
+/** A session as another member gets it. */
 export interface SharedSession {
   readonly token: string;
   readonly user: string;
-  /** Since its last use; 0 while a stream holds it. */
+  /** The time since its last use; 0 while a stream holds it. */
   readonly idleMs: number;
 }
 
@@ -30,7 +30,7 @@ interface Session {
 }
 
 export class SessionTable implements Sessions {
-  /** In the order of their last use, or of their adoption. */
+  /** The sessions in the order of their last use, or of their adoption. */
   private readonly sessions = new Map<string, Session>();
   /** The number of open streams by token. A token may become known after its stream has opened. */
   private readonly holds = new Map<string, number>();
@@ -136,7 +136,7 @@ export class SessionTable implements Sessions {
       if (!this.isHeld(token)) yield { token, user, idleMs: this.nowMs - usedMs };
   }
 
-  /** To be called at every heartbeat: ends the sessions that were not used for the time to live. */
+  /** Ends the sessions that were not used for the time to live. Call it at every heartbeat. */
   tick(nowMs: number): void {
     assert(nowMs >= this.nowMs, "sessions are in the order of their last use, so time never goes back");
     this.nowMs = nowMs;

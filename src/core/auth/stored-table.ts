@@ -24,9 +24,9 @@ export const itemBytes = 600;
 export class StoredTable<Item extends { readonly name: string }> {
   private readonly rows = new LargeMap<string, Row<Item>>();
   private sorted: readonly string[] | undefined;
-  /** Of all items, for admission and the metrics. */
+  /** The memory of all items, for admission and the metrics. */
   memoryBytes = 0;
-  /** Of all names. */
+  /** The length of all names together. */
   nameCharacters = 0;
 
   constructor(
@@ -100,7 +100,7 @@ export class StoredTable<Item extends { readonly name: string }> {
   }
 }
 
-/** In the order of their UTF-8 bytes, as in etcd. That is the order of their code points, so no name is copied. */
+/** Sorts in the order of their UTF-8 bytes, as in etcd. That is the order of their code points, so no name is copied. */
 export function sortedNames(names: readonly string[]): readonly string[] {
   return [...names].sort((a, b) => {
     let at = 0;

@@ -35,7 +35,7 @@ export const healthFigures = {
   exitSteps: 50,
   /** A leader transfers its leadership after about this many steps with a slow disk. No client waits for that disk, so there is no hurry. */
   diskTransferSteps: 30,
-  /** For a disk alone, it risks an election only if this many round trips fit into the election timeout. */
+  /** A transfer for a slow disk alone risks an election only if this many round trips fit into the election timeout. */
   electionRoundTrips: 3,
   /** For this many steps after a slow disk or CPU, a member gets no leadership by an automatic transfer. So leadership cannot circle. */
   probationSteps: 300,
@@ -88,7 +88,7 @@ export class HealthDetector {
   private readonly othersApplied: Index[] = [];
   private probationSteps = 0;
 
-  /** As `Vitals.wasDegraded`. */
+  /** See `Vitals.wasDegraded`. */
   get wasDegraded(): boolean {
     return this.probationSteps > 0;
   }

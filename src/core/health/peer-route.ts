@@ -49,7 +49,7 @@ export interface PeerRouteDeps {
   /** Must call `done` once, later, and within an election timeout. */
   readonly probe: (route: Route, size: "small" | "large", done: (isAnswered: boolean) => void) => void;
   readonly changed: (route: Route) => void;
-  /** As `PeerEvents.gone`. */
+  /** See `PeerEvents.gone`. */
   readonly gone: () => void;
 }
 
@@ -73,14 +73,14 @@ export class PeerRoute {
   private readonly since = { ...noWaits };
   /** The data of the proposal that is awaited, and of the newest one. Only its own entry shows that a proposal has arrived. */
   private proposals: { readonly awaited: Uint8Array; readonly newest: Uint8Array } | undefined;
-  /** Of the proposals after the awaited one. */
+  /** The size of the proposals after the awaited one. */
   private proposedBytes = 0;
   /** The next acknowledgement may take so many ticks longer, until that of `index` has come. */
   private largeAppends: { readonly ticks: number; readonly index: Index } | undefined;
   /** A connection has broken, and no entry has crossed since. A link that is only busy does not do that. */
   private hasBroken = false;
   private readonly probed = new Set<Route>();
-  /** Of the last two probes of the current route. One pause of a process must not count. */
+  /** The round trips of the last two probes of the current route. One pause of a process must not count. */
   private roundTripTicks: readonly [number, number] = [0, 0];
   private nextSearchAt = 0;
   private takenAt = -never;

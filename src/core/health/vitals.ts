@@ -27,7 +27,7 @@ export interface ProbedPeer {
   readonly delaySteps: number;
   /** True if the round trip is so near the election timeout that elections can fail many times in a row. */
   readonly isDistant: boolean;
-  /** From its last answer. Undefined before that, and for etcd and older releases, which answer without any. */
+  /** The vitals in its last answer. Undefined before that, and for etcd, which answers without any. */
   readonly vitals: Vitals | undefined;
   /** False if the link is up only by the peer's own calls. It cannot be probed then, so its silence proves little. */
   readonly isCallable: boolean;

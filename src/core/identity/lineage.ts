@@ -26,18 +26,18 @@ export interface Lineage {
   /** Random: of this data directory. */
   readonly dataId: string;
   /**
-   * Of the backup with which the cluster began; the same for all members that were restored from it. "" if it began without one.
+   * The id of the backup with which the cluster began; the same for all members that were restored from it. "" if it began without one.
    * Undefined for a new member that has met no other yet: it takes over what that one has.
    */
   readonly backupId: string | undefined;
   /**
-   * Of the last archived entry that the restore replayed; 0 if none. It distinguishes states of one revision: leases and users take none.
-   * It is not part of `backupId`, which must equal the id in data directories that release 0.3 has restored.
+   * The index of the last archived entry that the restore replayed; 0 if none. It distinguishes states of one revision: leases and users take
+   * none. It is not part of `backupId`, which must equal the id in data directories that release 0.3 has restored.
    */
   readonly replayedIndex?: Index | undefined;
 }
 
-/** To be kept with the data. */
+/** The lineage as it is stored with the data. */
 export interface LineageRecord extends Lineage {
   /** False for data of a release that did not write the id into its log. */
   readonly inLog: boolean;
@@ -50,7 +50,7 @@ export interface LineageRecord extends Lineage {
   readonly terms?: readonly TermSpan[];
   /** The forced ids that this member has replaced by forcing. */
   readonly formerForcedIds?: readonly string[];
-  /** By data id. The own one is there only if the log has lacked it. */
+  /** The watermarks, by data id. The own one is there only if the log has lacked it. */
   readonly watermarks?: Readonly<Record<string, EntryId>>;
 }
 
@@ -79,10 +79,10 @@ export class KnownPeers implements Lineage, StoredWatermarks {
   /** Why another member refused this one last. */
   refusal: string | undefined;
   private readonly withOtherData = new Set<MemberId>();
-  /** By peer: the data of another cluster that have answered at its URL. */
+  /** The id of another cluster's data that have answered at a peer's URL, by peer. */
   private readonly foreign = new Map<MemberId, string | undefined>();
   private terms: TermSpans;
-  /** As of the last handshake with each peer. */
+  /** Each peer's origin at its last handshake. */
   private readonly origins = new Map<MemberId, MemberOrigin>();
   private diverged: (peer: MemberId) => void = () => {};
 
@@ -90,7 +90,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     private record: LineageRecord,
     /** Keeps the record. It changes when this member first hears of another one, and with each watermark. */
     private readonly keep: (record: LineageRecord) => void,
-    /** As in `MemberOrigin`. */
+    /** See `MemberOrigin.processId`. */
     readonly processId?: string,
   ) {
     this.terms = new TermSpans(record.terms);
@@ -202,7 +202,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     return entry && { dataId, ...entry };
   }
 
-  /** Of the data that `peer` had when this member last met it. */
+  /** The watermark of the data that `peer` had when this member last met it. */
   watermarkOfPeer(peer: MemberId): Watermark | undefined {
     return this.watermarkOf(this.record.known[peer.toString(16)] ?? "");
   }

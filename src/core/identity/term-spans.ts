@@ -20,8 +20,8 @@ export interface TermSpan {
   readonly first: Index;
   readonly last: Index;
   /**
-   * Of the entry after `first`; 0 if unknown. Both sides can begin the same term at the same index. A leader's first entry is empty, but the
-   * next one has a unique request id.
+   * The checksum of the entry after `first`; 0 if unknown. Both sides can begin the same term at the same index. A leader's first entry is
+   * empty, but the next one has a unique request id.
    */
   readonly checksum: number;
 }

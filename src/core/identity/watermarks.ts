@@ -16,13 +16,13 @@
 import type { EntryId, RaftLog } from "../raft/raft-log.js";
 
 export interface Watermark extends EntryId {
-  /** Of the data directory that has had the entry. */
+  /** The id of the data directory that has had the entry. */
   readonly dataId: string;
 }
 
 /** The watermarks that a member has stored. */
 export interface StoredWatermarks {
-  /** Of its own data. */
+  /** The id of this member's own data. */
   readonly dataId: string;
   watermarkOf(dataId: string): Watermark | undefined;
   noteWatermark(watermark: Watermark): void;

@@ -237,7 +237,7 @@ export class LeaseCountdowns {
     }
   }
 
-  /** Before a leadership transfer: plans a checkpoint for each unrenewed lease whose time left the next leader would not know. */
+  /** Plans a checkpoint for each unrenewed lease whose time left the next leader would not know. Call it before a leadership transfer. */
   checkpointAll(leases: Iterable<Lease>): void {
     this.toCheckpoint = [];
     for (const lease of leases) {

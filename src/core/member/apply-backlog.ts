@@ -9,7 +9,7 @@ import { dataBytes } from "../raft/entry-page.js";
 import type { Message } from "../raft/message.js";
 import type { RaftLog } from "../raft/raft-log.js";
 
-/** To measure the backlog takes a pass over its entries, so it is done this often for each bound's worth of new entries. */
+/** Measuring the backlog takes a pass over its entries, so it is done this often for each bound's worth of new entries. */
 const looksPerBound = 16;
 
 export class ApplyBacklog {

@@ -54,7 +54,7 @@ export class ApplyQueue {
   /** An entry up to here need not be prepared any more. */
   private preparedIndex: Index = 0;
   private entriesLeft = 0;
-  /** Of `OperationCounts.keysTouched`. */
+  /** The value of `OperationCounts.keysTouched` at which the current step ends. */
   private keysTouchedMax = 0;
   private isPaused = false;
   private readonly ahead: FetchAhead;

@@ -26,7 +26,7 @@ export interface CoreDeps {
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
   readonly awaited: HasWaitingClient;
-  /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
+  /** See `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
   readonly carriesEntries: (peer: MemberId) => boolean;
   /** The part of an append for which the disk has space; undefined for none. */
   readonly admitAppend: (message: AppendMessage) => AppendMessage | undefined;

@@ -124,7 +124,7 @@ export class MemberCore {
     return this.ahead.some(isPrivate);
   }
 
-  /** As `Membership.featureVersion`, with the entries that are not applied yet. */
+  /** The value that `Membership.featureVersion` will have once the entries that wait are applied. */
   get logFeatureVersion(): number {
     return this.ahead.reduce(
       (featureVersion, { data }) =>

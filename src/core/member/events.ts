@@ -75,13 +75,13 @@ export interface RefusedRequest {
 }
 
 export interface Effects {
-  /** To be written in this order. Appends of one turn, and of turns while the disk works, share one write. */
+  /** The appends, in the order in which they must be written. Appends of one turn, and of turns while the disk works, share one write. */
   readonly appends: PendingAppend[];
   /** May be sent at once, in parallel with the write to the member's own disk (Raft thesis section 10.2.1). */
   readonly messages: Message[];
   /** New commit indexes, one for each member to which no other message names it. The answers to clients can leave before them. */
   readonly notices: Message[];
-  /** To be sent together with a snapshot. */
+  /** Messages that must be sent together with a snapshot. */
   readonly snapshotMessages: Message[];
   proposed: ProposedRequests | undefined;
   readonly applied: AppliedRequest[];

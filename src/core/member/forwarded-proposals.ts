@@ -45,7 +45,7 @@ export class ForwardedProposals {
     return this.held.length > 0;
   }
 
-  /** To be called once in each turn: raft may take now what had to wait. */
+  /** Offers raft the proposals that had to wait. Call it once in each turn. */
   retry(): void {
     const { leader, leadership } = this.raft.state;
     if (leader === 0n || leadership.transferee !== 0n) return;

@@ -146,7 +146,10 @@ export class LeaderLeases {
     this.holding.set(renewal.ticket, renewal);
   }
 
-  /** As `renew`, at a leader of which `isSure` or `isInWindow` is true, or that decides alone. "undecided": nothing happened; call `renew`. */
+  /**
+   * Renews like `renew`, at a leader of which `isSure` or `isInWindow` is true, or that decides alone. "undecided": nothing happened; call
+   * `renew`.
+   */
   renewAtOnce(lease: LeaseId): KeptSeconds | "gone" | "undecided" {
     return this.table.countdowns.renewAtOnce(this.table.find(lease));
   }
@@ -190,7 +193,7 @@ export class LeaderLeases {
     this.table.countdowns.promote(this.table.all(), this.options.extendMs);
   }
 
-  /** From now on, this cluster decides about the leases. */
+  /** Restarts the countdowns when a standby has been promoted, because this cluster then decides about the leases. */
   private countAfterPromotion(): void {
     const isReadOnly = this.deps.isReadOnly();
     if (isReadOnly === this.wasReadOnly) return;
@@ -262,7 +265,8 @@ export class LeaderLeases {
   }
 
   /**
-   * Without the time left if checkpoints are off, during a hold, or while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
+   * Drops the checkpoints that carry a time left if checkpoints are off, during a hold, or while an etcd member is there. … checkpoints are
+   * off, during a hold, or while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
    * feature LeaseCheckpoint, which is off by default. So the next leader grants the full time.
    */
   private permitted(checkpoints: readonly LeaseCheckpoint[]): readonly LeaseCheckpoint[] {
@@ -278,7 +282,7 @@ export class LeaderLeases {
     return this.table.countdowns.hasWork(this.endsUpToMs) && this.mayPropose();
   }
 
-  /** Before a leadership transfer: writes the time left of leases into the log, for the next leader. */
+  /** Writes the time left of leases into the log before a leadership transfer, for the next leader. */
   handOver(): void {
     if (!this.mayPropose()) return;
     this.table.countdowns.checkpointAll(this.table.all());

@@ -20,7 +20,7 @@ export interface LogCompactionOptions {
 /** Who may still read old entries from memory. */
 export interface LogReaders {
   readonly followers: Iterable<Pick<Progress, "state" | "isActive" | "match" | "next">>;
-  /** As in ports/backups.ts. */
+  /** See `LogArchive` in ports/backups.ts. */
   readonly archivedIndex: Index;
 }
 

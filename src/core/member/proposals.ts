@@ -6,7 +6,7 @@ import type { RequestId } from "../../base/brand.js";
 
 export class ProposalQueue {
   ids: RequestId[] = [];
-  /** In the same order. */
+  /** The data of the proposals, in the order of `ids`. */
   private waiting: Uint8Array[] = [];
 
   get empty(): boolean {

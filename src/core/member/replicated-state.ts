@@ -53,7 +53,7 @@ export class ReplicatedState {
   readonly membership: Membership;
   readonly alarms: Alarms;
   readonly auth: AuthStore;
-  /** For requests that arrive. */
+  /** Checks the permissions of requests when they arrive. The applier has its own checks. */
   readonly access: KeyAccess;
   readonly usage: UsageLimits;
   readonly replication: Replication;

@@ -6,7 +6,7 @@ import type { Gaps } from "../mvcc/gaps.js";
 export interface RevisionSample {
   readonly revision: Revision;
   readonly gaps: Gaps;
-  /** On the monotonic clock. */
+  /** The time on the monotonic clock. */
   readonly nowMs: number;
 }
 

@@ -66,7 +66,7 @@ export function readPeerUrls(texts: readonly string[]): readonly string[] | unde
   }
 }
 
-/** For advice: the words that add a process as a learner, which then gets its vote by itself. */
+/** The command, for advice, that adds a process as a learner, which then gets its vote by itself. */
 export function addWords({ name, peerUrls }: Pick<MemberRecord, "name" | "peerUrls">): string {
   return shell`member add ${name} --learner --auto-promote --peer-urls=${peerUrls.join()}`;
 }

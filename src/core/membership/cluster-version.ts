@@ -10,7 +10,7 @@ export function readClusterVersion(text: string): string | undefined {
   return match === null ? undefined : `${Number(match[1])}.${Number(match[2])}.0`;
 }
 
-/** As clients see it: "3.7". */
+/** The version as clients see it: "3.7". */
 export function shortVersion(version: string): string {
   return version.split(".").slice(0, 2).join(".");
 }
@@ -29,7 +29,7 @@ export function versionBelow(version: string): string {
 
 export interface ClusterVersionInputs {
   readonly current: string;
-  /** Of all members. */
+  /** The releases of all members. */
   readonly releases: readonly string[];
   /** Undefined: no downgrade is under way. */
   readonly downgradeTarget: string | undefined;

@@ -29,7 +29,7 @@ export const downgradeKey = "cluster/downgrade";
 export const featureVersionKey = "cluster/level";
 export const selfManagedKey = "cluster/lifecycle";
 
-/** Of the first release that says it. A log without a record has this one. */
+/** The feature version of a log that has no record of one. */
 export const firstFeatureVersion = 1;
 
 /** The members of raft's configuration, by their roles there. */
@@ -38,7 +38,7 @@ export interface Roles {
   readonly learners: readonly MemberId[];
   /** Voters of the configuration that a joint one replaces. */
   readonly votersOutgoing: readonly MemberId[];
-  /** Of these, those that are learners afterwards. */
+  /** The outgoing voters that are learners afterwards. */
   readonly learnersNext: readonly MemberId[];
 }
 
@@ -83,7 +83,7 @@ export class Membership {
     this.managed = managed && LifecycleRecord.decode(managed);
   }
 
-  /** In ascending order of id, as etcd lists them. */
+  /** The members in ascending order of id, as etcd lists them. */
   members(): readonly MemberRecord[] {
     return [...this.byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
@@ -124,12 +124,12 @@ export class Membership {
     return this.planned;
   }
 
-  /** For example "3.7.0"; undefined until a leader has set it through the log. */
+  /** A version such as "3.7.0"; undefined until a leader has set it through the log. */
   get clusterVersion(): string | undefined {
     return this.version;
   }
 
-  /** For example "3.6.0"; undefined if no downgrade is under way. */
+  /** A version such as "3.6.0"; undefined if no downgrade is under way. */
   get downgradeTarget(): string | undefined {
     return this.downgrade;
   }

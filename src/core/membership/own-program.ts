@@ -3,7 +3,7 @@ import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { Membership } from "./membership.js";
 
-/** For a member that needs a rebuild. */
+/** The advice for a member that needs a rebuild. */
 export const besideEtcdAdvice =
   "Beside members of etcd, no repair works: remove it, and add it again with an empty data directory";
 

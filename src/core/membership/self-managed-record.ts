@@ -71,7 +71,7 @@ function changed(
   }
 }
 
-/** For the log, the audit log and `quorate why`. */
+/** Describes an automatic change for the log, the audit log and `quorate why`. */
 export function changeText({ kind, name, size }: Pick<AutomaticChange, "kind" | "name" | "size">): string {
   switch (kind) {
     case Kind.JOIN:

@@ -40,7 +40,7 @@ export function checkStrictly(change: MemberChange, view: ClusterView): void {
   }
 }
 
-/** Whether the member to be repaired is connected does not matter: its restart may be a moment ago. */
+/** The member to be repaired need not be connected: its restart may be a moment ago. */
 function checkRepair(id: MemberId, view: ClusterView): void {
   const others = { ...view, members: view.members.filter((member) => member.id !== id) };
   const voters = votersOf(others.members);

@@ -34,7 +34,7 @@ interface KeptHash extends HashResult {
 export interface LiveRun {
   readonly count: number;
   readonly hasPut: boolean;
-  /** Of the bytes that `RevisionHash` covers for them. */
+  /** The CRC32C of the bytes that `RevisionHash` covers for them. */
   readonly checksum: number;
   readonly sizeBytes: number;
 }

@@ -33,7 +33,7 @@ export interface RevisionLog {
    * that fails its checksum is a DamageError.
    */
   read(main: Revision, sub: number): Uint8Array;
-  /** As `read`, but undefined if that would need the disk. */
+  /** Reads like `read`, but returns undefined if that would need the disk. */
   peek(main: Revision, sub: number): Uint8Array | undefined;
   /** True if `read` would not need the disk. */
   isInMemory(main: Revision, sub: number): boolean;
@@ -83,8 +83,8 @@ export interface Fetch extends Wait {
   /** Call it before the wait begins. */
   add(main: Revision, sub: number): void;
   /**
-   * For a scan, before the wait begins: the fetch keeps values that would evict others from the cache. Try `peek` first, then `borrow`,
-   * and `release` it in the end.
+   * A scan calls this before the wait begins. The fetch then keeps values that would evict others from the cache. Try `peek` first, then
+   * `borrow`, and `release` it in the end.
    */
   bypassCache(): void;
   /** Ask in the order of `add`. The bytes are valid until `release` or the end of the turn. Undefined if it does not have them. */

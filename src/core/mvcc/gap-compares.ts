@@ -50,7 +50,7 @@ function moveOperand(compare: Uint8Array, gaps: Gaps): Uint8Array {
   return compare;
 }
 
-/** For a message whose fields are all messages. Copies nothing until `map` changes one. */
+/** Maps the fields of a message whose fields are all messages. Copies nothing until `map` changes one. */
 function mapFields(message: Uint8Array, map: (field: number, part: Uint8Array) => Uint8Array): Uint8Array {
   let writer: ProtoWriter | undefined;
   for (const reader = new ProtoReader(message); reader.more; ) {

@@ -178,7 +178,7 @@ export class KeyValueHead {
   createRevision: Revision = 0;
   version = 0;
   lease: LeaseId = 0n;
-  /** Of key and value. */
+  /** The size of key and value together. */
   sizeBytes = 0;
 
   /** Reads the pair, or the head of a pair, that lies in `bytes` from `start` to `end`. Errors: ProtoError. */

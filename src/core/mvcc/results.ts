@@ -42,7 +42,7 @@ interface DeleteFacts {
 export type DeleteRangeResult = DeleteFacts &
   (
     | {
-        /** In key order; empty if the request did not ask for them. */
+        /** The deleted pairs in key order; empty if the request did not ask for them. */
         readonly prevKvs: readonly Uint8Array[];
         readonly late?: undefined;
         readonly unread?: undefined;

@@ -271,7 +271,7 @@ export class MvccStore {
     return this.pruneFrom !== undefined;
   }
 
-  /** As KeyIndex.keeps. The result depends neither on how far the index is pruned for `upTo` nor on newer compactions. */
+  /** Answers as `KeyIndex.keeps` does. The result depends neither on how far the index is pruned for `upTo` nor on newer compactions. */
   isAlive(record: RevisionRecord, upTo: Revision): boolean {
     assert(upTo >= this.prunedRevision, "the index is not pruned for a newer compaction");
     return this.index.keeps(record, upTo);

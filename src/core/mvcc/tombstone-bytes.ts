@@ -8,17 +8,17 @@ const entryBytes = 12;
 /** What a stored tombstone takes beside its key, at most: that, a tag and a length. */
 const overheadBytes = entryBytes + 5;
 
-/** For a delete of all keys, at most. Takes constant time. */
+/** An upper bound for the tombstones of a delete of all keys. Takes constant time. */
 export function allTombstoneBytes({ index }: MvccStore): number {
   return index.liveKeyBytes + index.live * overheadBytes;
 }
 
-/** For the end of all leases, at most. Takes constant time. */
+/** An upper bound for the tombstones that the end of all leases writes. Takes constant time. */
 export function leasedTombstoneBytes({ leased }: MvccStore): number {
   return leased.keyBytes + leased.count * overheadBytes;
 }
 
-/** For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. */
+/** An upper bound for the tombstones of a delete of these keys. Looks at each key, but stops counting above `bytesMax`. */
 export function tombstonesOf(store: MvccStore, spans: readonly KeySpan[], bytesMax: number): number {
   // Spans may overlap.
   const allBytes = allTombstoneBytes(store);

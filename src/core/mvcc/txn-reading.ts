@@ -25,7 +25,7 @@ import type { TxnPlan } from "./txn-plan.js";
 /** A range request, or a write that returns the old pairs. */
 type ReadRange = KeySpan & Partial<Pick<RangeRequest, "countOnly">>;
 
-/** For a range that is read later: the log may have dropped the entry with its keys by then. */
+/** Copies the keys of a range that is read later: the log may have dropped their entry by then. */
 function withOwnKeys(request: RangeRequest): RangeRequest {
   return { ...request, key: copyBytes(request.key), rangeEnd: copyBytes(request.rangeEnd) };
 }

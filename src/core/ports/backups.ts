@@ -37,7 +37,7 @@ export interface MemberBackups extends LogArchive {
   look(): Promise<void>;
   /** Archives what was applied, unless that takes too long. Nothing is saved after that. */
   stop(): Promise<void>;
-  /** For the other members; undefined without --backup-dir. */
+  /** The report for the other members; undefined without --backup-dir. */
   report(): BackupReport | undefined;
   /** Undefined without --backup-dir. */
   status(): BackupStatus | undefined;

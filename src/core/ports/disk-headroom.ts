@@ -34,7 +34,7 @@ export interface DiskHeadroom {
   fits(bytes: number, reserve: "kept" | "used"): boolean;
   /** True if the store's disk has less free space than the reserve should have, or too little for clients. */
   readonly isTight: boolean;
-  /** For a write of `bytes` that found the disk full: frees them from the reserve, or waits a while. False if the write must fail. */
+  /** Frees `bytes` from the reserve for a write that found the disk full, or waits a while. False if the write must fail. */
   giveUp(bytes: number, error?: unknown): Promise<boolean>;
   /** True if the Raft log takes much of a disk that is nearly full. The log is then cut earlier. */
   readonly logIsLarge: boolean;

@@ -15,13 +15,13 @@ import type { Origin } from "../timelines/identity.js";
 import type { DiskHeadroom } from "./disk-headroom.js";
 
 export interface PeerRpcs {
-  /** For the leader. One outcome for each lease, in order. */
+  /** Sent to the leader. The answer has one outcome for each lease, in order. */
   readonly renewLeases: Rpc<readonly LeaseId[], readonly RenewalOutcome[]>;
-  /** For the leader, which alone knows the time that is left. "gone": there is no such lease. */
+  /** Sent to the leader, which alone knows the time that is left. "gone": there is no such lease. */
   readonly leaseTimes: Rpc<LeaseTimesRequest, LeaseTimes | "gone">;
-  /** For the leader: keep-alives may be waiting at the asker, which has a backlog. The request is the delay that this calls for, ms. */
+  /** Tells the leader that keep-alives may be waiting at the asker, which has a backlog. The request is the delay that this calls for, ms. */
   readonly delayExpiry: Rpc<number, undefined>;
-  /** For the leader, which decides changes of the members one after the other. */
+  /** Sent to the leader, which decides changes of the members one after the other. */
   readonly changeMembers: Rpc<ChangeRequest, ChangeDecision | "notLeader">;
   /** The hash of the member's keys, to find corruption. */
   readonly hash: Rpc<PeerHashRequest, PeerHash>;
@@ -39,7 +39,7 @@ export interface PeerRpcs {
   readonly watermark: Rpc<Watermark, undefined>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Rpc<undefined, EpochMs>;
-  /** For the leader, from a process that wants to become a member. */
+  /** Sent to the leader by a process that wants to become a member. */
   readonly join: Rpc<JoinRequest, JoinAnswer>;
   /** The leader's callback: has the called process sent the join request with this nonce? */
   readonly confirmJoin: Rpc<string, boolean>;
@@ -159,7 +159,7 @@ export interface ClusterDirectory {
 
 /** What a member tells of its data, so that others know its cluster from one with the same flags. */
 export interface MemberOrigin extends Origin {
-  /** Of its own data directory. */
+  /** The id of its own data directory. */
   readonly dataId: string;
   /** Random at each start, so it tells a member from a copy of its data directory. Absent before release 0.5.1. */
   readonly processId?: string | undefined;
@@ -170,7 +170,7 @@ export interface MemberOrigin extends Origin {
   readonly survivors: readonly MemberId[];
 }
 
-/** From the reports of all, the members choose the one that saves the backups. */
+/** What a member reports about its backups. From the reports of all, the members choose the one that saves them. */
 export interface BackupReport {
   /** The random id of its data directory. */
   readonly dataId: string;

@@ -23,7 +23,7 @@ export interface PeerEvents {
   removed(peer: MemberId, url: string): void;
   /** A peer has found another process with this member's data at its stored peer URL. */
   twin(): void;
-  /** After a freeze of this member, it is known again which links carry entries. */
+  /** Called after a freeze of this member, once it is known again which links carry entries. */
   resumed(): void;
 }
 

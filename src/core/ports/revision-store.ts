@@ -23,7 +23,7 @@ export interface StoreView {
   readonly memory: MemoryPort;
   readonly nextStep: NextStep;
   readonly applied: AppliedPosition;
-  /** As that of the store. */
+  /** The same as the store's. */
   readonly compactedRevision: Revision;
   /**
    * All live revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
@@ -152,7 +152,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** Gives a new database the large values of this store, without copying them. */
   shareBlocks(target: BlockTaker): Promise<void>;
   close(): Promise<void>;
-  /** After `close`: drops the state records from memory, because they may not fit beside those of a snapshot. */
+  /** Drops the state records from memory after `close`, because they may not fit beside those of a snapshot. */
   freeState(): void;
 }
 

@@ -9,7 +9,7 @@ export interface SelfManagedPort {
   readonly initialMembers: readonly InitialAddress[];
   /** The peer URLs that the flags give this member: those under its name in --initial-cluster, or else the advertised ones. */
   readonly ownUrls: readonly string[];
-  /** As `Policy.isOwnUrl`. An empty process with these flags can claim no other URL. */
+  /** See `Policy.isOwnUrl`. An empty process with these flags can claim no other URL. */
   isOwnUrl(url: string): boolean;
   /** --initial-cluster-token. */
   readonly token: string;

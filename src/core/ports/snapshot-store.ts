@@ -32,7 +32,7 @@ export interface SnapshotReceiver {
 export interface NextStores {
   /** Makes one. `fill` gets it empty, and flushes it. Errors: those of `fill`; then nothing is left. */
   make(id: string, fill: (store: RevisionStore) => Promise<void>): Promise<void>;
-  /** For another member. Close it after use. Undefined: there is none with this id. */
+  /** Opens a store in order to send it to another member. Close it after use. Undefined: there is none with this id. */
   open(id: string): Promise<StoreSnapshot | undefined>;
   /**
    * Makes a copy for which `finish` sets records, and flushes them. The copy can be installed; the store with this id stays, for members

@@ -134,7 +134,7 @@ export class MemoryLog {
     }
   }
 
-  /** As `add`, for entries that are on disk. */
+  /** Adds entries that are already on disk. */
   append(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
@@ -173,7 +173,7 @@ export class MemoryLog {
     this.handedOutIndex = Math.max(this.handedOutIndex, index);
   }
 
-  /** As `dataBytes`, with the objects of entries that are not packed. */
+  /** The `dataBytes`, plus the objects of entries that are not packed. */
   memoryBytes(after: Index, last: Index): number {
     return this.dataBytes(after, last) + (last - after) * limits.unsyncedEntryOverheadBytes;
   }

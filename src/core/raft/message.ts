@@ -46,7 +46,7 @@ export interface AppendMessage extends Envelope {
   readonly logTerm: Term;
   readonly entries: readonly Entry[];
   readonly commit: Index;
-  /** Of the leader's log, if it is above `commit`. Members of etcd pass over it. */
+  /** The decided index of the leader's log, if it is above `commit`. Members of etcd ignore it. */
   readonly decided?: Index | undefined;
   /** The leader has the entries up to here on disk, and a voter that has them too may commit them (early-commit.ts). */
   readonly announced?: Index | undefined;
@@ -68,7 +68,7 @@ export interface AppendResponse extends Envelope {
    */
   readonly rejectHint: Index;
   readonly logTerm: Term;
-  /** In an acknowledgement: the sender understands `AppendMessage.announced`. */
+  /** Set in an acknowledgement if the sender understands `AppendMessage.announced`. */
   readonly commitsEarly?: true | undefined;
 }
 
@@ -95,7 +95,7 @@ export interface SnapshotMessage extends Envelope {
 export interface HeartbeatMessage extends Envelope {
   readonly type: "MsgHeartbeat";
   readonly commit: Index;
-  /** As in `AppendMessage`. The follower has these entries. */
+  /** See `AppendMessage.decided`. The follower has these entries. */
   readonly decided?: Index | undefined;
   /** Identifies the reads that the response confirms; empty for none. */
   readonly context: Uint8Array;
@@ -108,14 +108,14 @@ export interface HeartbeatResponse extends Envelope {
    * the flow: it counts for no commit. Members of etcd pass over it.
    */
   readonly received?: Index | undefined;
-  /** For the reads that `context` confirms: `reportedDurable` (early-commit.ts). Members of etcd and of 0.2.0 neither send nor read it. */
+  /** The sender's `reportedDurable` (early-commit.ts), for the reads that `context` confirms. Members of etcd neither send nor read it. */
   readonly durable?: Index | undefined;
   readonly context: Uint8Array;
 }
 
 export interface ReadIndexMessage extends Envelope {
   readonly type: "MsgReadIndex";
-  /** As in `HeartbeatResponse`, of the member `from`. */
+  /** The durable index of the member `from`, as in `HeartbeatResponse`. */
   readonly durable?: Index | undefined;
   readonly context: Uint8Array;
 }

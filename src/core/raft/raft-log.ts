@@ -227,7 +227,7 @@ export class RaftLog {
     return this.memory.unsyncedBytes <= this.shares.unsyncedBytesMax;
   }
 
-  /** At a follower in `term`: the value of `HeartbeatResponse.received`. */
+  /** The value of `HeartbeatResponse.received` at a follower in `term`. */
   receivedIn(term: Term): Index | undefined {
     if (this.memory.unsyncedBytes === 0 || !this.mayOutrunDisk || this.memory.installing !== undefined)
       return undefined;

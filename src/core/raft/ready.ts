@@ -18,7 +18,7 @@ export interface Ready {
   readonly softState: SoftState | undefined;
   readonly readStates: readonly ReadState[];
   /**
-   * To other members, and to the storage: MsgStorageAppend and MsgStorageApply say what must be durable or applied before their
+   * Messages to other members, and to the storage. MsgStorageAppend and MsgStorageApply say what must be durable or applied before their
    * responses are stepped or sent. Several of them may be under way.
    */
   readonly messages: readonly Message[];

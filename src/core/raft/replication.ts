@@ -120,7 +120,7 @@ export function broadcastHeartbeat(state: RaftState): void {
   }
 }
 
-/** For messages to followers. It is left out in normal operation, when everything decided is committed. */
+/** The decided index for messages to followers. It is left out in normal operation, when everything decided is committed. */
 function decidedBy({ log }: RaftState): Index | undefined {
   return log.decided > log.committed ? log.decided : undefined;
 }

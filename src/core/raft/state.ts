@@ -137,12 +137,12 @@ export class RaftState {
     return { term: this.term, vote: this.vote, commit: this.log.committed };
   }
 
-  /** At a leader that has committed an entry of its term: no member has committed an entry above this index in this term or before. */
+  /** No member has committed an entry above this index in this term or before. Valid at a leader that has committed an entry of its term. */
   get commitBound(): Index {
     return Math.max(this.log.committed, this.early.announced);
   }
 
-  /** As `RaftConfig.mayCommit`. An announceable entry is never held back, because a follower may commit it. */
+  /** See `RaftConfig.mayCommit`. An announceable entry is never held back, because a follower may commit it. */
   readonly mayCommit = (entry: Entry): boolean =>
     entry.index <= this.early.announceable || (this.config.mayCommit?.(entry) ?? true);
 

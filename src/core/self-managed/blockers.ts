@@ -14,7 +14,7 @@ export const blockerAdvice = {
 export interface Blocker {
   readonly cause: keyof typeof blockerAdvice;
   readonly reason: string;
-  /** In place of that of its cause. */
+  /** Replaces the usual advice for its cause. */
   readonly advice?: string;
 }
 

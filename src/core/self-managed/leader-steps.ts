@@ -35,7 +35,7 @@ export type JoinStep =
   | Change
   | { readonly kind: "grant"; readonly memberId: MemberId };
 
-/** For a process to which the peer URLs of its request lead. `hasEntries`: that member has acknowledged some. */
+/** Decides the next step for a joining process to which the peer URLs of its request lead. `hasEntries`: that member has acknowledged some. */
 export function joinStep(
   request: Omit<JoinRequest, "clusterId" | "token">,
   cluster: ManagedCluster,

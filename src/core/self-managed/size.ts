@@ -92,7 +92,10 @@ export function isAtInitialUrl(
   return initialMembers.some((initial) => sharesUrl(initial, member));
 }
 
-/** For refusals. A member that moves with its name gives up its old host, so that is allowed, and `why` asks for a new list. */
+/**
+ * Decides what counts as an initial member in a refusal. A member that moves with its name gives up its old host, so that is allowed, and
+ * `why` asks for a new list.
+ */
 export function isInitial(member: InitialAddress, cluster: ManagedCluster): boolean {
   return isAtInitialUrl(member, cluster) || cluster.initialMembers.some(({ name }) => name === member.name);
 }

@@ -13,7 +13,7 @@ export interface Disk {
   readonly hasFiles: boolean;
   readonly own?: { readonly clusterId: ClusterId; readonly memberId: MemberId } | undefined;
   readonly dataId?: string | undefined;
-  /** Of a removed member, it is absent only if that was restored and has never had a leader. */
+  /** A removed member lacks this only if it was restored and has never had a leader. */
   readonly origin?: Origin | undefined;
   readonly hasAuth?: boolean;
   /** What is wrong with the data, and the advice for a member that does not rebuild itself. */

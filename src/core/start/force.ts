@@ -34,7 +34,7 @@ import {
 
 /** How the flags of a process compare with the member list in its data. */
 export interface StoredPlace {
-  /** Of its own member, as are the URLs. */
+  /** The id of the member that the data belong to. The URLs are that member's too. */
   readonly memberId: MemberId;
   readonly peerUrls: readonly string[];
   /** True if it advertises one of them. */
@@ -120,7 +120,7 @@ function hasIntactData(heard: PeerReport): boolean {
   return waiting === undefined ? heard.kind === "member" : waiting.hasData && !waiting.isDamaged;
 }
 
-/** Whether this process is at the peer URL in its data. */
+/** Tells whether this process is at the peer URL in its data. */
 function whereabouts(
   { peerUrls, isAdvertised }: StoredPlace,
   { answers, self, isDialled }: ForceRound,

@@ -60,13 +60,13 @@ export type MemberReport = Extract<PeerReport, { kind: "member" }>;
 
 export interface Start {
   readonly kind: "start";
-  /** Of a new member. `dataId`: if it has told the others one. */
+  /** The ids of a new member. `dataId`: if it has told the others one. */
   readonly identity?:
     | { readonly clusterId: ClusterId; readonly memberId: MemberId; readonly dataId?: string }
     | undefined;
   readonly disposal?: Disposal | undefined;
   readonly isForced?: boolean;
-  /** Of `member force` at a member that has moved. They replace its stored ones. */
+  /** The peer URLs that `member force` has given a member that has moved. They replace its stored ones. */
   readonly forcedPeerUrls?: readonly string[] | undefined;
   readonly warning?: Reason;
   /** Answers that may say that the member was removed. It must read them before it serves. */

@@ -15,7 +15,7 @@ export const emptyState: InitialState = { waitReason: "", backup: "", revisionBu
 
 /** All that the initial members must have in common. The cluster id is its hash. */
 export interface Agreement extends Omit<InitialState, "waitReason"> {
-  /** In the order of the initial members. */
+  /** The data ids, in the order of the initial members. */
   readonly dataIds: readonly string[];
 }
 
@@ -53,9 +53,9 @@ export interface PeerAddress {
 
 export type PeerReport = (PeerAnswer | { readonly kind: "silent"; readonly error: string }) & {
   readonly at: PeerAddress;
-  /** Of the member that belongs there. Undefined for an address of the service. */
+  /** The name of the member that belongs there. Undefined for an address of the service. */
   readonly name: string | undefined;
-  /** With the state existing: this process among the answering cluster's members, or how those differ from --initial-cluster. */
+  /** Set with the state existing: this process's record among the answering cluster's members, or how those differ from --initial-cluster. */
   readonly match?: MemberRecord | string;
 };
 

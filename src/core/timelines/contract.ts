@@ -36,7 +36,7 @@ export interface Replication {
   /** The id of the last store that replaced another one. */
   readonly switchedTo: string;
 
-  /** To be called before each request is applied. Errors: FailedPrecondition for a request that would change a read-only store. */
+  /** Call it before each request is applied. Errors: FailedPrecondition for a request that would change a read-only store. */
   checkWritable(field: number, body: Uint8Array): void;
   /** Applies an entry about the role or the timelines. Errors: FailedPrecondition for a switchover that has ended. */
   apply(field: number, body: Uint8Array): ApplyResult | Steps<ApplyResult> | ReplicatedRequest;

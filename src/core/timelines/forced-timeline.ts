@@ -20,7 +20,7 @@ function pauseEnd(id: string): Uint8Array[] {
   });
 }
 
-/** At any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
+/** The entry that starts a timeline at any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
 function timelineStart(history: string): Uint8Array {
   const value = { history, firstRevision: 0n, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
   const body = SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish();

@@ -25,7 +25,7 @@ export type Relation = "same" | "ancestor" | "descendant" | "branch" | "unrelate
 
 /** The data directories that have shared one Raft log (core/identity/lineage.ts). */
 export interface Origin {
-  /** By the hexadecimal id of the member, removed ones included. */
+  /** The data ids, by the hexadecimal id of the member, removed ones included. */
   readonly dataIds: Readonly<Record<string, string>>;
   /** Random: of the last `--force-new-cluster`. "" without one. */
   readonly forcedId: string;

@@ -48,7 +48,7 @@ export function hasAllWrites(other: History, own: History): boolean {
   return continues(relationOf(other, upToLastWrite(own)));
 }
 
-/** Without the newest timelines on which nothing was written. */
+/** The history without the newest timelines on which nothing was written. */
 function upToLastWrite(history: History): History {
   const timelines = reachedTimelines(history);
   const { revision } = history;

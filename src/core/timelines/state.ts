@@ -81,7 +81,7 @@ export class ReplicationState implements Replication, KeptRecord {
   chosenTimeline = "";
   /** The URLs that the last entry of `standby follow` has named, until the role machine takes them. */
   namedPrimary: readonly string[] | undefined;
-  /** Since the start of this member. */
+  /** A count of arrivals for each list of endpoints, since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
   constructor(private readonly deps: ReplicationDeps) {
@@ -125,7 +125,7 @@ export class ReplicationState implements Replication, KeptRecord {
     return this.record.timelines;
   }
 
-  /** Of the store: reads before it fail. A standby must have the same as the primary. */
+  /** The store's compacted revision: reads before it fail. A standby must have the same as the primary. */
   get compactedRevision(): Revision {
     return this.deps.store.compactedRevision;
   }

@@ -18,7 +18,7 @@ import type { EpochMs, Revision } from "../../base/brand.js";
 import type { StoreHistory } from "../../gen/quorate.js";
 import { type Gap, Gaps } from "../mvcc/gaps.js";
 
-/** As stored and sent. The protobuf name is public, so it stays. */
+/** A timeline as it is stored and sent. The protobuf name is public, so it stays. */
 export type Timeline = StoreHistory;
 
 export interface Position {

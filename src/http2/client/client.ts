@@ -181,7 +181,7 @@ export class GrpcChannel implements ConnectionOwner {
     this.onGreeted();
   }
 
-  /** Of the server; undefined for a unix socket, and after the connection has ended. */
+  /** The server's address; undefined for a unix socket, and after the connection has ended. */
   get remoteAddress(): string | undefined {
     return this.socket.remoteAddress;
   }

@@ -206,7 +206,7 @@ export class Connection implements ReceivingEnd {
     else if (payloadHigh === probePing) this.receiving.probeAnswered();
   }
 
-  /** For the receiver: the answer shows that the peer has read everything before. */
+  /** Sends a ping for the receiver: the answer shows that the peer has read everything before it. */
   probe(): void {
     this.writePing(probePing, probePing, 0);
   }
@@ -281,7 +281,7 @@ export class Connection implements ReceivingEnd {
     this.owner.closedConnection(reason);
   }
 
-  /** In steps, because there may be tens of thousands of watch streams. */
+  /** Works in steps, because there may be tens of thousands of watch streams. */
   private cancelStreams(streams: readonly Stream[], from = 0): void {
     const to = from + http2Limits.streamsCancelledAtOnce;
     for (const stream of streams.slice(from, to)) {

@@ -34,7 +34,7 @@ export class Inbound implements FrameSink {
     this.headers = new InboundHeaders(connection, this.streamIds);
   }
 
-  /** As FrameReader.push. */
+  /** Takes and returns bytes as `FrameReader.push` does. */
   push(chunk: Buffer): Buffer | undefined {
     return this.prefaceSeen === clientPreface.length ? this.reader.push(chunk) : this.pushPreface(chunk);
   }

@@ -6,8 +6,8 @@
 import { ConnectionError, ErrorCode } from "../frames/protocol.js";
 
 /**
- * For a connection whose writer repeats nothing, and whose other end pings only after silence. After a cut, TCP sends again what it has
- * lost, but up to seconds later. The other end's ping may come sooner, so it is no answer to ours.
+ * Options for a connection whose writer repeats nothing, and whose other end pings only after silence. After an outage, TCP sends again what
+ * it has lost, but up to seconds later. The other end's ping may come sooner, so it is no answer to ours.
  */
 export interface OutageTolerance {
   /**

@@ -32,7 +32,7 @@ interface ReceiverDeps {
 
 export class Receiver {
   private bufferedBytes = 0;
-  /** As `performance.now()`; undefined while the windows are wide. */
+  /** The `performance.now()` at which the windows became narrow; undefined while they are wide. */
   private narrowSinceMs: number | undefined;
   /** True if narrow windows have stopped all streams of the peer. */
   private needsWideWindows = false;

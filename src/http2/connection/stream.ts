@@ -51,7 +51,7 @@ export class Stream extends FlowWindows {
   bufferedBytes = 0;
   /** Counted in the account of the connection until the stream ends, beside its received and its waiting data. */
   countedBytes = 0;
-  /** As `FloodGuard.noteDeadline` returns it; undefined without a deadline. */
+  /** The time from which a reset counts as a timeout (`FloodGuard.noteDeadline`); undefined without a deadline. */
   timesOutFromMs: number | undefined;
   /** It has got a wide receive window while those of the connection were narrow (receiver.ts). */
   isWidened = false;

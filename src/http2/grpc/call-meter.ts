@@ -15,7 +15,7 @@ export interface CallMeter {
   /** Bytes of messages. All methods share these two counters. */
   readonly receivedBytes: Counter;
   readonly sentBytes: Counter;
-  /** By status code. */
+  /** The counters of finished calls, by status code. */
   readonly handled: readonly Counter[];
   readonly seconds: Histogram | undefined;
 }

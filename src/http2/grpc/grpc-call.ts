@@ -62,11 +62,11 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   implements StreamHandler, CallContext, ResponseSink<Response>
 {
   private headSent = false;
-  /** Whether responses are compressed; undefined before the first response. */
+  /** True if responses are compressed; undefined before the first response. */
   private compressed: boolean | undefined;
   protected readonly session: CallSession;
   protected readonly stream: Stream;
-  /** For handlers that wait for room, because the client reads too slowly. */
+  /** The promise on which handlers wait while the client reads too slowly. */
   private waiting: Promise<void> | undefined;
   /** Settles it. */
   private endWait: ((error?: RpcStatus) => void) | undefined;

@@ -56,7 +56,7 @@ export class GrpcService {
   }
 }
 
-/** For a port that serves HTTP alone. */
+/** The service of a port that serves HTTP alone. */
 export const noCalls = new GrpcService(
   { methods: [], mapError: () => new RpcStatus(StatusCode.Unimplemented, ""), receiveBytesMax: 0 },
   undefined,

@@ -81,7 +81,7 @@ export function parseTimeoutMs(text: string): number | undefined {
   return Number(text.slice(0, -1)) * unitMs[text[text.length - 1]!]!;
 }
 
-/** In ms. Go's servers need longer to read the head of a request, so a call with less time is over before it begins. */
+/** Go's servers need longer than this to read the head of a request, so a call with less time is over before it begins. */
 const timeoutMsMin = 2e-3;
 
 export function isOverdue(timeoutMs: number | undefined): boolean {

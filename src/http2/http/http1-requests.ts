@@ -45,7 +45,7 @@ class Pipeline {
   private readonly account: MemoryAccount;
   /** The request whose body is being read. */
   private reading: IncomingMessage | undefined;
-  /** Of the head that is not complete. */
+  /** The bytes so far of the request head that is not complete. */
   private headBytes = 0;
   private readonly head: Tally;
   private headReservation: "none" | "awaited" | "given" = "none";

@@ -15,7 +15,7 @@ import { protocolToken } from "./respond.js";
 
 const normalClosure = 1000;
 const lineFeed = 0x0a;
-/** Of a ping or a pong from a client. */
+/** The size of the frame header of a client's ping or pong. */
 const controlHeadBytes = 6;
 /** ws takes its limit as a signed integer of 32 bits. */
 const payloadBytesLimit = 2 ** 31 - 1;

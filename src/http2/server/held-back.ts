@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { setTimeout } from "../../base/timers.js";
 
 export class HeldBackAddresses {
-  /** By address, on the monotonic clock. */
+  /** The end of each address's wait, on the monotonic clock. */
   private readonly untilMs = new Map<string, number>();
 
   add(address: string | undefined, ms: number): void {

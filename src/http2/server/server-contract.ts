@@ -27,8 +27,8 @@ export interface HttpRequest extends Readable {
    */
   readonly openWebSocket?: (messageBytesMax: number) => HttpExchange | undefined;
   /**
-   * Of a WebSocket, whose messages cannot be read in parts. If a handler sets it, it gets the bytes of an incomplete message, and the rest
-   * stays in the socket until its promise resolves.
+   * Only a WebSocket calls this, because its messages cannot be read in parts. If a handler sets it, it gets the bytes of an incomplete
+   * message, and the rest stays in the socket until its promise resolves.
    */
   holdMessage?: (bytes: number) => Promise<void> | undefined;
 }
@@ -36,7 +36,7 @@ export interface HttpRequest extends Readable {
 /** The part of a response that an HTTP handler may use. node:http's ServerResponse implements it. */
 export interface HttpResponse extends Writable {
   statusCode: number;
-  /** Of a response over HTTP/1.1 that is still open. */
+  /** The socket of a response over HTTP/1.1 that is still open. */
   readonly socket?: Writable | null;
   readonly headersSent: boolean;
   setHeader(name: string, value: number | string): unknown;

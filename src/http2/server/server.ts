@@ -89,7 +89,6 @@ export class GrpcServer {
     if (!options.holdsProcess) this.listener.unref();
   }
 
-  /** For tests and metrics. */
   get connectionCount(): number {
     return this.sockets.size;
   }
@@ -162,7 +161,7 @@ export class GrpcServer {
     await this.listenerClosed;
   }
 
-  /** In steps, because open calls and a leadership transfer must not wait for thousands of connections. */
+  /** Works in steps, because open calls and a leadership transfer must not wait for thousands of connections. */
   private drainSessions(sessions: ServerSession[]): void {
     for (const session of sessions.splice(0, http2Limits.connectionsDrainedAtOnce)) session.drain();
     if (sessions.length > 0) void processLoop.nextStep().then(() => this.drainSessions(sessions));

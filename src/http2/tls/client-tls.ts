@@ -39,7 +39,7 @@ export interface ServerTrust {
   ) => void;
 }
 
-/** For `ServerTrust.warn`: one warning for each host, not for each connection. */
+/** Wraps `ServerTrust.warn`, so that there is one warning for each host, not for each connection. */
 export function oncePerText(warn: (text: string) => void): (text: string) => void {
   const said = new Set<string>();
   return (text) => {

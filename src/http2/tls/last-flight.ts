@@ -17,7 +17,7 @@ import { plainAlert, sealedAlert } from "./tls-alert.js";
 const secretLabel = "SERVER_TRAFFIC_SECRET_0 ";
 
 export class LastFlight {
-  /** For the option `server` of the TLSSocket, which emits "newSession" there. It never listens. */
+  /** The value of the option `server` of the TLSSocket, which emits "newSession" there. It never listens. */
   readonly server = new Server();
   private readonly callbacks: (() => void)[] = [];
   private secret: Buffer | undefined;

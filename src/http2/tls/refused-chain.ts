@@ -22,7 +22,7 @@ interface Refusal {
   readonly untilMs: number;
 }
 
-/** By the list of trusted CAs. */
+/** The recent refusals for each list of trusted CAs. */
 const refusals = new WeakMap<object, readonly Refusal[]>();
 
 /** The other side's certificate, with the rest of its chain as `issuerCertificate`. Errors: TlsSocketError if it stays refused. */

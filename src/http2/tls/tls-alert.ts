@@ -36,7 +36,7 @@ function recordHeader(type: number, length: number): Buffer {
   return Buffer.of(type, 3, 3, 0, length);
 }
 
-/** For TLS 1.2, in place of the server's ChangeCipherSpec. Until then, records are not encrypted. */
+/** The alert record for TLS 1.2, sent in place of the server's ChangeCipherSpec. Until then, records are not encrypted. */
 export function plainAlert(alert: number): Buffer {
   return Buffer.concat([recordHeader(ContentType.Alert, 2), Buffer.of(fatal, alert)]);
 }
@@ -51,8 +51,8 @@ const nonceBytes = 12;
 const tagBytes = 16;
 
 /**
- * For TLS 1.3: the first record under the server's application traffic secret (RFC 8446, sections 5.2 and 7.3). Its sequence number
- * is 0, so its nonce is the IV. Undefined for another suite.
+ * The alert record for TLS 1.3: the first record under the server's application traffic secret (RFC 8446, sections 5.2 and 7.3). Its sequence
+ * number is 0, so its nonce is the IV. Undefined for another suite.
  */
 export function sealedAlert(alert: number, suite: string, secret: Buffer): Buffer | undefined {
   if (suites[suite] === undefined) return undefined;

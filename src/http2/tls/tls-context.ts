@@ -2,7 +2,10 @@
 import { constants, type X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 
-/** For a server, or for a client with `withoutCycles(trusted)`. Undefined: the certificate of the other side is not verified. */
+/**
+ * The secure context of a server, or of a client with `withoutCycles(trusted)`. Without `trusted`, the other side's certificate is not
+ * verified.
+ */
 export function trustingContext(
   options: SecureContextOptions,
   trusted: readonly X509Certificate[] | undefined,

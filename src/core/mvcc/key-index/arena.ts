@@ -12,7 +12,7 @@ const stepBytes = 256;
 const slabBytes = 256 * 1024;
 /** A larger extent has its own buffer: the rest of its slab would waste more than a 16th. */
 export const slabExtentBytesMax = slabBytes / 16;
-/** In a smaller arena each extent has its own buffer, because each size would leave most of a slab empty. */
+/** In a smaller arena, each extent has its own buffer, because each size would leave most of a slab empty. */
 const slabArenaBytesMin = 2 * slabBytes;
 /** An extent that grows passes through many sizes. V8 would free the slabs that it leaves only at a full collection. */
 const spareSlabsMax = 8;
@@ -31,12 +31,12 @@ export class Extent {
   /** Offset in `bytes` and in `view`. */
   start = 0;
   capacity = 0;
-  /** Among the extents of its size; −1 if it lies in no slab. */
+  /** Its position among the extents of its size; −1 if it lies in no slab. */
   position = -1;
 }
 
 export class Arena {
-  /** Of all slabs and buffers that hold an extent. */
+  /** The size of all slabs and buffers that hold an extent. */
   sizeBytes = 0;
   /** The extents in slabs, by their capacity in steps. */
   private readonly bySize: Extent[][] = [];

@@ -7,7 +7,7 @@ export const separatorBytesMax = 256;
 
 export abstract class KeyNode {
   parent: KeyBranch | undefined = undefined;
-  /** Among the children of its parent. */
+  /** Its position among the children of its parent. */
   position = 0;
   /** Number of keys below it whose newest revision is not a tombstone. */
   live = 0;
@@ -61,8 +61,8 @@ export abstract class KeyNode {
 export class KeyBranch extends KeyNode {
   readonly children: KeyNode[] = [];
   /**
-   * For i ≥ 1: all keys below children[i] are ≥ lows[i], and all keys below children[i − 1] are less. For a key that begins with a
-   * separator that was cut off, the first key of children[i] decides.
+   * The separators. For i ≥ 1, all keys below children[i] are ≥ lows[i], and all keys below children[i − 1] are less. For a key that begins
+   * with a separator that was cut off, the first key of children[i] decides.
    */
   readonly lows: string[] = [];
 
@@ -86,7 +86,7 @@ export class KeyBranch extends KeyNode {
     return low - 1;
   }
 
-  /** As `Array.splice`. It changes no count. */
+  /** Replaces children like `Array.splice`. It changes no count. */
   splice(at: number, removed: number, children: readonly KeyNode[] = [], lows: readonly string[] = []): void {
     this.children.splice(at, removed, ...children);
     this.lows.splice(at, removed, ...lows);

@@ -81,7 +81,7 @@ export class KeyIndex implements KeySource {
     return tree.leaf.page.idAt(tree.slot);
   }
 
-  /** In latin1. */
+  /** Returns the key in latin1. */
   keyOf(id: KeyId): string {
     return this.tree.seekId(id).page.keyAt(this.tree.slot);
   }

@@ -18,9 +18,9 @@ const encoded = new Uint8Array(revisionBytesMax);
 
 /** What the revisions of one key take, in bytes of keys and values. `KeyLeaf.useAt` sets it. */
 export class KeyUse {
-  /** Of the newest revision; 0 if the key does not exist. */
+  /** The size of the newest revision; 0 if the key does not exist. */
   bytes = 0;
-  /** Of the revisions before it, which the next compaction drops. */
+  /** The size of the revisions before it, which the next compaction drops. */
   olderBytes = 0;
   /** The newest revision, which may be a tombstone. */
   main: Revision = 0;

@@ -24,7 +24,7 @@ export interface KeyRevision {
 }
 
 export interface SizedRevision extends KeyRevision {
-  /** Of key and value; 0 for a tombstone. */
+  /** The size of key and value; 0 for a tombstone. */
   readonly sizeBytes: number;
 }
 

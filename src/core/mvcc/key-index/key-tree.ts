@@ -26,7 +26,7 @@ const joinedPartMax = 3 / 4;
 
 export class KeyTree {
   readonly arena = new Arena();
-  /** By their numbers, which begin at 1. */
+  /** The leaves by their numbers, which begin at 1. */
   private readonly leaves: (KeyLeaf | undefined)[] = [undefined];
   private readonly freeNumbers: number[] = [];
   /** The number of each key's leaf. */

@@ -51,7 +51,7 @@ export class RevisionRun {
   private usedBytes = 0;
   private count = 0;
   private order = new Int32Array(0);
-  /** For each of `order`, its next digits; the first in the lowest bits. */
+  /** The next digits of each record in `order`; the first is in the lowest bits. */
   private words = new Int32Array(0);
   /** Pairs of record and word, while a part is distributed. */
   private unsorted = new Int32Array(0);
@@ -125,7 +125,7 @@ export class RevisionRun {
     return this.order.subarray(0, count);
   }
 
-  /** In one step, which leaves no garbage: the system gives a page only when it is written. */
+  /** Grows in one step, which leaves no garbage: the system gives a page only when it is written. */
   private grow(): void {
     const before = this.bytes;
     this.bytes = new Uint8Array(allocateBytes(Math.max(this.usedBytes, limits.restoreRunBytes)).buffer);

@@ -13,7 +13,7 @@ export interface Hold {
 }
 
 export class HeldRevisions {
-  /** For each hold, how long compactions have waited for it since its last read, ms. */
+  /** How long compactions have waited for each hold since its last read, ms. */
   private readonly holds = new Map<Hold, number>();
   /** A compaction has begun to free what only reads below this revision see. */
   private freedBelow: Revision = -1;

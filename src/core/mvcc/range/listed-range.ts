@@ -23,7 +23,7 @@ import type { HeldRevisions } from "./held-revisions.js";
 /** The state that a range reads. */
 export interface ReadPosition {
   readonly atMain: Revision;
-  /** For a range inside the transaction that writes `atMain`: it sees the writes before this sub-revision. */
+  /** A range inside the transaction that writes `atMain` sees the writes before this sub-revision. */
   readonly subEnd?: number | undefined;
 }
 

@@ -92,7 +92,7 @@ export class LongAnswer extends LongMessage {
   }
 }
 
-/** With grpc-go's text. */
+/** The error for an answer that is too long, with grpc-go's text. */
 function tooLong(bytes: number): StoreError {
   const text = `trying to send message larger than max (${bytes} vs. ${limits.answerBytesMax})`;
   return new StoreError({ code: "Other", status: "ResourceExhausted", text });

@@ -41,7 +41,7 @@ export interface RangeRevisions extends ReadPosition {
 /** Gets the pairs of a range one after the other. Their bytes share memory with the store: never write to them. */
 export interface PairSink {
   take(pair: Uint8Array): void;
-  /** In place of `take`, for bytes that are valid only during the call. Without it, `take` gets a copy. */
+  /** Replaces `take` for bytes that are valid only during the call. Without it, `take` gets a copy. */
   takeBorrowed?(pair: Uint8Array): void;
   /** Only in a sink that needs nothing but the lengths of the pairs. It is called in place of `take`. */
   takeSize?(bytes: number): void;
@@ -54,7 +54,7 @@ export class RangeCursor {
   more: boolean;
   /** The store's revision when the cursor was opened. */
   readonly revision: Revision;
-  /** Of a sorted or filtered range, from its first slice on. */
+  /** The listing of a sorted or filtered range, from its first slice on. */
   private listing: Listing | undefined;
   /** Its items. Undefined if the index is walked. */
   private listed: readonly ListedItem[] | undefined;

@@ -21,7 +21,7 @@ export interface LongSource {
   readonly readable: boolean;
 }
 
-/** As in `Watch`. */
+/** The keys of a watch, with the same fields as in `Watch`. */
 interface WatchedKeys {
   readonly key: string;
   readonly rangeEnd: string;

@@ -103,7 +103,7 @@ export class WatchStream implements StreamOfWatch {
   }
 
   /**
-   * Before the client resumes its watches: sends a progress notification to those that asked for them, or to all, unless the client is
+   * Before the client resumes its watches, this sends a progress notification to those that asked for them, or to all, unless the client is
    * behind. Older clientv3 resumes at that revision, not after it, so a watch that has got that revision gets none.
    */
   *notifyNow(which: "asked" | "all"): Steps<void> {
@@ -163,7 +163,7 @@ export class WatchStream implements StreamOfWatch {
     this.isFull = !this.outlet.compacted(watch.id, compactRevision);
   }
 
-  /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */
+  /** The hub calls this to answer a progress request, unless all watches have ended. Returns false if it is too early. */
   tryProgress(): boolean {
     if (this.behind || this.lagging > 0) return false;
     let running = false;

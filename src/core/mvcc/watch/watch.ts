@@ -10,10 +10,7 @@ import type { WatchOption } from "./watch-options.js";
 /** An int64 chosen by the client or the server. It is a number if that is exact, because a bigint costs more. */
 export type WatchId = number | bigint;
 
-/**
- * In place of a watch id: no watch or, in a progress notification, all watches of a stream.
- * clientv3.InvalidWatchID.
- */
+/** The watch id that means no watch or, in a progress notification, all watches of a stream. clientv3.InvalidWatchID. */
 export const noWatchId = -1;
 
 /** The fields of etcdserverpb.WatchCreateRequest. */

@@ -20,7 +20,7 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 export class Progress {
   match: Index = 0;
-  /** As in the last `HeartbeatResponse` that named it; 0 before. A crash of the member can take it back. */
+  /** The last `HeartbeatResponse.received` of the member; 0 before. A crash of the member can take it back. */
   private received: Index = 0;
   state: ProgressState = "probe";
   /** Index of the snapshot that was sent; 0 in all states but snapshot. */
@@ -199,7 +199,7 @@ export interface InflightLimits {
  * first two. A message that the follower has received and not yet synced counts only toward `inflightBytesMax`.
  */
 export class Inflights {
-  /** In ascending order. */
+  /** The last index and the size of each message in flight, in ascending order. */
   private sent: { readonly index: Index; readonly bytes: number }[] = [];
   private usedBytes = 0;
   /** How many of the first messages the follower has received. */

@@ -4,7 +4,7 @@ import { jointCommittedIndex, jointVoteResult, type VoteResult } from "../quorum
 import { type ConfState, emptyConfState } from "../types.js";
 import type { InflightLimits, Progress } from "./progress.js";
 
-/** In ascending order of id, so that messages are always sent in the same order. */
+/** Each member's progress in ascending order of id, so that messages are always sent in the same order. */
 export type ProgressMap = ReadonlyMap<MemberId, Progress>;
 
 /** A configuration with the progress of its members, and of no others. */
