@@ -50,7 +50,7 @@ export class QuorateClient implements AsyncDisposable {
 
   constructor(
     private readonly connection: Connection,
-    /** As given to `connect`. */
+    /** The endpoints that were passed to `connect`. */
     readonly endpoints: readonly string[] = [],
     /** What the store has before each key of this client: the prefixes of all its namespaces. Empty for a client from `connect`. */
     readonly keyPrefix: Uint8Array = emptyBytes,

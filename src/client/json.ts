@@ -35,7 +35,7 @@ export function toJson(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(fieldOf));
 }
 
-/** Of several possible fields, a message has the one that `$case` names. */
+/** Converts one field to JSON. A protobuf oneof becomes the field that its `$case` names. */
 function fieldOf([name, value]: readonly [string, unknown]): readonly [string, unknown] {
   const choice = value as { readonly $case?: unknown; readonly value?: unknown } | null | undefined;
   return typeof choice === "object" && typeof choice?.$case === "string"

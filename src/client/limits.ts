@@ -14,7 +14,9 @@ export const clientLimits = {
   clientAttemptsMax: 100,
   /** Pause before the next attempt, in ms, multiplied by the attempt number; etcd's defaultBackoffWaitBetween. */
   clientRetryPauseMs: 25,
-  /** After each refusal by an overloaded member that pause doubles, up to this many ms: the default deadline still has several attempts. */
+  /**
+   * The longest pause after a refusal by an overloaded member. The pause doubles up to this, so the default deadline still allows several attempts.
+   */
   clientOverloadPauseMsMax: 1_000,
   /** A call that the server cancels this many ms before its deadline, or later, has timed out: their clocks differ. */
   clientDeadlineSlackMs: 50,

@@ -21,8 +21,7 @@ export interface TlsOptions {
 }
 
 /**
- * With a user and a password, the client fetches a token at the first call, and again when the server rejects
- * the token.
+ * The client's credentials. With a user and a password, the client fetches a token at the first call, and again when the server rejects the token.
  */
 export type AuthOptions =
   | {
@@ -53,7 +52,7 @@ export interface TimeoutOptions {
 }
 
 export interface ConnectOptions {
-  /** At least one of `host:port`, `http://host:port`, `https://host:port`, `unix:///path`. */
+  /** The client URLs of the members, at least one: `host:port`, `http://host:port`, `https://host:port` or `unix:///path`. */
   readonly endpoints: readonly string[];
   /**
    * The endpoint that the client uses first, and returns to after a failover. "random", the default, spreads
@@ -96,7 +95,7 @@ export interface EndpointCallOptions extends CallOptions {
   readonly endpoint?: string | undefined;
 }
 
-/** For whoever wants to know when a watch hears nothing because it has no server. */
+/** Lets a program learn that a watch is silent because it has no server. */
 export interface ConnectionListener {
   /**
    * Called with the reason when the watch is cut off from all servers, and with undefined when it continues; then it first

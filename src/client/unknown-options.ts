@@ -7,7 +7,7 @@ import type { AuthOptions, ConnectOptions, TimeoutOptions, TlsOptions } from "./
 
 export const unknownOptionCode = "QUORATE_UNKNOWN_OPTION";
 
-/** Of all members of a union. */
+/** The property names of all members of a union. */
 export type NamesOf<Options> = Options extends unknown ? keyof Options : never;
 
 function namesOf<Options>(table: Record<NamesOf<Options>, true>): ReadonlySet<string> {
@@ -143,7 +143,7 @@ export function checkOptions(options: object): void {
   check(options, callNames, "quorate's client");
 }
 
-/** For calls that have only `ttlSeconds`. The `ttl` of a put would pass as known, and leave the default in effect. */
+/** Checks the options of a call that takes `ttlSeconds`. `checkOptions` alone would accept the `ttl` of a put, which has no effect here. */
 export function checkLeaseOptions(options: { readonly ttlSeconds?: unknown; readonly ttl?: unknown }): void {
   checkOptions(options);
   if (options.ttl !== undefined && options.ttlSeconds === undefined)

@@ -11,7 +11,7 @@ import type { EndpointChannel } from "./endpoint-channel.js";
 export interface AttemptsOptions {
   /** Number of endpoints that the call may go to. */
   readonly endpoints: number;
-  /** As `performance.now()`. */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly deadlineMs: number;
   /** Time to reach one of the endpoints. */
   readonly dialMs: number;
@@ -61,7 +61,7 @@ export class Attempts {
     return this.hasTimeLeft;
   }
 
-  /** Before the next attempt. It gives the members time to elect a leader. */
+  /** Waits before the next attempt, which gives the members time to elect a leader. */
   async pause(): Promise<void> {
     const leftMs = this.options.deadlineMs - performance.now();
     await pause(Math.min(this.pauseMs, Math.max(0, leftMs)), this.options.signal);

@@ -18,7 +18,7 @@ export interface CallTarget {
 
 export interface SentCall {
   readonly target: CallTarget;
-  /** As `performance.now()`. */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly deadlineMs: number;
   readonly signal: CallOptions["signal"];
 }

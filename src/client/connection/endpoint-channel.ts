@@ -102,7 +102,7 @@ export class EndpointChannel {
   }
 }
 
-/** From the start of an attempt to that of the next one. Random by ±20 %, so that clients do not all come at once. */
+/** The time from the start of one connection attempt to the start of the next. A jitter of ±20 % keeps clients from reconnecting all at once. */
 function pauseMs(failures: number): number {
   if (failures === 0) return 0;
   const { clientReconnectPauseMs: firstMs, clientReconnectPauseMsMax: msMax } = clientLimits;

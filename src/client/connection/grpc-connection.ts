@@ -55,7 +55,7 @@ export class GrpcConnection implements Connection {
   private readonly moveListeners = new Set<() => void>();
   /** The endpoint of each open bidirectional stream, with a function that breaks the stream. */
   private readonly duplexTargets = new Map<CallTarget, (error: QuorateClientError) => void>();
-  /** For each open stream, a function that ends it. */
+  /** One function for each open stream, which ends it. */
   private readonly openStreams = new Set<() => void>();
   readonly callMs: number;
   private readonly dialMs: number;

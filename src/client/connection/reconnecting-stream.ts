@@ -63,7 +63,10 @@ export class ReconnectingStream<Request, Response> {
   /** Distinguishes callbacks of the current stream from those of older ones. */
   private generation = 0;
   private pauseTimer: Timer | undefined;
-  /** Only a running stream listens for moves. Otherwise the connection would keep every namespace that a program has made. */
+  /**
+   * Removes the listener for endpoint changes, which only a running stream has. Otherwise the connection would keep every namespace that a program
+   * has made.
+   */
   private stopListening: () => void = () => {};
 
   constructor(

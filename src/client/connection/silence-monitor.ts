@@ -38,7 +38,7 @@ class Activity {
   hasAnswered = false;
   /** Ticks in a row with pending calls and no answer. Negative while the next probe is put off. */
   silentTicks = 0;
-  /** For each pending read, a function that sends it to the current endpoint too. */
+  /** One function for each pending read, which also sends it to the current endpoint. */
   readonly repeats = new Set<() => void>();
   probing: ProbeRound | undefined;
   /** When it last answered a probe first, as `performance.now()`. */
@@ -83,7 +83,7 @@ export class SilenceMonitor {
     });
   }
 
-  /** While this member is being probed: resolves when that is over. */
+  /** Resolves when the running probe of this member ends; undefined if none is running. */
   probed(channel: EndpointChannel): Promise<void> | undefined {
     return this.activityOf(channel).probing?.done;
   }

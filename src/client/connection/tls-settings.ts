@@ -13,7 +13,7 @@ interface PreparedTls extends ServerTrust {
   readonly options: TlsOptions;
   /** The one that the client shows. */
   readonly certificate: X509Certificate | undefined;
-  /** Of `caPem`. */
+  /** The trust settings built from `caPem`. */
   readonly trust: Trust | undefined;
 }
 

@@ -35,7 +35,7 @@ export class TokenSource {
     return this.pending;
   }
 
-  /** As `get`, but `noToken` instead of a login. */
+  /** Works like `get`, but returns `noToken` where `get` would log in. */
   withoutLogin(): Promise<string | undefined> {
     if (this.auth === undefined || "token" in this.auth) return this.get();
     return this.pending !== undefined && this.pending === this.fetched ? this.pending : noToken;
@@ -66,5 +66,5 @@ export class TokenSource {
   }
 }
 
-/** For calls that need no token. */
+/** The token of a call that needs none. */
 export const noToken: Promise<undefined> = Promise.resolve(undefined);

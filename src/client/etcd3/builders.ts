@@ -124,7 +124,7 @@ export class SingleRangeBuilder extends RangeBuilder<string | null> {
   };
   protected result = (): Promise<string | null> => this.string();
 
-  /** As in `etcd3`, the raw answer about one key has the whole key, also in a namespace. */
+  /** The raw answer about one key has the whole key, even in a namespace, as in `etcd3`. */
   protected override seen(kv: OwnKeyValue): KeyValue {
     return pairOf(kv, 0);
   }

@@ -16,7 +16,7 @@ export class KeySpace {
     this.rules = new KeyPrefix(this.prefix);
   }
 
-  /** As in `etcd3`, the empty key is the prefix itself. */
+  /** Prepends the namespace to a key. The empty key becomes the prefix itself, as in `etcd3`. */
   inStore(key: Text): Buffer {
     return this.rules.before(Buffer.from(key)) as Buffer;
   }

@@ -11,7 +11,7 @@ export type Rangable =
 
 export class Range {
   readonly start: Buffer;
-  /** Not included. Empty: only the key `start`. A zero byte: no limit. */
+  /** The exclusive end of the range. Empty: only the key `start`. A zero byte: no limit. */
   readonly end: Buffer;
 
   constructor(start: Text, end: Text = Buffer.from(emptyBytes)) {

@@ -14,7 +14,7 @@ import type { LiveSource } from "./live-source.js";
 /** Makes the values of a copy from what is stored. If it throws, the last good value stays. */
 export type LiveDecoder<Value> =
   | { readonly decode: (text: string) => Value; readonly decodeBytes?: undefined }
-  /** For values that are no text. */
+  /** A decoder for binary values. */
   | { readonly decodeBytes: (bytes: Uint8Array) => Value; readonly decode?: undefined };
 
 export function decoderOf<Value>({

@@ -8,7 +8,7 @@ import type { LiveChange } from "./live-values.js";
 export class EarlyChanges<Value> {
   private each: LiveChange<Value>[] = [];
   private bytes = 0;
-  /** By key, in the order of their revisions. Undefined while `each` has room. */
+  /** The merged changes by key, in revision order. Undefined while `each` has room. */
   private merged: Map<string, LiveChange<Value>> | undefined;
 
   add(changes: readonly LiveChange<Value>[], bytes: number): void {

@@ -92,12 +92,12 @@ export class FollowedKeys {
     });
   }
 
-  /** As `confirmedMs`, by the wall clock. */
+  /** The time `confirmedMs` on the wall clock. */
   get asOfMs(): number {
     return this.progress.asOfMs;
   }
 
-  /** As `performance.now()`: all changes up to then are in `store`. */
+  /** The time up to which `store` has all changes, on the clock of `performance.now()`. */
   get confirmedMs(): number {
     return this.progress.confirmedMs;
   }

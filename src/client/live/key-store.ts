@@ -11,7 +11,7 @@ export interface StoredPair {
 }
 
 export interface StoredChange {
-  /** Without the prefix of the copy. */
+  /** The key without the prefix of the copy. */
   readonly key: string;
   /** Undefined: the key was deleted. */
   readonly pair: StoredPair | undefined;

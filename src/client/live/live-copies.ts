@@ -13,11 +13,11 @@ import type { LiveSource } from "./live-source.js";
 import { LiveValues } from "./live-values.js";
 import { OpenCopy } from "./open-copy.js";
 
-/** With a time limit, the copy waits until these are over. */
+/** A copy that has a time limit keeps waiting after errors with these codes. */
 const transientCodes: readonly number[] = [GrpcCode.Unavailable, GrpcCode.DeadlineExceeded];
 
 export class LiveCopies {
-  /** By their key, and whether it is a prefix. */
+  /** The followed ranges. The map's key combines a range's key with whether that is a prefix. */
   private readonly followed = new Map<string, FollowedKeys>();
 
   constructor(private readonly source: LiveSource) {}

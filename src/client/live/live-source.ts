@@ -18,13 +18,13 @@ export interface SourceHeader {
   readonly revision: bigint;
 }
 
-/** As the options of the same names in `GetOptions`. */
+/** The options of a read. Each means the same as in `GetOptions`. */
 export interface SourceRead {
   readonly rangeEnd?: Uint8Array | undefined;
   readonly limit?: number | undefined;
   readonly revision?: bigint | undefined;
   readonly minModRevision?: bigint | undefined;
-  /** Only for a source that has `timeline`. */
+  /** Used only with a source that has `timeline`. */
   readonly sortBy?: "mod" | undefined;
   readonly order?: "descend" | undefined;
   readonly keysOnly?: boolean | undefined;
@@ -81,7 +81,10 @@ export interface LiveSource {
   readonly callMs: number;
   /** A linearizable read. Errors: `QuorateClientError`. */
   get(key: Uint8Array, options: SourceRead): Promise<SourceAnswer>;
-  /** Without it, a copy is compared with the server after each lost connection. Errors: `QuorateClientError`. */
+  /**
+   * Checks a position against the server's timeline. If a source lacks this method, a copy is compared with the server after each lost connection.
+   * Errors: `QuorateClientError`.
+   */
   timeline?(
     position: { readonly timeline: string; readonly revision: bigint },
     options: { readonly signal: AbortSignal | undefined },

@@ -7,14 +7,14 @@ import { keyOfName, nameOfKey } from "./key-text.js";
 
 export interface LiveChange<Value> {
   readonly type: "put" | "delete";
-  /** As in the copy: without the prefix. */
+  /** The key as the copy has it, without the prefix. */
   readonly key: string;
   /** Undefined: there was none. */
   readonly oldValue: Value | undefined;
   /** Undefined: there is none now. */
   readonly newValue: Value | undefined;
   /**
-   * That of the transaction, which all its changes share. For a key that was missing after the copy had to read everything again: the
+   * The revision of the transaction, which all its changes share. For a key that was missing after the copy had to read everything again: the
    * revision of this read.
    */
   readonly revision: bigint;
@@ -30,7 +30,7 @@ export class LiveDecodeError extends Error {
 
   override readonly name = "LiveDecodeError";
   constructor(
-    /** As in the copy: without the prefix. */
+    /** The key as the copy has it, without the prefix. */
     readonly key: string,
     readonly revision: bigint,
     override readonly cause: unknown,
@@ -46,7 +46,7 @@ export class LiveValues<Value> {
   private readonly values = new Map<string, Value>();
   /** The keys in their order, each with its name. Undefined after a key has come or gone: to sort takes longer than all else. */
   private order: readonly (readonly [key: string, name: string])[] | undefined;
-  /** In the same order. It is never changed, so that a loop over it sees one state. */
+  /** The entries, sorted like `order`. The array is never changed, so that a loop over it sees one state. */
   private sorted: readonly (readonly [string, Value])[] | undefined;
 
   constructor(private readonly decode: (stored: StoredPair) => Value) {}

@@ -19,7 +19,7 @@ export interface CopyState {
   readonly closed: AbortSignal;
 }
 
-/** Below a difference of so many ms, both clocks agree. */
+/** The wall clock and the monotonic clock count as equal if they differ by less than 10 ms. */
 const wallTime = new WallTime(10);
 /** Pause in ms before the server is asked again. It grows with each attempt. */
 const waitMs = 20;
@@ -28,7 +28,7 @@ const requestsMax = 5;
 /** An etcd that needs the comparison reads all keys for it, which takes about a microsecond for each. It may use a thousandth of its time. */
 const checkMsPerKey = 1;
 
-/** In etcd before 3.4.25 and 3.5.8, a requested notification can overtake events. */
+/** True if this version keeps progress notifications in order. In etcd before 3.4.25 and 3.5.8, a requested one can overtake events. */
 function keepsOrder(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   const patchMin = { 4: 25, 5: 8 }[minor] ?? 0;
@@ -42,7 +42,7 @@ export class Progress {
   /** The same now, and since when. */
   private newOrigin = { ms: Number.NaN, sinceMs: 0 };
   private shared: Promise<void> | undefined;
-  /** By member: whether its progress notifications keep their place among the events. */
+  /** Records, by member id, whether a member keeps progress notifications in order with events. */
   private readonly ordered = new Map<bigint, boolean>();
   /** The member of the watch, as far as it has answered. */
   private member: bigint | undefined;

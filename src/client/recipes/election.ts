@@ -173,7 +173,7 @@ async function* leadersOf(updates: AsyncIterable<Update>): AsyncGenerator<Leader
   }
 }
 
-/** On another timeline, another write can have the same revision. */
+/** Compares key and value too, because a write on another timeline can have the same revision. */
 function isSameWrite(kv: KeyValue, other: KeyValue | undefined): boolean {
   if (kv.modRevision !== other?.modRevision) return false;
   return Buffer.compare(kv.key, other.key) === 0 && Buffer.compare(kv.value, other.value) === 0;

@@ -12,7 +12,7 @@ import { clientLimits } from "../limits.js";
 export class KeyNames {
   /** The highest create revision of all keys that the session has released. */
   newestRevision = 0n;
-  /** By name without a suffix, least recent first: the highest create revision of a released key. */
+  /** The highest create revision of a released key, by name without its suffix. The least recently released name comes first. */
   readonly released = new Map<string, bigint>();
   /** The highest create revision among the names that were dropped from `released`. */
   private forgottenRevision = -1n;

@@ -27,7 +27,7 @@ export interface WaitOptions {
 
 /** A task that waits for a lock or holds it, or the campaigns of a session in one election. */
 export interface Waiter {
-  /** Of the queue. */
+  /** The key prefix of the queue. */
   readonly prefix: string;
   /** Its lock key, as text. */
   readonly name: string;

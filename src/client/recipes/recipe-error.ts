@@ -27,7 +27,7 @@ export function sessionLost(cause: unknown): RecipeError {
   return new RecipeError("session-lost", "the session was lost", cause);
 }
 
-/** To its holder, this is the same as a lost session: others may have the lock. */
+/** The error for a deleted key. Its holder must treat it like a lost session, because others may have the lock. */
 export function entryLost(): RecipeError {
   return new RecipeError("session-lost", "somebody deleted the key of this session", undefined);
 }

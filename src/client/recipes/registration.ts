@@ -19,7 +19,7 @@ import { follow } from "./follow.js";
 import type { ServiceDetails } from "./service-entries.js";
 import type { EntryDetails } from "./service-formats.js";
 
-/** After a crash, the entry remains for this long. Most resolvers then try the next address anyway. */
+/** An entry outlives a crashed process by this long. Most resolvers then try the next address anyway. */
 export const ttlSecondsDefault = 10;
 const checkIntervalMsDefault = 5_000;
 const checkTimeoutMsDefault = 3_000;
@@ -29,7 +29,7 @@ const checkTimeoutMsDefault = 3_000;
  */
 const retryPauseMs = 1_000;
 
-/** Who takes the entry again within so many ms is a program that registers the same address, and not a person. */
+/** If the same lease takes the entry again within this time, it belongs to a program that registers the same address, not to a person. */
 const otherLeaseMsMax = 10_000;
 
 /** `timeoutMs` and `signal` limit only the first check and the first write. */
@@ -63,7 +63,7 @@ export class Registration implements AsyncDisposable {
   private change: Error | undefined;
   /** Ends the watches of the entry. */
   private following = new AbortController();
-  /** By the lease that somebody moved the entry to: when this process noticed it, as `performance.now()`. */
+  /** The time (`performance.now()`) when this process noticed that the entry had moved to another lease, by the id of that lease. */
   private readonly otherLeases = new Map<bigint, number>();
   private reported: string | undefined;
   private work: Promise<void> = Promise.resolve();

@@ -9,11 +9,11 @@ export interface ServiceAddress {
 
 /** What an entry says besides its address. */
 export interface ServiceDetails {
-  /** For DNS: clients use the entries with the lowest priority first. DNS servers take 10 if it is missing. */
+  /** The priority in DNS: clients use the entries with the lowest one first. DNS servers take 10 if it is missing. */
   readonly priority?: number | undefined;
-  /** For DNS: the share among entries of the same priority. DNS servers take 100 if it is missing. */
+  /** The weight in DNS: this entry's share among those of the same priority. DNS servers take 100 if it is missing. */
   readonly weight?: number | undefined;
-  /** For gRPC: any JSON value. Go's resolver passes it to the balancer. */
+  /** Any JSON value, for gRPC. Go's resolver passes it to the balancer. */
   readonly metadata?: unknown;
 }
 

@@ -45,7 +45,7 @@ interface FormatSelector extends KeySelector {
 
 export const defaultFormats: readonly ServiceFormatName[] = ["grpc", "dns"];
 
-/** After a list that took longer than so many ms, `watch` rests for a multiple of that time. The program keeps most of its CPU time. */
+/** If building a list takes longer than this, `watch` pauses for a multiple of that time, so that the program keeps most of its CPU time. */
 const cheapListMsMax = 2;
 const restsPerList = 9;
 

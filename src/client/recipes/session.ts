@@ -45,12 +45,12 @@ export class Session implements AsyncDisposable {
     return this.kept.lost;
   }
 
-  /** For the recipes: true if the lease is older than its renewals by this client, so an earlier process may have left keys on it. */
+  /** True if the lease is older than its renewals by this client, so an earlier process may have left keys on it. Used by the recipes. */
   get isInherited(): boolean {
     return this.kept.isInherited;
   }
 
-  /** For the recipes: calls `listener` when the session may have reached another timeline. */
+  /** Calls `listener` when the session may have reached another timeline. Used by the recipes. */
   onOtherServer(listener: () => void): void {
     this.kept.onOtherServer(listener);
   }

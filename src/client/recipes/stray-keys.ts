@@ -22,11 +22,11 @@ const firstPauseMs = 50;
 const pauseMsMax = 2_000;
 
 export class StrayKeys {
-  /** By name: until when, as `performance.now()`, a request with an unknown outcome can create the key. */
+  /** The time (`performance.now()`) until which a request with an unknown outcome can still create a key, by key name. */
   readonly expected = new Map<string, { untilMs: number }>();
   private isRunning = false;
   private isSettling = false;
-  /** Those that wait for a round that begins after their call. */
+  /** The callers that wait for a round that begins after their call. */
   private readonly callers: (() => void)[] = [];
   private pausing = new AbortController();
 

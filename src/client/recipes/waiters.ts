@@ -34,11 +34,11 @@ interface JoinResult {
 }
 
 export class Waiters {
-  /** By the name of the key. */
+  /** The waiters by key name. */
   private readonly all = new Map<string, Waiter>();
   /** The waiters in elections, by the prefix of the queue. */
   private readonly candidates = new Map<string, Waiter>();
-  /** By queue: resolves when all tasks have run. */
+  /** One promise for each queue, which resolves when all its tasks have run. */
   private readonly lastTasks = new Map<string, Promise<void>>();
   private readonly names: KeyNames;
   private readonly strays: StrayKeys;
@@ -111,7 +111,7 @@ export class Waiters {
       .then(put(key, value, { lease }), ...also)
       .else(get(key), ...also);
     const { newestRevision } = this.names;
-    /** After an attempt with an unknown outcome: a key above this revision is the result of that attempt. */
+    /** Set after an attempt with an unknown outcome. A key above this revision is the result of that attempt. */
     let ownAbove: bigint | undefined;
     for (;;) {
       try {

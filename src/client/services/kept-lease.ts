@@ -17,8 +17,8 @@ import type { CallOptions } from "../options.js";
 /** Renewals per TTL while the member answers, as in etcd's client. */
 const renewalsPerTtl = 3;
 /**
- * After this part of the TTL without an answer, the lease asks another member too. The first renewal is due after two sixths of
- * the TTL, so up to three silent members in a row do not lose the lease.
+ * A lease also asks another member if it has no answer after the TTL divided by this number. The first renewal is due after two sixths of the TTL,
+ * so up to three silent members in a row do not lose the lease.
  */
 const asksPerTtl = 6;
 

@@ -59,7 +59,7 @@ export interface PutOptions {
   readonly ignoreLease?: boolean | undefined;
 }
 
-/** Only for `kv.put`, because a transaction cannot create a lease. */
+/** Options that only `kv.put` accepts, because a transaction cannot create a lease. */
 export interface TtlOptions {
   /**
    * Attach the key to a new lease with this TTL in whole seconds. Nobody renews it; its id is `lease` in the response. `lease`
@@ -87,7 +87,10 @@ const sortOrders = {
   descend: RangeRequest_SortOrder.DESCEND,
 } as const;
 
-/** Also accepts the spellings of npm's `etcd3`: "Mod", "Descend", "==". Errors: `QuorateClientError` InvalidArgument. */
+/**
+ * Returns `given` as one of `words`. Also accepts the spellings of npm's `etcd3`: "Mod", "Descend", "==". Errors: `QuorateClientError`
+ * InvalidArgument.
+ */
 function known<Word extends string>(what: string, words: Readonly<Record<Word, unknown>>, given: Word): Word {
   if (Object.hasOwn(words, given)) return given;
   const word = (given === "==" ? "=" : String(given).toLowerCase()) as Word;

@@ -9,9 +9,9 @@ import type { Leases } from "./lease.js";
 import type { PutOptions, TtlOptions } from "./operation.js";
 
 export interface PutResult extends PutResponse {
-  /** Only after a put with `ttl`: the id of the new lease. */
+  /** The id of the new lease, if the put had a `ttl`. */
   lease?: bigint;
-  /** Only after a put with `ttl`: the response to the grant of that lease. The server may have chosen a longer TTL. */
+  /** The response to the grant of that lease, if the put had a `ttl`. The server may have chosen a longer TTL. */
   grant?: LeaseGrantResponse & LeaseNames;
 }
 

@@ -51,7 +51,7 @@ export interface UsageMaxima {
   readonly keys?: IntegerLike | undefined;
   /** Bytes of these keys and their newest values. */
   readonly bytes?: IntegerLike | undefined;
-  /** At each member. */
+  /** The request rate that each member allows. */
   readonly requestsPerSecond?: IntegerLike | undefined;
 }
 

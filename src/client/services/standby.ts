@@ -45,7 +45,7 @@ const methods = {
 };
 
 export interface HandOverOptions extends CallOptions {
-  /** Of one switchover: writes resume by themselves, unless the call is repeated with `isFinal`. Default: they stay rejected. */
+  /** The id of a switchover. With it, writes resume by themselves unless the call is repeated with `isFinal`. Default: they stay rejected. */
   readonly id?: string | undefined;
   readonly isFinal?: boolean | undefined;
   /** Resume writes although the other cluster says that it is a primary. That one is demoted when it learns of it. */
@@ -61,7 +61,7 @@ export interface PromoteOptions {
   readonly afterLastWrite?: boolean;
   /** The standby is a copy for a drill. It becomes a standalone cluster, and the primary forgets it. */
   readonly isPractice?: boolean;
-  /** Also at a cluster that is no standby: it records a promotion, for which the sites that know it stop. */
+  /** Promotes even a cluster that is not a standby. That records a promotion, which stops the sites that learn of it. */
   readonly force?: boolean;
 }
 

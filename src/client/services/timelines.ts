@@ -13,7 +13,7 @@ const checkMethod = clientMethod(
 );
 
 export interface TimelinePosition {
-  /** From an earlier answer. */
+  /** The timeline's id, from an earlier answer. */
   readonly timeline: string;
   /** The newest revision that the client has seen on it. */
   readonly revision: IntegerLike;

@@ -41,7 +41,7 @@ export interface LostHistory {
   readonly sharedRevision: bigint;
   /** The lost revisions count as compacted, as after a failover or a restore with a bump. */
   readonly isReported: boolean;
-  /** Of a response of the store. */
+  /** The header of a response from the store. */
   readonly header: ResponseHeader;
 }
 

@@ -31,7 +31,7 @@ export class WatchCreation {
 
   constructor(private readonly deps: WatchCreationDeps) {}
 
-  /** On a new stream, the server answers none of the earlier requests. */
+  /** Forgets the pending requests, which the server does not answer on a new stream. */
   restart(): void {
     this.waiting = [];
     this.requested = [];

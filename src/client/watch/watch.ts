@@ -115,8 +115,8 @@ export class Watches implements WatcherOwner {
   }
 
   /**
-   * As `watch`, but it does not continue at another server, which can have another timeline. Its loop throws the reason when the
-   * connection breaks, and ends without an error when the client moves to another endpoint.
+   * Works like `watch`, but does not continue at another server, which can have another timeline. Its loop throws the reason when the connection
+   * breaks, and ends without an error when the client moves to another endpoint.
    */
   watchOneServer(key: BytesLike, options: WatchOptions): Watcher {
     return this.begin(key, options, true);
@@ -254,7 +254,7 @@ export class Watches implements WatcherOwner {
     }
   }
 
-  /** Those that must not continue at another server. */
+  /** The started watches that must not continue at another server. */
   private bound(): readonly Watcher[] {
     return [...this.all].filter(({ options, hasStarted }) => options.isForOneServer && hasStarted);
   }
@@ -360,7 +360,7 @@ export class Watches implements WatcherOwner {
     else watcher.fail(error);
   }
 
-  /** After a move, a client asks for all its watches at once, which can be more than a server allows in a second. */
+  /** Retries a watch after a pause. After an endpoint change, a client asks for all its watches at once, which can exceed a server's rate limit. */
   private askLater(watcher: Watcher): void {
     this.parked.add(watcher);
     setTimeout(() => {
@@ -369,12 +369,12 @@ export class Watches implements WatcherOwner {
   }
 }
 
-/** As after a compaction, the program must read its keys again. */
+/** The error for a lost history. The program must read its keys again, as after a compaction. */
 function historyLost(text: string, header: ResponseHeader): WatchCanceledError {
   return new WatchCanceledError(GrpcCode.OutOfRange, text, header.revision + 1n, header, "");
 }
 
-/** On the stream, a request that cannot be encoded would end the other watches too, again and again. */
+/** Throws if the request cannot be encoded. On the stream, it would end the other watches too, again and again. */
 function checkRequest(request: WatchCreateRequest): void {
   try {
     WatchCreateRequest.encode(request);
