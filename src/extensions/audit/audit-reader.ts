@@ -53,7 +53,7 @@ function positionOf(text: string): Position | undefined {
   return inode === undefined ? undefined : { inode: Number(inode), offset: Number(offset) };
 }
 
-/** Without a look at the rest of the line. */
+/** True if the line's time is before `since`. It parses only the start of the line. */
 function isBefore(text: string, since: string): boolean {
   const time = /^\{"time":"([^"]+)"/.exec(text)?.[1];
   return time !== undefined && time < since;

@@ -55,7 +55,7 @@ export class AccessCheck {
     return this.failure?.text;
   }
 
-  /** Only one check runs at a time, because one that hangs on a disk occupies a thread. */
+  /** Starts a check if one is due. Only one runs at a time, because one that hangs on a disk occupies a thread. */
   beginIfDue(): void {
     const nowMs = this.deps.clock.monotonicMs();
     if (this.running === undefined && nowMs >= this.dueMs) void this.begin();

@@ -37,7 +37,7 @@ const retryMs = 600_000;
 /** A member stops in time although its archive hangs. An upload gets as long as it has in normal work. */
 const stopMsMax = 500;
 const { answerMsMax, behindMsMax } = archiveLimits;
-/** After a stall of this length, another member takes over. A shorter one is not worth a snapshot in another directory. */
+/** Another member takes over after a stall of this length. A shorter one is not worth a snapshot in another directory. */
 const stalledMsMax = 15_000;
 
 export class Backups implements MemberBackups {
@@ -221,7 +221,7 @@ export class Backups implements MemberBackups {
     return this.others().map(({ report }) => report);
   }
 
-  /** Those that have --backup-dir and answered. */
+  /** The reports of the other members that have --backup-dir and have answered. */
   private others(): { readonly id: MemberId; readonly report: BackupReport }[] {
     return this.answers.flatMap(({ id, answer }) => {
       const report = answer === "silent" ? undefined : answer.backups;
@@ -344,7 +344,7 @@ export class Backups implements MemberBackups {
     return this.saves && (await this.hasQuorum());
   }
 
-  /** Without one, this member's state may be older than the archive. That is no `failure`, which would last beyond the outage. */
+  /** Confirms a quorum, without which this member's state may be older than the archive. Its lack is no `failure`, which would outlast the outage. */
   private async hasQuorum(): Promise<boolean> {
     const isConfirmed = await this.archiver.quorum.confirm();
     if (!isConfirmed && this.hadQuorum && !this.stopped)

@@ -13,7 +13,7 @@ import { findRestore, hasBackups, type RestoreOptions } from "./restore.js";
 import { openArchive } from "./storage/open-archive.js";
 
 interface StateOptions extends RestoreOptions {
-  /** As --restore-accept-revision. */
+  /** The value of --restore-accept-revision. */
   readonly acceptedRevision?: string | undefined;
 }
 

@@ -17,7 +17,7 @@ export interface Candidate {
   readonly files: BackupFiles;
   readonly snapshot: string;
   readonly position: SnapshotPosition;
-  /** Those whose segments may continue its log, its own first. */
+  /** The backups whose segments may continue its log, its own first. */
   readonly backups: readonly BackupFiles[];
 }
 

@@ -20,16 +20,16 @@ type Link = "unbroken" | "gap" | "none";
 
 /** What was read of a backup, and cannot change. */
 interface BackupCache {
-  /** By path. */
+  /** The heads of its segments, by path. */
   readonly heads: Map<string, SegmentHead>;
-  /** By the path of the earlier backup's last segment. */
+  /** The links from earlier backups, by the path of their last segment. */
   readonly links: Map<string, Link>;
 }
 
 /** The backups that have one series in their names, or one backup without. */
 interface SeriesPart {
   readonly series: Series;
-  /** Of the first segment. */
+  /** The head of the first segment. */
   readonly head?: SegmentHead;
 }
 
@@ -43,12 +43,12 @@ interface SeriesGroup {
 const triesMax = 4;
 
 export class Catalog {
-  /** By the name of the backup. */
+  /** The cache of each backup, by its name. */
   private readonly known = new Map<string, BackupCache>();
 
   constructor(private readonly archive: Archive) {}
 
-  /** In the order of their beginnings. Errors: those of the system. */
+  /** Lists the series in the order in which they began. Errors: those of the system. */
   async list(nowMs: EpochMs): Promise<readonly Series[]> {
     const listed = await this.archive.backups(nowMs);
     const names = new Set(listed.map(({ name }) => name));

@@ -44,7 +44,7 @@ export function parseLocation(text: string): BackupLocation {
 
 /** A series with a snapshot. Its history is that of its newest state. */
 export interface RestorableSeries extends Series, History {
-  /** Of its oldest snapshot. */
+  /** The revision of its oldest snapshot. */
   readonly firstRevision: Revision;
   readonly untilMs: EpochMs;
   /** The backup whose log goes furthest. */
@@ -136,7 +136,7 @@ export function chooseSeries(
   return left[0]!;
 }
 
-/** Those that no other series supersedes. */
+/** The series that no other series supersedes. */
 export function latestOf(all: readonly RestorableSeries[]): RestorableSeries[] {
   return all.filter((series) => !all.some((later) => supersedes(later, series, all)));
 }

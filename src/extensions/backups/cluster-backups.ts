@@ -63,7 +63,10 @@ export class ClusterBackups {
     this.catalog = new Catalog(deps.archive);
   }
 
-  /** For a member that does not save. It reads heads only beside encrypted backups. Errors: PlaintextRefusal. */
+  /**
+   * The encryption check of a member that does not save backups. It reads segment heads only if there are encrypted backups. Errors:
+   * PlaintextRefusal.
+   */
   async checkEncryption(own: Identity): Promise<void> {
     const { archive, clock } = this.deps;
     if (archive.codec.fingerprint === "" && (await archive.backups(clock.nowMs())).some(isEncrypted))

@@ -11,7 +11,7 @@ import { crc32c, forceCrc32c } from "../../base/crc32c.js";
 import { ProtoError, ProtoReader, wireBytes } from "../../base/protobuf/protowire.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 
-/** By field number: the kind of a secret, or the fields of a message that has one. */
+/** Maps a field number to the kind of secret in that field, or to the fields of a nested message that contains one. */
 type SecretFields = { readonly [field: number]: SecretFields | "token" | "password" | undefined };
 
 const inRequest: SecretFields = {
@@ -20,7 +20,7 @@ const inRequest: SecretFields = {
   [RequestField.AuthUserChangePassword]: { 2: "password" },
 };
 
-/** At a standby, StandbyEntry.followed.data is an entry of the primary. */
+/** The secret fields of a log entry. At a standby, StandbyEntry.followed.data is an entry of the primary. */
 const inEntry: SecretFields = { ...inRequest, [RequestField.Standby]: { 1: { 5: inRequest } } };
 
 /** The highest tag of one byte. */

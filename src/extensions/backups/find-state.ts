@@ -37,7 +37,7 @@ export interface FoundState extends Pick<LogExtent, "index" | "revision" | "time
   readonly snapshot: string;
   /** The highest revision in the backups of this cluster, on any of its timelines. Clients may have seen it. */
   readonly highestRevision: Revision;
-  /** For the newest state: why the log ends early, if its end is torn, or the operator has passed over an unreadable series. */
+  /** Says why the log of the newest state ends early: its end is torn, or the operator has skipped an unreadable series. */
   readonly warning: string | undefined;
   /** The log after it, up to a time, or at least up to a revision. Errors: SnapshotError, and those of the system. */
   batches(archive: Archive, onRough?: (interval: RoughInterval) => void): AsyncIterable<Batch>;
@@ -117,7 +117,10 @@ export async function findState(
   throw unreachable(target, best, next && `. The next backup is ${describeBackup(next)}${why}`);
 }
 
-/** After a restore, two timelines have the same revisions with other data. The earlier one must not stand in for the later one. */
+/**
+ * Refuses a revision from an abandoned timeline. After a restore, two timelines have the same revisions with different data, and the earlier one
+ * must not stand in for the later one.
+ */
 function refuseAbandoned(
   revision: Revision,
   { files }: Candidate,

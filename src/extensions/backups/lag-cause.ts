@@ -4,7 +4,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { WriteCost } from "./storage/archive-writer.js";
 
 export class LagCause {
-  /** On the event loop and in the codec. */
+  /** The time spent encoding, on the event loop and in the codec. */
   private encodingMs = 0;
   private storeMs = 0;
   /** Set while a write runs. */

@@ -21,7 +21,7 @@ export interface ArchivedLog extends AppliedEntries {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly applied: Index;
-  /** After the entry `applied`. */
+  /** The store's revision after the entry `applied`. */
   readonly revision: Revision;
   /** Resolves when everything is applied that was committed before this call. Rejects without a quorum. */
   catchUp(): Promise<void>;
@@ -49,7 +49,7 @@ interface Position {
   last: EntryId;
   /** When the last write began, on the monotonic clock. */
   writtenMs: number;
-  /** After the last write, as many entries were waiting as it had. */
+  /** True if, after the last write, at least as many entries were waiting as it contained. */
   isBehind?: boolean;
   /** Undefined while it is being opened. */
   output?: LogWriter;
@@ -69,7 +69,7 @@ export class LogArchiver {
   /** A member that does not archive notes the times too, because it may have to continue. */
   private readonly pending: PendingLog;
   private noted: TimePoint;
-  /** For the next time point. */
+  /** The hash to store with the next time point. */
   private hash: HashResult | undefined;
   readonly quorum: QuorumChecks;
   readonly lagCause: LagCause;

@@ -36,7 +36,7 @@ export class LogChain {
     this.last = { ...start, checksum: undefined };
   }
 
-  /** Of what was read so far. */
+  /** The index of the last entry read so far. */
   get lastIndex(): Index {
     return this.last.index;
   }

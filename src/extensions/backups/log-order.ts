@@ -38,8 +38,8 @@ export function writerKey({ writer, summary }: ArchiveSegment): string {
 }
 
 /**
- * For a walk back through a series. A member writes to one backup at a time. So the log of an earlier backup can pass that of a
- * later one only if it has another writer, which did not know of the later one, or if it is the `lastPlaintextBackup`.
+ * Tracks the writers seen during a walk back through a series. A member writes to one backup at a time. So the log of an earlier backup can pass
+ * that of a later one only if it has another writer, which did not know of the later one, or if it is the `lastPlaintextBackup`.
  */
 export class LaterWriters {
   private readonly writers = new Set<string>();

@@ -21,7 +21,7 @@ export interface TimePoint {
   readonly earliestMs: EpochMs;
   /** Set if a quorum has confirmed that nothing was written between the time point before and this one. */
   readonly isQuiet?: true;
-  /** Of the keys at the time point before this one, or earlier. */
+  /** The hash of the keys at the previous time point, or earlier. */
   readonly hash?: HashResult | undefined;
 }
 
@@ -58,7 +58,7 @@ export class PendingLog {
     } else timePoints.push(timePoint);
   }
 
-  /** For entries that are stored a second time. */
+  /** Prepends a time point, for entries that are stored a second time. */
   addOldest(timePoint: TimePoint): void {
     this.rewind();
     this.timePoints.unshift(timePoint);

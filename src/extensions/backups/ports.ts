@@ -12,7 +12,7 @@ import type { ArchiveWriter } from "./storage/archive-writer.js";
 
 export interface BackupOptions extends Retention {
   readonly intervalMs: number;
-  /** Of the member. */
+  /** The member's name. */
   readonly name: string;
 }
 

@@ -33,7 +33,7 @@ export interface ReplacementDeps {
   readonly identity: () => Identity | undefined;
   /** When this member last had a quorum; 0: not since its start. */
   readonly confirmedMs: () => EpochMs;
-  /** Of the peers that answer. Never rejects. */
+  /** Returns the reports of the peers that answer. Never rejects. */
   readonly askPeers: () => Promise<readonly ReplacementReport[]>;
   /** Stops serving because of the cluster that was restored at this time, or resumes for undefined. */
   readonly setReplaced: (restoredMs: EpochMs | undefined) => void;
@@ -41,9 +41,9 @@ export interface ReplacementDeps {
 
 /** Lasts until the location has been read, or a peer has answered for the cluster. */
 interface PendingCheck {
-  /** On the monotonic clock. */
+  /** The start of the check, on the monotonic clock. */
   readonly sinceMs: number;
-  /** Of the last attempt to read. */
+  /** The error of the last attempt to read. */
   error?: Error;
 }
 
@@ -134,7 +134,7 @@ export class ReplacementCheck {
     return this.deps.confirmedMs() > this.deps.clock.nowMs() - outageMsMin;
   }
 
-  /** Only one runs at a time, because one that hangs on a disk occupies a thread. Never rejects. */
+  /** Starts a check, or joins the running one. Only one runs at a time, because one that hangs on a disk occupies a thread. Never rejects. */
   private look(): Promise<void> {
     this.doubt ??= { sinceMs: this.deps.clock.monotonicMs() };
     this.running ??= this.examine(this.doubt).finally(() => {

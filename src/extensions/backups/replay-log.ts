@@ -38,9 +38,9 @@ export interface ReplayResult {
   readonly wasPrimary: boolean;
   /** The last hash that was compared. */
   readonly verified: HashResult | undefined;
-  /** Of the last entry that was replayed; 0 if none was. */
+  /** The index of the last entry that was replayed; 0 if none was. */
   readonly lastIndex: Index;
-  /** Of the last batch that was replayed, even in part; undefined if none was. */
+  /** The time of the last batch that was replayed, even in part; undefined if none was. */
   readonly timeMs: EpochMs | undefined;
 }
 

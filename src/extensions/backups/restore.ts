@@ -47,7 +47,7 @@ export interface FoundRestore extends Pick<FoundState, "warning" | "highestRevis
   /** How far the log was followed: for the newest state, its end. */
   readonly revision: Revision;
   readonly timeMs: EpochMs;
-  /** As `restoreMember`. A snapshot that is an object needs space in the data directory meanwhile. */
+  /** Works like `restoreMember`. A snapshot that is an object needs space in the data directory meanwhile. */
   restore(member: RestoreFlags): Promise<RestoreResult>;
 }
 

@@ -15,7 +15,7 @@ export interface RestorePoint {
   readonly timeMs: EpochMs;
 }
 
-/** At a time in between, the cluster may have had any revision from the one to the other. */
+/** Two restore points. At a time between them, the cluster may have had any revision from the first to the second. */
 export interface RoughInterval {
   readonly from: RestorePoint;
   readonly to: RestorePoint;

@@ -11,14 +11,14 @@ import type { SeriesOrigin } from "./storage/segment-format.js";
 
 /** What the files say about the cluster that has written them. */
 export interface Identity extends Pick<SeriesOrigin, "timelines" | "dataIds"> {
-  /** As in SegmentHead. */
+  /** See `SegmentHead.branchPoint`. */
   readonly branchPoint: string;
 }
 
 export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "legacyMs" | "isFork"> {
   /** Members with separate directories each draw one. None if only release 0.3.0 or an earlier one has written here. */
   readonly ids: readonly string[];
-  /** As in SeriesOrigin; Infinity without an id. */
+  /** The store's revision when the series got its id; Infinity if it has none. */
   readonly sinceRevision: Revision;
   /** Undefined for snapshots without a log. */
   readonly clusterId: ClusterId | undefined;

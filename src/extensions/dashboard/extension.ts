@@ -41,7 +41,7 @@ export const dashboard: Extension = {
   },
 };
 
-/** By name. They are few and small, so they are read once. */
+/** Reads the dashboard's files, by name. They are few and small, so they are read once. */
 function dashboardFiles(): ReadonlyMap<string, Buffer> {
   return new Map(
     ["index.html", "app.js", "worker.js", "style.css"].map((name) => [

@@ -13,16 +13,16 @@ interface LoadSample {
   readonly atMs: number;
   readonly reads: RequestStats;
   readonly writes: RequestStats;
-  /** Of the Raft log. */
+  /** Syncs of the Raft log. */
   readonly syncs: RequestStats;
-  /** Of one core. */
+  /** CPU usage in percent of one core. */
   readonly processorPercent: number;
   readonly memoryBytes: number;
   /** Live data. */
   readonly storeBytes: number;
   /** The newest one at that time. */
   readonly revision: number;
-  /** Of the file system with the data; undefined if the system does not say it. */
+  /** The free space of the data directory's file system; undefined if the system does not report it. */
   readonly diskFreeBytes: number | undefined;
   /** Undefined without a backup. */
   readonly backupAgeSeconds: number | undefined;
@@ -60,7 +60,7 @@ export class LoadHistory {
     this.stop = deps.clock.every(sampleIntervalMs, () => void this.sample());
   }
 
-  /** Those after a time, the oldest first. */
+  /** The samples taken after `atMs`, the oldest first. */
   after(atMs: number): readonly LoadSample[] {
     return this.kept.filter((sample) => sample.atMs > atMs);
   }

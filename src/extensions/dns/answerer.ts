@@ -17,14 +17,14 @@ interface DnsAnswererDeps {
   readonly askLeases: (leases: readonly LeaseId[]) => void;
 }
 
-/** For records without a time of their own; CoreDNS's default. */
+/** The TTL of a record that has none of its own. It is CoreDNS's default. */
 const ttlSecondsDefault = 300;
 
 export class DnsAnswerer {
   readonly records: Records;
   private readonly leases: LeaseTimes;
   private readonly problems: ProblemReports;
-  /** Only for UDP: a client with a connection asks less often, and its answers may be long. */
+  /** The cache of UDP answers. A TCP client asks less often, and its answers may be long. */
   private readonly cache: AnswerCache;
   private isServing = true;
 
@@ -102,7 +102,7 @@ const idBytes = 2;
  * a new one.
  */
 class AnswerCache {
-  /** By the bytes of the message after its id. */
+  /** The answers, by the bytes of the query after its id. */
   private readonly answers = new Map<string, Buffer>();
   private sinceMs = 0;
 

@@ -19,7 +19,7 @@ import type { DnsSettings } from "./settings.js";
 export const dnsMetrics = { quorate_dns_answers_total: counter("Responses to DNS queries", ["code"]) };
 
 const caller = "dns";
-/** As `dig` prints them. */
+/** The names of the response codes, as `dig` prints them. */
 const codeNames = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
 /** Pause before a thread that ended is replaced. */
 const restartMs = 5_000;
@@ -28,9 +28,9 @@ export class DnsThread {
   private worker: Worker | undefined;
   private feed: RecordFeed | undefined;
   private stopped = false;
-  /** Of the changes that the thread has not applied yet. */
+  /** The size of the changes that the thread has not applied yet. */
   private waitingBytes = 0;
-  /** Of the thread's copy of the records. */
+  /** The size of the thread's copy of the records. */
   private recordBytes = 0;
   private hasRoom: () => void = () => {};
 
@@ -130,7 +130,7 @@ export class DnsThread {
     });
   }
 
-  /** Without a leader there is no answer, and the thread asks again later. */
+  /** Sends the thread a lease's remaining time. Without a leader there is no answer, and the thread asks again later. */
   private async askLease(lease: LeaseId): Promise<void> {
     const { leases } = this.deps.member;
     const times = await leases.times(lease, ownServer).catch(() => "gone" as const);

@@ -6,7 +6,7 @@ import { findRecords, type Search, SearchBudget, type SearchResult } from "./rec
 import type { RecordTable, StoredRecord } from "./record-table.js";
 
 export interface LookupOptions {
-  /** In lower case. */
+  /** The zones' names in lower case. */
   readonly zones: readonly string[];
   readonly prefix: string;
 }

@@ -16,7 +16,7 @@ export const ResponseCode = {
 export type ResponseCode = (typeof ResponseCode)[keyof typeof ResponseCode];
 
 export interface Question {
-  /** Without the last dot, in the case that the client used. */
+  /** The queried name without its last dot, in the client's letter case. */
   readonly name: string;
   /** "A", "SRV"; "UNKNOWN_n" for a type without a name. */
   readonly type: string;

@@ -4,14 +4,14 @@ import { dnsLimits } from "./limits.js";
 
 export interface Problem {
   readonly text: string;
-  /** Of the record; undefined if it is about none. */
+  /** The key of the record; undefined if the problem concerns no record. */
   readonly key: string | undefined;
 }
 
 const minuteMs = 60_000;
 
 export class ProblemReports {
-  /** In the present minute; 0: none has begun. */
+  /** The number of problems in the current minute; 0 if no minute has begun. */
   private count = 0;
 
   constructor(

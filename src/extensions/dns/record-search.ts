@@ -4,7 +4,7 @@ import { keyOfName, wildcardSearch } from "./record-keys.js";
 import type { Entry, RecordTable, StoredRecord } from "./record-table.js";
 
 export interface Search {
-  /** In lower case. */
+  /** The queried name in lower case. */
   readonly name: string;
   /** True: only the record of this very name. False: the records below it, or its own if there are none. */
   readonly exact: boolean;

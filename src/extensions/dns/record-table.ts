@@ -20,10 +20,13 @@ export type Entry = StoredRecord | BadRecord;
 /** Entries in a block after it was split; it has at most twice as many. Moving that many takes about a microsecond. */
 const blockEntries = 512;
 
-/** In V8's heap, an entry takes 48 bytes, its record 104, its lease 24, and its slot in a block with the unused ones about 20. */
+/**
+ * The fixed memory of an entry in V8's heap: 48 bytes for itself, 104 for its record, 24 for its lease, and about 20 for its slot in a partly used
+ * block.
+ */
 const entryBytes = 196;
 
-/** About its memory. A member refuses keys by this count, so one that is too low lets the container overflow. */
+/** Estimates the memory of an entry. A member refuses keys by this count, so one that is too low lets the container overflow. */
 function bytesOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const { host = "", text = "", group = "" } = "record" in entry ? entry.record : { text: entry.problem };
@@ -40,7 +43,7 @@ function stringBytes(text: string): number {
 /** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */
 export class RecordTable {
   private readonly blocks: Entry[][] = [];
-  /** About the memory of all entries. */
+  /** The estimated memory of all entries. */
   bytes = 0;
 
   get(key: string): Entry | undefined {

@@ -15,7 +15,7 @@ export interface RecordChange {
   readonly lease: LeaseId;
 }
 
-/** About the memory of these changes on their way to the thread. */
+/** Estimates the memory of changes on their way to the thread. */
 export function changeBytes(changes: readonly RecordChange[]): number {
   return changes.reduce(
     (bytes, { key, value = "" }) => bytes + dnsLimits.changeBytes + key.length + value.length,
@@ -48,7 +48,7 @@ export class Records {
     return this.current;
   }
 
-  /** About their memory. */
+  /** The estimated memory of the records. */
   get bytes(): number {
     return (this.loading ?? this.current)?.bytes ?? 0;
   }

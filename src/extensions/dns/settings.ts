@@ -10,7 +10,7 @@ export interface DnsSettings {
   readonly listen: readonly { readonly host: string; readonly port: number }[];
   /** Domain names in lower case, without the last dot. */
   readonly zones: readonly string[];
-  /** Of the keys with the records, without a slash at the end. */
+  /** The prefix of the keys that hold the records, without a trailing slash. */
   readonly prefix: string;
 }
 

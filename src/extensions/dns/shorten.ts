@@ -11,7 +11,7 @@ export const truncatedBit = 0x0200;
 const pointerBits = 0xc000;
 /** Pointers have 14 bits. */
 const offsetsMax = 0x4000;
-/** Of an EDNS record without options. */
+/** The size of an EDNS record without options. */
 const ednsBytes = 11;
 
 /** Where the names are in the data of a record, by type. Other types have none that could be compressed. */

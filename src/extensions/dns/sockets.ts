@@ -17,7 +17,7 @@ export interface ListenAddress {
 
 /** Time without a query after which a TCP connection ends, as in CoreDNS. */
 const idleMs = 10_000;
-/** Over TCP, each message comes after its length (RFC 1035 section 4.2.2). */
+/** The size of the length field before each message over TCP (RFC 1035 section 4.2.2). */
 const lengthBytes = 2;
 
 /** Rejects with the socket's error if the address cannot be used. Returns a function that closes both sockets. */

@@ -25,11 +25,11 @@ export interface KeyListRequest {
   readonly prefixLength: number;
   /** Empty: no folders. */
   readonly delimiter: string;
-  /** Only keys with this in their names. Letters of ASCII match in upper and lower case. Empty: all keys. */
+  /** Lists only keys whose names contain this text. ASCII letters match in either case. Empty: all keys. */
   readonly contains: string;
   readonly order: KeyListOrder;
   readonly limit: number;
-  /** Also keys that are deleted and still have a history. */
+  /** Includes deleted keys that still have a history. */
   readonly deleted: boolean;
   /** `newBytes` counts from here. */
   readonly sinceRevision: Revision;
@@ -40,9 +40,9 @@ export interface KeyListEntry {
   readonly name: string;
   readonly isFolder: boolean;
   readonly keys: number;
-  /** Of these keys and their values. */
+  /** The size of these keys and their values. */
   readonly bytes: number;
-  /** Of older values and deleted keys, which the next compaction can drop. */
+  /** The size of older values and deleted keys, which the next compaction can drop. */
   readonly historyBytes: number;
   /** The part of `bytes` that was written after `sinceRevision`. */
   readonly newBytes: number;

@@ -9,7 +9,7 @@ import { ProtoWriter } from "../../base/protobuf/protowire.js";
 export interface Frame {
   readonly functionName: string;
   readonly file: string;
-  /** From 1; 0: unknown. */
+  /** The line number, from 1; 0 if it is unknown. */
   readonly line: number;
 }
 

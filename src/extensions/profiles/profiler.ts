@@ -9,7 +9,7 @@ export class ProcessProfiler {
   private readonly session = new Session();
   private isMeasuring = false;
 
-  /** From now on, a sample of all objects is remembered with the place where each was made. */
+  /** Starts heap sampling, which records where a sample of all objects was allocated. */
   async start(): Promise<void> {
     this.session.connect();
     await this.session.post("HeapProfiler.startSampling", { samplingInterval: heapSampleBytes });

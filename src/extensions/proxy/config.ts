@@ -48,7 +48,7 @@ export function buildProxyConfig(flags: FlagValues) {
       cipherSuites: flags.strings("listen-cipher-suites"),
       selfSignedValidityYears: Number(flags.int("self-signed-cert-validity")),
     }),
-    /** For the certificate of --auto-tls. */
+    /** The directory for the certificate of --auto-tls. */
     dataDir: flags.string("data-dir"),
     connections: {
       concurrentStreamsMax: positive(flags, "max-concurrent-streams"),
@@ -68,7 +68,7 @@ export function buildProxyConfig(flags: FlagValues) {
   };
 }
 
-/** As in etcd, 0 and less stand for the default. */
+/** Reads an integer flag. Zero or less means the default, as in etcd. */
 function positive(flags: FlagValues, name: string): number {
   const given = flags.int(name);
   return Number(given > 0n ? given : new FlagValues(flags.specs).int(name));
@@ -114,7 +114,10 @@ function checkCertificate(certFile: string): void {
   checkNameless(certificate, certFile);
 }
 
-/** With users, a member would take every client of the proxy for the user in its certificate. The text is etcd's. */
+/**
+ * Refuses a certificate with a common name: with authentication on, a member would take every client of the proxy for that user. The text is
+ * etcd's.
+ */
 export function checkNameless(certificate: X509Certificate, certFile: string): void {
   const name = commonNameOf(certificate);
   if (name) throw new ConfigError(`cert has non empty Common Name (${name}): ${certFile}`);

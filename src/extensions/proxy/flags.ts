@@ -124,7 +124,7 @@ export const grpcProxy: StartCommand = { program: "grpc-proxy", flags: proxyFlag
 
 interface StartFlags {
   readonly flags: FlagValues;
-  /** As in etcd, the words after `start` have no effect. */
+  /** The words after `start`. They have no effect, as in etcd. */
   readonly ignored: readonly string[];
   /** The arguments that are not UTF-8. */
   readonly changed: readonly string[];

@@ -27,7 +27,7 @@ interface Address {
 }
 
 interface Endpoint extends Address {
-  /** After a failure: the time when it is used like the others again. */
+  /** The time when a failed endpoint is used like the others again. */
   retryAtMs: number;
 }
 

@@ -11,11 +11,11 @@ export type KeyFieldKind =
   | "key"
   /** The same, but an empty key stands for the first of all. */
   | "first key"
-  /** As `KeySpan.rangeEnd`. */
+  /** The end of a range, like `KeySpan.rangeEnd`. */
   | "end"
   /** The beginning of keys. Empty: all. */
   | "prefix"
-  /** As "key" and "prefix", in a message whose keys are those of another field. */
+  /** A "key" or "prefix" in a message whose keys are those of another field. */
   | "other key"
   | "other prefix"
   /** Keys of the whole cluster: those that only administrators see or set, like permissions. */
@@ -25,7 +25,7 @@ export type KeyFieldKind =
 const span = { key: "key", range_end: "end" } as const;
 const ofCluster = { key: "of the cluster", range_end: "of the cluster" } as const;
 
-/** By the name of the message. */
+/** The kinds of each message's fields, by message name. */
 export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyFieldKind>>>> = {
   "mvccpb.KeyValue": { key: "key", value: "no key" },
   "etcdserverpb.RangeRequest": span,
@@ -60,7 +60,7 @@ export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyField
   "quorate.v1.StoreRevision": { key_value: "of the cluster" },
 };
 
-/** By the number of the field: what it holds, or the message in which there are keys. */
+/** Maps a field number to what the field holds, or to the nested message that contains keys. */
 export type KeyFields = ReadonlyMap<number, KeyFieldKind | DescMessage>;
 
 const fieldsOfTypes = new WeakMap<DescMessage, KeyFields>();

@@ -57,7 +57,7 @@ export class Namespace {
   private readonly outside: FieldRewrite = (_place, value) => this.prefix.strip(value);
 }
 
-/** As in the member. Beyond it, keys would be left as they are. */
+/** The member's limit on nesting. Keys nested deeper would be left as they are. */
 const messageDepthMax = 2 * (limits.txnDepthMax + 2);
 
 /** `isRequest`: protobuf leaves out empty fields, and an empty one can stand for all keys. */

@@ -23,7 +23,7 @@ import { proxyLimits } from "./limits.js";
 const caller = "proxy/register";
 
 export interface RegisterOptions {
-  /** With the namespace, if there is one. */
+  /** The key prefix, including the namespace if there is one. */
   readonly prefix: string;
   readonly ttlSeconds: number;
   readonly own: ProxyAddress;

@@ -52,7 +52,7 @@ export const reboots: Extension = {
 
 const healthy: Endpoint = async (_request, response) => respondText(response, 200, "ok\n");
 
-/** Of the groups in this member's state. */
+/** The gauges that describe the groups in this member's state. */
 const gauges = [
   "airlock_database_semaphore_slots",
   "airlock_database_semaphore_lock_holders",

@@ -91,7 +91,7 @@ export class FleetLock {
     return group;
   }
 
-  /** Only the machine of a member costs a survey of the links. */
+  /** Updates the local state for a decision about `machine`. Surveys the links only if that machine runs a member. */
   private async fetchSurroundings(machine: string): Promise<Links> {
     const { member } = this.deps;
     await fetchPairs(member, quorumPrefix);
@@ -149,14 +149,14 @@ function votersOf({ cluster }: Member, links: Links): readonly Voter[] {
 }
 
 /**
- * For how long this member has seen each machine with its slot, by the monotonic clock. The wall clock may jump by a year, and a
- * machine that is rebooting must not lose its slot by that. After a restart of the member, the ages begin at 0.
+ * Tracks how long this member has seen each machine with its slot, by the monotonic clock. The wall clock may jump by a year, and a machine that is
+ * rebooting must not lose its slot by that. After a restart of the member, the ages begin at 0.
  */
 export class HeldAges {
-  /** By group, then by machine. */
+  /** The held slots, by group and then by machine. */
   private readonly seen = new Map<string, ReadonlyMap<string, SeenSlot>>();
 
-  /** To be called with each state of a group that is read. */
+  /** Updates the ages. Call it with each state of a group that is read. */
   observe(state: Group, monotonicMs: number): void {
     const before = this.seen.get(state.name);
     const now = new Map<string, SeenSlot>();

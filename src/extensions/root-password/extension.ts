@@ -67,7 +67,10 @@ function refuseDisabling(): never {
   throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
 }
 
-/** At a restored member, that command does not wait at the gate. Its backup may have no root, and then anybody would pass. */
+/**
+ * Refuses to force a new cluster. At a restored member, that command does not wait at the gate, and its backup may have no root, so anybody would
+ * pass.
+ */
 function refuseForcing(): never {
   const text = `etcdserver: ${notEnabledYet}, so nobody can log in; restart this member once with --force-new-cluster instead`;
   throw new StoreError({ code: "Other", status: "FailedPrecondition", text });

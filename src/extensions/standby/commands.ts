@@ -37,7 +37,7 @@ import type { StandbyStatus } from "./status.js";
 import { beginToFollow, clientUrlsOf, refusalError, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
-/** For each call to the other cluster. */
+/** The timeout of each call to the other cluster. */
 const timeoutMs = 3_000;
 
 export interface CommandsDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {

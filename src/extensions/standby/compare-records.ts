@@ -17,7 +17,7 @@ export interface StoreState extends History {
 
 const { enabled, users, roles } = authRecords;
 
-/** For related stores. Also true if they differ, and nothing shows which one is newer. */
+/** True if `theirs` may lack changes of the related store `own`. Also true if they differ, and nothing shows which one is newer. */
 export function mayLackChanges(theirs: StoreState, own: StoreState): boolean {
   const lacks = (prefix: string): boolean => hasOthers(own, theirs, prefix);
   // The own store may have deleted what only they have.
@@ -38,7 +38,7 @@ function hasOthers(one: StoreState, other: StoreState, prefix: string): boolean 
   return valuesOf(one, prefix).some((value) => !values.has(value));
 }
 
-/** Without their keys, which a restore changes. */
+/** The values of the records under `prefix`. Their keys are left out, because a restore changes them. */
 function valuesOf({ records }: StoreState, prefix: string): string[] {
   return records.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => bytesToLatin1(value));
 }

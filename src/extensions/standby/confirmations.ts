@@ -23,7 +23,7 @@ export class Confirmations {
   private readonly awaited = new Map<string, Revision>();
   private readonly confirmed = new Map<string, Revision>();
   private timeline = "";
-  /** Not those of the member: a thousand waits must not be tested after each turn. */
+  /** Separate from the member's conditions, so that a thousand waits are not tested after each turn. */
   private readonly waits: Conditions;
 
   constructor(private readonly deps: ConfirmationsDeps) {
@@ -39,7 +39,7 @@ export class Confirmations {
     return highest;
   }
 
-  /** To be called when a standby has disconnected. */
+  /** Tests the waits again. Call it when a standby has disconnected. */
   standbyLeft(): void {
     this.waits.check();
   }

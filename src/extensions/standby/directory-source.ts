@@ -53,7 +53,7 @@ export class DirectorySource implements Source {
   readonly isConfigured = true;
   private readonly archive: Archive;
   private readonly snapshots: SnapshotFinder;
-  /** Only a snapshot that was saved later helps: the log after this time is missing. */
+  /** The time after which the log is missing. Only a snapshot that was saved later helps. */
   private missingMs: EpochMs = 0;
   private readonly location: BackupLocation;
   private readonly catalog: Catalog;
@@ -83,7 +83,7 @@ export class DirectorySource implements Source {
     this.archive[Symbol.dispose]();
   }
 
-  /** Those that `take` would bring; none if the directory has only the backups of other clusters. */
+  /** The timelines that `take` would bring; none if the directory has only the backups of other clusters. */
   async timelines(): Promise<readonly Timeline[]> {
     return (await this.next())?.timelines ?? [];
   }

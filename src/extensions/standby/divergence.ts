@@ -1,6 +1,6 @@
 /**
- * Whether other data may replace a standby's store. They may if they have all its writes, if a later promotion has superseded the rest,
- * or if `standby follow` has given those up. Otherwise the standby may have the last copy of them, and waits.
+ * Decides whether other data may replace a standby's store. They may if they have all its writes, if a later promotion has superseded the rest, or
+ * if `standby follow` has given those up. Otherwise the standby may have the last copy of them, and waits.
  */
 import type { Revision } from "../../base/brand.js";
 import { shell } from "../../base/text/printed-text.js";

@@ -35,17 +35,17 @@ export interface FullResyncDeps extends Pick<StandbyPorts, "openLog"> {
   readonly noteArrival: () => void;
 }
 
-/** Before the first entry of a new store. */
+/** The log position before the first entry of a new store. */
 const begin = { index: 0, term: 0 };
 
 export class FullResync {
-  /** Of the newest response to `take`. */
+  /** The head of the newest response to `take`. */
   private head: StandbyTakeHead | undefined;
   private log: KeptLog | undefined;
   private stopLog: () => Promise<void> = async () => {};
   /** The records of an earlier answer, which the next one replaces. */
   private recordKeys = new Set<string>();
-  /** Of the newest main revision so far, of which more may come. */
+  /** The changes of the newest main revision so far, of which more may come. */
   private pending: StoreRevision[] = [];
   private revision: Revision = 0;
 
@@ -75,7 +75,7 @@ export class FullResync {
     await store.flush();
   }
 
-  /** Of the store that is complete. */
+  /** The head of the completed store. */
   get newest(): StandbyTakeHead {
     assert(this.head !== undefined, "an answer begins with its head");
     return this.head;

@@ -15,7 +15,7 @@ import { standbyLimits } from "./limits.js";
 
 /** Entries gather for so long. It bounds the cost for this member, and is a small part of the second that a standby may be behind. */
 const gatherMs = 20;
-/** Without writes, a standby hears this often that it has everything. */
+/** The interval at which a standby is told that it is up to date while there are no writes. */
 const idleMs = 500;
 
 /** An entry as it is sent. `timeMs`: see FollowedEntry.time_ms. */

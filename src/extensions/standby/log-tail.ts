@@ -32,9 +32,9 @@ export class LogTail {
   private knownMs: EpochMs;
   /** True once the primary has left the timeline. It then saves a new snapshot, and only that one helps. */
   private hasEnded = false;
-  /** By path: of the segments that may have the next entry. */
+  /** The read progress of each segment that may have the next entry, by path. */
   private readonly readings = new Map<string, ReadProgress>();
-  /** By the name of a backup that may have the next entry: the last of its objects that continued the log. */
+  /** The last object that continued the log, by the name of each backup that may have the next entry. */
   private readonly cursors = new Map<string, SegmentObject>();
 
   constructor(

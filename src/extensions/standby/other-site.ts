@@ -16,7 +16,7 @@ const surveyMsMax = 800;
 export interface SiteAnswer {
   readonly url: string;
   readonly status: StandbyStatusResponse;
-  /** On this member's wall clock. */
+  /** The time of the request, on this member's wall clock. */
   readonly askedMs: EpochMs;
   readonly answeredMs: EpochMs;
   readonly askedMonotonicMs: number;

@@ -21,9 +21,9 @@ interface Session {
   readonly name: string;
   /** Compared by identity: setting a password ends the user's sessions, here as at the primary, also if the hash is equal. */
   readonly passwordHash: Uint8Array;
-  /** Of the member's own sessions: `auth disable` ends all. So does a snapshot or a resync, which may hide that entry. */
+  /** The generation of the member's own sessions, all of which `auth disable` ends. So does a snapshot or a resync, which may hide that entry. */
   readonly generation: number;
-  /** By the wall clock. Use does not extend the life of a signed token. */
+  /** The token's expiry on the wall clock. Use does not extend the life of a signed token. */
   readonly expiresMs: number;
   usedMs: number;
 }
@@ -102,7 +102,7 @@ export class PrimaryTokens implements Tokens {
     return { kind: "user", name: session.name, authRevision: auth.revision };
   }
 
-  /** Without an answer the token stays unknown, and its client logs in again. */
+  /** Asks the primary whose token this is. Without an answer the token stays unknown, and its client logs in again. */
   private async ask(token: string, primary: Forwarder): Promise<void> {
     const { member, clock, logger } = this.deps;
     const { auth } = member.access;
@@ -140,7 +140,10 @@ export class PrimaryTokens implements Tokens {
   }
 }
 
-/** At the primary. It tells no more than any call with that token would. `own`: the tokens that this cluster has issued. */
+/**
+ * The primary's RPC that names a token's user. It reveals no more than any call with that token would. `own`: the tokens that this cluster has
+ * issued.
+ */
 export function tokenUserMethod(member: Member, own: () => Tokens | undefined): ServiceMethod {
   return unary(StandbyDefinition, "standbyTokenUser", {
     json: [],

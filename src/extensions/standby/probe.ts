@@ -21,7 +21,7 @@ import type { Access, StandbyPorts } from "./ports.js";
 import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 
-/** Between two calls, after an answer and after a failure. Both are well below `fenceMsMax`, for which a site waits for news. */
+/** The pause between two calls, after an answer and after a failure. Both are well below `fenceMsMax`, for which a site waits for news. */
 const pauseMs = { answer: 1_000, failure: 200 } as const;
 /** A site that is silent for so long is reported. Its connection stays, so a slow one answers a later call. */
 const timeoutMs = 5_000;
@@ -39,7 +39,7 @@ export interface ProbeDeps extends Pick<StandbyPorts, "connect"> {
 export class Probe {
   /** Identifies the last time that this member asked. An answer that was on its way by then may be older than a promotion. 0: never. */
   round = 0n;
-  /** Those of the current round, by URL. */
+  /** The answers of the current round, by URL. */
   private readonly answers = new Map<string, StandbyStatusResponse>();
 
   constructor(private readonly deps: ProbeDeps) {}

@@ -42,7 +42,7 @@ import { headOf, historyIn, recordsOf, type TakeResponses } from "./take-answers
 
 const caller = "extras/standby";
 const retryMs = 500;
-/** After a stream that ended without an error. */
+/** The pause before reconnecting after a stream has ended without an error. */
 const reconnectMs = 50;
 
 /** The disks of this standby have no space for more data. */
@@ -62,11 +62,11 @@ export class Replicator {
   primaryRevision: Revision = 0;
   /** Why replication makes no progress; "" if it does. */
   problem = "";
-  /** Of a full resync. */
+  /** The progress of a full resync. */
   readonly progress: Progress = { takenBytes: 0, wholeBytes: 0 };
   /** Codes and texts of failures since the last success. */
   private readonly failures = new LoggedReasons();
-  /** Of the next store. An attempt that failed gets the same id, so that its remains are replaced. */
+  /** The id of the next store. An attempt that failed gets the same id, so that its remains are replaced. */
   private nextId: string;
   /** This member could not replicate, and has transferred its leadership. */
   private hasPassedOn = false;
@@ -100,7 +100,7 @@ export class Replicator {
     this.refused = undefined;
   }
 
-  /** Without free space, it asks the primary for nothing: each request costs that an entry, or a view of its store. */
+  /** Pauses after an error, and for as long as there is no free space. Each request would cost the primary an entry, or a view of its store. */
   private async pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
     const { conditions, member } = this.deps;
     do await conditions.sleep(isDiskFull(error) ? diskFullRetryMs : retryMs, signal);
@@ -154,7 +154,7 @@ export class Replicator {
     }
   }
 
-  /** In the store, for clients, for the next leader, and after a restart. */
+  /** Writes the primary's names to the store, for clients, the next leader and restarts. */
   private async rememberNames(): Promise<void> {
     const { names, hasUrls } = this.deps.source;
     const { others } = this.standby;

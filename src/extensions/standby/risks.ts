@@ -257,7 +257,7 @@ function followsDemotedRisk(related: readonly SiteAnswer[], member: Member): Tro
   return risk("standby", own, `following a demoted site, ${advice}`);
 }
 
-/** After a switchover or a failback, the former primary replicates nothing until an operator says so. */
+/** Reports a demoted former primary. After a switchover or a failback, it replicates nothing until an operator says so. */
 function demotedRisk(related: readonly SiteAnswer[], member: Member): readonly TroubleKind[] {
   if (related.length === 0 || related.some(({ status }) => status.role !== "handed over")) return [];
   const urls = related.map(({ url }) => url);

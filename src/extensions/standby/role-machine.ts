@@ -141,7 +141,7 @@ export class RoleMachine {
     this.stops.clear();
   }
 
-  /** To be called after each turn of the member that may have changed its state or its leader. */
+  /** Dispatches what has changed. Call it after each turn of the member that may have changed its state or its leader. */
   turned(): void {
     if (this.tasks === undefined) return;
     const { record } = this.standby;
@@ -182,7 +182,7 @@ export class RoleMachine {
     return leader === 0n ? "none" : leader === memberId ? "self" : "other";
   }
 
-  /** Also updates `sites` and `probedSites`. */
+  /** Reads the role from the store, and updates `sites` and `probedSites`. */
   private stored(): StoredRole {
     const { role, relatedSites, timelines, others, isReadOnly } = this.standby;
     const listed = [...relatedSites.map(({ endpoints }) => endpoints), isReadOnly ? others : []];

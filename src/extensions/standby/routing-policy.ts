@@ -50,7 +50,7 @@ export class StandbyPolicy implements RoutingPolicy {
   private seen = "";
   /** How often that has changed. */
   private changes = 0;
-  /** Since when this cluster has accepted no writes; undefined while it does. */
+  /** The time since which this cluster has accepted no writes; undefined while it accepts them. */
   private closedMs: number | undefined;
   /** The last primary other than this cluster. */
   private former: readonly string[] = [];
@@ -66,7 +66,7 @@ export class StandbyPolicy implements RoutingPolicy {
     this.waits = new WaitingCalls(clock);
   }
 
-  /** To be called before `roles` starts. */
+  /** Subscribes to changes of the role. Call it before `roles` starts. */
   follow(member: Member, roles: RoleMachine): void {
     roles.onChange(() => {
       this.site ??= { member, roles };
@@ -211,7 +211,10 @@ export class StandbyPolicy implements RoutingPolicy {
     return need === "updates" && this.isPrimarySilent && wantsLeader(call);
   }
 
-  /** With users, the primary checks each caller itself (server/compose-routing.ts). Without, the certificate is the only check. */
+  /**
+   * True if forwarding would lend the caller this member's certificate. With users, the primary checks each caller itself
+   * (server/compose-routing.ts). Without users, the certificate is the only check.
+   */
   private wouldGainRights(call: CallContext): boolean {
     if (!this.forwarding?.hasCertificate || this.site!.member.access.auth.enabled) return false;
     // A call that another member has forwarded has only the name.

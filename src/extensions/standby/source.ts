@@ -21,7 +21,7 @@ export class LogGone extends Error {
 
 export interface FollowedBatch {
   readonly entries: readonly FollowedEntry[];
-  /** Of the primary. */
+  /** The primary's revision. */
   readonly revision: Revision;
   /** Somebody there waits until the standby has it: `confirm`. 0: nobody. */
   readonly awaitedRevision: Revision;
@@ -31,14 +31,14 @@ export interface FollowedBatch {
 export interface RememberedPrimary {
   /** Where it was. */
   readonly urls: readonly string[];
-  /** Of its data; empty if this cluster has none of them. */
+  /** The timelines of its data; empty if this cluster has none of that data. */
   readonly timelines: readonly StoreHistory[];
   /** True if `standby follow` has replaced the URLs of --standby-of since this member started. */
   readonly isFlagOutdated?: boolean;
 }
 
 export interface Source {
-  /** For people and clients. They change while `follow` runs. */
+  /** The source's names, for people and clients. They change while `follow` runs. */
   readonly names: readonly string[];
   /** True if they are client URLs. */
   readonly hasUrls: boolean;
@@ -62,7 +62,7 @@ export interface Source {
     },
     signal: AbortSignal,
   ): AsyncIterable<StandbyTakeResponse>;
-  /** For a source that is not probed: true if its log has an `auth enable` that the standby lacks. False if it cannot be read. */
+  /** True if the log has an `auth enable` that the standby lacks; false if it cannot be read. Only a source that is not probed has this method. */
   enablesAuth?(): Promise<boolean>;
   /** The standby has a revision on its disks, or leaves. */
   confirm?(request: StandbyConfirmRequest): Promise<void>;
@@ -94,7 +94,7 @@ const lookMsMax = 1_000;
  */
 export class ClusterSource implements Source {
   readonly hasUrls = true;
-  /** As the primary has named them in the running stream. Afterwards the store has them, and `standby follow` may replace them there. */
+  /** The URLs that the primary has named in the running stream. Afterwards the store has them, and `standby follow` may replace them there. */
   private named: readonly string[] | undefined;
   private client: { readonly endpoint: string; readonly calls: QuorateClient } | undefined;
   private failures = 0;

@@ -76,7 +76,7 @@ export class StandbyStatus {
     };
   }
 
-  /** For the status of a member. */
+  /** The troubles to report in a member's status. */
   troubles(): readonly TroubleKind[] {
     void this.findDivergedWrites();
     const { primary, risks, verification } = this.deps;
@@ -151,7 +151,7 @@ export function lackingWrites(member: Member, primary: History): number {
   return Math.max(0, writesAfter(member.header().revision, primary).count);
 }
 
-/** For callers who have no user here. */
+/** The status without addresses and other details, for callers who have no user here. */
 function withoutAddresses(status: StandbyStatusResponse): StandbyStatusResponse {
   return { ...status, others: [], problem: "", readers: [], givenUp: undefined, rivals: [] };
 }

@@ -73,7 +73,7 @@ export function refusalError(status: keyof typeof GrpcCode, reason: string): Sto
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
 
-/** For each request of the Standby service, in which every list of strings is one of URLs. Errors: InvalidArgument. */
+/** Limits the length of the URL lists in a request of the Standby service, where every list of strings holds URLs. Errors: InvalidArgument. */
 export function checkUrlLists(request: unknown): void {
   if (typeof request !== "object" || request === null || request instanceof Uint8Array) return;
   const { urlsCharactersMax } = standbyLimits;

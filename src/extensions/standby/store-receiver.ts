@@ -12,7 +12,7 @@ export class StoreReceiver {
   private part: bigint;
   private readonly records: StoreRecord[][] = [];
   private hasRevisions = false;
-  /** Of the newest main revision so far, of which more may come. */
+  /** The changes of the newest main revision so far, of which more may come. */
   private pending: StoreRevision[] = [];
 
   constructor(

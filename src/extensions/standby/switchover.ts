@@ -26,7 +26,7 @@ import { lackingWrites, type StandbyStatus } from "./status.js";
 import { clientUrlsOf, refusalError, writeStep } from "./steps.js";
 
 const retryMs = 1_000;
-/** For each call to the primary. */
+/** The timeout of each call to the primary. */
 const timeoutMs = 3_000;
 
 export interface SwitchoverDeps extends Pick<StandbyPorts, "connect"> {
@@ -50,7 +50,7 @@ export class Switchover {
     this.closed.abort();
   }
 
-  /** At the standby: all steps before its promotion. Returns false if another call has promoted it meanwhile. Errors: FailedPrecondition. */
+  /** Runs, at the standby, all steps before its promotion. Returns false if another call has promoted it meanwhile. Errors: FailedPrecondition. */
   async demotePrimary(caller: Caller): Promise<boolean> {
     const { member, source, random } = this.deps;
     if (!(source instanceof ClusterSource))
@@ -94,7 +94,7 @@ export class Switchover {
     return refusalError("FailedPrecondition", `the primary has handed over already, ${advice}`);
   }
 
-  /** At the primary: resumes writes, because the standby has not completed the switchover in time. */
+  /** Resumes writes at the primary, because the standby has not completed the switchover in time. */
   async abort(signal: AbortSignal): Promise<void> {
     const { member, logger, conditions, roles } = this.deps;
     logger.warn(

@@ -36,7 +36,7 @@ export interface State {
   readonly isFlagChecked: boolean;
   /** True if the standby has not completed the current switchover in time. */
   readonly isSwitchoverOverdue: boolean;
-  /** Only at a standby. */
+  /** True only at a standby. */
   readonly isPrimarySilent: boolean;
 }
 
@@ -82,7 +82,7 @@ export type Effect =
 
 export interface Transition {
   readonly state: State;
-  /** In order: what stops comes before what starts. */
+  /** The effects in order: stops come before starts. */
   readonly effects: readonly Effect[];
 }
 

@@ -26,7 +26,7 @@ export interface VerificationDeps extends TimelineDeps {
   readonly source: Pick<Source, "timelines" | "leave">;
   readonly probe: Pick<Probe, "ask">;
   readonly fence: Pick<Fence, "demoteIfReplaced">;
-  /** Those of --standby-of. */
+  /** The URLs of --standby-of. */
   readonly urls: readonly string[];
 }
 

@@ -69,7 +69,7 @@ export class Tracer {
     private readonly registry: MetricRegistry<typeof tracingMetrics>,
   ) {}
 
-  /** As in etcd: the client decides for its calls, and `share` for all others. */
+  /** Adds tracing to a method. As in etcd, a client that sends a trace context decides on sampling, and `share` decides for all other calls. */
   method(method: ServiceMethod): ServiceMethod {
     const path = method.path.slice(1);
     const [service = "", name = ""] = path.split("/");

@@ -42,7 +42,7 @@ const sendMsMax = 10_000;
 const lastSendMsMax = 300;
 /** Spans of one request, as in OpenTelemetry's own exporters. */
 const batchSpansMax = 512;
-/** About 4 MB: 15 s of a thousand spans a second. */
+/** The most spans that wait for export: about 4 MB, or 15 s at a thousand spans a second. */
 const spansWaitingMax = 16_384;
 /** Doubled after each failure, and shortened or lengthened by up to a half, so that members do not come back all at once. */
 const firstRetryMs = 1_000;
@@ -56,9 +56,9 @@ export class SpanExporter {
   private isFailing = false;
   private isClosed = false;
   private failures = 0;
-  /** Of the collector about spans that it took. It may repeat them in each answer. */
+  /** The collector's warnings about spans that it accepted. It may repeat them in each answer. */
   private readonly remarks = new LoggedReasons();
-  /** Since the last line in the log about them. */
+  /** The number of spans lost since the last log line about them. */
   private lostSpans = 0;
   /** Set while the exporter waits before it tries again. */
   private cancelRetry: (() => void) | undefined;

@@ -11,13 +11,13 @@ import { type Entry, EntryType } from "../../core/raft/types.js";
 import type { TurnState } from "../../server/extension.js";
 
 type Part =
-  /** Until the leader has put the request into the log, and this member has the entry. */
+  /** Lasts until the leader has put the request into the log, and this member has the entry. */
   | "wait for the leader"
-  /** Until the entry is on the disk of this member. */
+  /** Lasts until the entry is on this member's disk. */
   | "sync the log"
-  /** Until a quorum has the entry on disk, as far as this member knows. */
+  /** Lasts until this member knows that a quorum has the entry on disk. */
   | "wait for a quorum"
-  /** Also the entries before it. */
+  /** Includes applying the entries before it. */
   | "apply";
 
 /** Receives a part that is over. `error`: undefined after a success. */

@@ -8,9 +8,9 @@ export interface WriteSchedule {
   /** The least time between two writes of the log, unless `writeBytes` wait. */
   readonly writeMs: number;
   readonly writeBytes: number;
-  /** Without requests, the log says about this often that nothing was written. */
+  /** The approximate interval at which an idle log records that nothing was written. */
   readonly idleMs: number;
-  /** While all is well, the saver checks this often that its backups are still there. */
+  /** The interval at which a healthy saver checks that its backups still exist. */
   readonly listMs: number;
   /** The first wait before a snapshot that a failure has made necessary. */
   readonly retryMs: number;

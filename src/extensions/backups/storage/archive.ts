@@ -70,7 +70,7 @@ export class Archive implements Disposable {
     return this.disk ? join(this.location, name) : `${this.location}/${name}`;
   }
 
-  /** In the order of their times. */
+  /** Lists the backups, the oldest first. */
   async backups(nowMs: EpochMs): Promise<readonly BackupFiles[]> {
     const listed = await this.store.list(this.disk ? { except: segmentEnding } : { prefix: catalogPrefix });
     return backupsAmong(listed, nowMs, (name) => this.pathOf(name));

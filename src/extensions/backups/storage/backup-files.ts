@@ -24,7 +24,7 @@ export interface ArchiveSegment {
 
 /** A snapshot with the log after it, or one of the two. */
 export interface BackupFiles {
-  /** Without an ending: "m1-2026-12-19T18-04-05". */
+  /** The name without an extension: "m1-2026-12-19T18-04-05". */
   readonly name: string;
   /** The member in the name. */
   readonly member: string;
@@ -39,7 +39,7 @@ export interface BackupFiles {
   readonly snapshot: string | undefined;
   /** Set if the snapshot is an object. */
   readonly summary?: SnapshotSummary;
-  /** In the order of their first entries. Of objects, only the heads: `Archive.logOf` has all. */
+  /** The log segments, ordered by their first entries. If the log consists of objects, these are only its heads: `Archive.logOf` lists all. */
   readonly segments: readonly ArchiveSegment[];
 }
 

@@ -20,7 +20,7 @@ export class CompressionChoice {
   private last: ObjectCost | undefined;
   private lastCompressed: ObjectCost | undefined;
 
-  /** Only for full objects: the time of a small one is mostly latency. */
+  /** Records the cost of an object. Pass only full ones, because the time of a small one is mostly latency. */
   note(cost: ObjectCost): void {
     this.last = cost;
     if (cost.isCompressed) this.lastCompressed = cost;

@@ -9,13 +9,13 @@ import type { Identities, Recipients } from "./encryption/key-files.js";
 type Chunks = AsyncIterable<Uint8Array>;
 
 export interface ObjectCodec {
-  /** Of the recipients; "" without any. */
+  /** The fingerprint of the recipients; "" if there are none. */
   readonly fingerprint: string;
-  /** Of the names of what it encodes. */
+  /** The file extension of the objects that it encodes. */
   readonly ending: string;
   /** May give chunks back to the pool of this codec. Without compression, the result has the same format. */
   encode(content: Chunks, options: { readonly isCompressed: boolean }): Chunks;
-  /** By the ending of `path`. Errors: DamageError, BackupKeyError, and those of `stored`. */
+  /** Decodes an object in the format that the extension of `path` names. Errors: DamageError, BackupKeyError, and those of `stored`. */
   decode(stored: Chunks, path: string): Chunks;
 }
 
@@ -45,7 +45,7 @@ export function objectCodec(
   };
 }
 
-/** For a reader that has finished with a chunk when it takes the next. */
+/** Returns each chunk to the pool when the reader takes the next. The reader must have finished with it by then. */
 async function* givingBack(chunks: Chunks, pool: BufferPool | undefined): Chunks {
   for await (const chunk of chunks) {
     yield chunk;

@@ -17,7 +17,7 @@ import type { EntryId } from "./segment-format.js";
 export interface SnapshotSummary {
   readonly applied: AppliedPosition;
   readonly revision: Revision;
-  /** Before compression. */
+  /** The size before compression. */
   readonly sizeBytes: number;
   /** "" if it is not encrypted. */
   readonly fingerprint: string;
@@ -27,12 +27,12 @@ export interface SnapshotSummary {
 export interface LogSummary {
   /** Its newest entry, or the one before it. */
   readonly last: EntryId;
-  /** Of the last batch that has a revision; both are 0 without one. */
+  /** The revision and time of the last batch that has a revision; both are 0 if none has. */
   readonly revision: Revision;
   readonly timeMs: EpochMs;
   /** True if any batch has an `earliestMs`. */
   readonly isRough?: boolean;
-  /** Before compression. */
+  /** The size before compression. */
   readonly sizeBytes: number;
 }
 

@@ -10,11 +10,11 @@ export interface StoredObject {
 }
 
 export interface ListOptions {
-  /** Only names that begin with it. */
+  /** Lists only names that begin with this prefix. */
   readonly prefix?: string;
-  /** Only names that sort after it. */
+  /** Lists only names that sort after this one. */
   readonly after?: string;
-  /** Only names that do not match it. The others take no memory, but a bucket still sends them. */
+  /** Leaves out the names that match. They take no memory, but a bucket still sends them. */
   readonly except?: RegExp;
 }
 
@@ -34,7 +34,7 @@ export interface ObjectStore {
   get(name: string): AsyncIterable<Uint8Array>;
   /** All pages, sorted by name. */
   list(options?: ListOptions): Promise<StoredObject[]>;
-  /** In as few requests as possible. A missing object is no error. Fails if any object stays. */
+  /** Deletes objects in as few requests as possible. A missing object is no error. Fails if any object stays. */
   delete(names: readonly string[]): Promise<void>;
   /** Frees what interrupted puts of these names have left. */
   discardUnfinished(isAbandoned: (name: string) => boolean): Promise<void>;
@@ -42,7 +42,7 @@ export interface ObjectStore {
   close(): void;
 }
 
-/** As `put` takes them. */
+/** Turns chunks into the stream that `put` takes. */
 export async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   yield* chunks;
 }

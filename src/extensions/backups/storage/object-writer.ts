@@ -21,7 +21,7 @@ const pace: WriteSchedule = {
 type Stopwatch = Pick<Clock, "monotonicMs">;
 
 interface NewObject extends Pick<ObjectCost, "isCompressed" | "contentBytes"> {
-  /** Without the ending of the codec. */
+  /** The name without the codec's extension. */
   readonly name: string;
   readonly content: AsyncIterable<Uint8Array>;
 }

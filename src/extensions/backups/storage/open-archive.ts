@@ -37,7 +37,7 @@ export function directoryArchive(directory: string, disk = localDisk, codec = ob
   return new Archive(directoryStore(directory, disk), codec, disk);
 }
 
-/** Only a file without encryption can grow. */
+/** Chooses between growing files and whole objects. Only an unencrypted file can grow. */
 export function writerOf(archive: Archive, clock: Pick<Clock, "monotonicMs">): ArchiveWriter {
   const { disk, codec } = archive;
   return disk !== undefined && codec.fingerprint === ""

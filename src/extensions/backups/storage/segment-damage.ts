@@ -32,7 +32,7 @@ export interface SegmentDamage {
   readonly timeMs: EpochMs;
 }
 
-/** About half a millisecond of searching. */
+/** The bytes searched in one step, which takes about half a millisecond. */
 const stepBytes = 128 * 1024;
 
 /** `rest`: the file from its first bad record on, which is at `offset`. Undefined for a torn end. */

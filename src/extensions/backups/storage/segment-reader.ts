@@ -105,7 +105,7 @@ export class SegmentReader implements AsyncDisposable {
     }
   }
 
-  /** After the last batch. */
+  /** The position after the last batch. */
   get position(): SegmentPosition {
     return this.read;
   }
@@ -141,7 +141,7 @@ export class SegmentReader implements AsyncDisposable {
   }
 }
 
-/** For ascending positions. */
+/** Returns a reader with a read-ahead buffer. It must be called with ascending positions. */
 function readingAhead(file: ReadableFile, sizeBytes: number): ReadBytes {
   let ahead = { at: 0, bytes: emptyBytes };
   return async (at, length) => {

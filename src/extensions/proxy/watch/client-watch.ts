@@ -57,7 +57,7 @@ export class ClientWatch {
 
   constructor(
     readonly id: bigint,
-    /** As the member gets it. */
+    /** The request as the member receives it. */
     readonly request: WatchCreateRequest,
     readonly client: WatchClient,
     /** Watches with the same text can share one at the member. */

@@ -119,7 +119,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     this.answered();
   }
 
-  /** As at a member, the call fails with its last watch (net/api/watch/lost-watches.ts). */
+  /** Cancels a watch that is denied. The whole call fails with its last watch, as at a member (net/api/watch/lost-watches.ts). */
   denied(watch: ClientWatch, status: RpcStatus): void {
     if (this.watches.size === 1 || !watch.isCreated) this.fail(status);
     else this.cancel(watch.id, deniedReason);
@@ -156,7 +156,7 @@ export class WatchCall implements RequestTaker<Uint8Array>, WatchClient {
     });
   }
 
-  /** As at a member, the ids count from 0, and leave out those that the client has chosen. A refused watch uses none. */
+  /** The next watch id. As at a member, ids count from 0 and skip those that the client has chosen. A refused watch uses none. */
   private freeId(): bigint {
     while (this.watches.has(this.nextId)) this.nextId++;
     return this.nextId;

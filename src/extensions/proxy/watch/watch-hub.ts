@@ -127,7 +127,7 @@ function lowestNext(watches: readonly ClientWatch[]): bigint {
   return watches.reduce((lowest, { next }) => (next < lowest ? next : lowest), watches[0]!.next);
 }
 
-/** Those that pass the test, and the others. */
+/** Returns the items that pass the test, and the others. */
 function split<Item>(items: readonly Item[], test: (item: Item) => boolean): [Item[], Item[]] {
   return [items.filter(test), items.filter((item) => !test(item))];
 }

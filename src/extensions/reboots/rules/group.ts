@@ -62,7 +62,7 @@ export interface RebootEvent {
 }
 
 export interface GroupRecord {
-  /** By machine, when it was first seen with its slot. */
+  /** The time when each machine was first seen with its slot. */
   readonly heldSinceMs: Readonly<Record<string, number>>;
   /** When the last slot was given back; 0 for never. */
   readonly returnedMs: number;
@@ -81,13 +81,13 @@ export interface Waiter {
 
 export interface Group {
   readonly name: string;
-  /** With the slots that the group should have now. */
+  /** The semaphore, with the number of slots that the group should have now. */
   readonly semaphore: Semaphore;
   /** Slots in airlock's key; undefined if there is no key yet. */
   readonly storedSlots: number | undefined;
   readonly settings: GroupSettings;
   readonly record: GroupRecord;
-  /** Those that have waited longest come first. */
+  /** The waiting machines, the longest wait first. */
   readonly waiters: readonly Waiter[];
   /** When airlock's key and the record changed last; 0 for a key that does not exist. */
   readonly semaphoreRevision: number;

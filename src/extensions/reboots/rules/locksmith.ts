@@ -7,7 +7,7 @@ export interface LocksmithGroup {
   /** "" for machines without a group. */
   readonly name: string;
   readonly semaphore: Semaphore;
-  /** Of the last change; 0 if there is no semaphore yet. */
+  /** The revision of the last change; 0 if there is no semaphore yet. */
   readonly modRevision: number;
 }
 

@@ -4,7 +4,7 @@
  */
 import { compareBytes, utf8Bytes } from "../../../base/bytes.js";
 
-/** Who may reboot: at most `slots` machines at once. There can be more holders after `slots` was lowered. */
+/** The machines that may reboot, at most `slots` at once. There can be more holders after `slots` was lowered. */
 export interface Semaphore {
   readonly slots: number;
   /** Ids of machines, in byte order. */

@@ -1,5 +1,5 @@
 /**
- * Who gets a slot, and when. Each function looks at a group and returns what to write, on the condition that the group has
+ * Decides which machine gets a slot, and when. Each function looks at a group and returns what to write, on the condition that the group has
  * not changed meanwhile. If it has, the caller reads and asks again (extensions/reboots/reboot-store.ts).
  *
  * A free slot goes to the machine that asks next, as in airlock. There is no queue: Zincati asks only every few minutes, and
@@ -32,7 +32,7 @@ export interface Change {
 
 export interface Refusal {
   readonly reason: "full" | "pause" | "window" | "quorum";
-  /** For people: why, and behind which machines. */
+  /** The reason for people to read, with the machines that are in the way. */
   readonly text: string;
 }
 
@@ -50,10 +50,7 @@ export interface SlotContext {
   /** The keys below `quorumPrefix`. For the machine of a member, also the semaphores of all groups. */
   readonly pairs: readonly Pair[];
   readonly voters: readonly Voter[];
-  /**
-   * For how long a machine has certainly held its slot, by a clock that does not jump. Only this age can cost a machine its
-   * slot.
-   */
+  /** How long a machine has certainly held its slot, by a clock that does not jump. Only this age can cost a machine its slot. */
   readonly heldForMs: (id: string) => number;
 }
 
@@ -142,7 +139,7 @@ export function currentWaiters({ waiters }: Group, nowMs: number): readonly Wait
   return waiters.filter(({ askedMs }) => nowMs - askedMs < forgottenMs);
 }
 
-/** In Go's format, as the flags take it: "1h2m3s". */
+/** Formats a duration to the second in Go's format, which the flags accept: "1h2m3s". */
 export function roundedDuration(ms: number): string {
   return formatDurationMs(Math.max(0, Math.round(ms / 1_000)) * 1_000);
 }

@@ -8,14 +8,14 @@ import { backupThread } from "../thread/backup-thread.js";
 import type { KeyKind } from "../thread/jobs.js";
 import { BackupKeyError } from "./key-error.js";
 
-/** At least one public key. */
+/** The public keys that backups are encrypted to; at least one. */
 export interface Recipients {
   readonly publicKeys: readonly string[];
   /** Eight hexadecimal digits that depend only on the set of keys. */
   readonly fingerprint: string;
 }
 
-/** At least one private key. */
+/** The private keys that decrypt backups; at least one. */
 export interface Identities {
   readonly file: string;
   /** A function, so that printing this object shows no secret. */

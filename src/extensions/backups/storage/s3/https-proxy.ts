@@ -16,7 +16,10 @@ export class ProxyError extends Error {}
 /** The host of this thread's last connection, if that went to the proxy. */
 let proxiedHost: string | undefined;
 
-/** For the error of a request: the proxy is a likely cause even if it opens the tunnel. Undefined if it was not used. Has no secret. */
+/**
+ * A hint for the error of a request, because the proxy is a likely cause even if it opens the tunnel. Undefined if no proxy was used. Contains no
+ * secret.
+ */
 export function proxyHint(env: NodeJS.ProcessEnv): string | undefined {
   if (proxiedHost === undefined) return undefined;
   const variable = env.HTTPS_PROXY ? "HTTPS_PROXY" : "https_proxy";

@@ -40,7 +40,7 @@ export async function request<Output>(send: (client: S3Client) => Promise<Output
   }
 }
 
-/** For a 200 without the fields that S3 promises. It must not count as a stored object, or as an empty bucket. */
+/** The error for a 200 response that lacks the fields that S3 promises. It must not count as a stored object, or as an empty bucket. */
 export function invalidResponse(): Error {
   return new Error("the response is incomplete, or not from an S3 server");
 }

@@ -6,7 +6,10 @@ export interface S3Url {
   readonly folder: string;
 }
 
-/** As in the AWS CLI, the prefix is literal: "%20" is no space. No error quotes the URL, because a wrong one may contain a secret. */
+/**
+ * Parses s3://bucket/prefix. The prefix is literal, as in the AWS CLI: "%20" is not a space. No error quotes the URL, because a wrong one may
+ * contain a secret.
+ */
 export function parseS3Url(url: string): S3Url {
   const invalid = (reason: string): Error => new BucketError(`invalid bucket URL: ${reason}`);
   const [scheme = "", empty, bucket = "", ...path] = url.split("/");

@@ -37,7 +37,7 @@ export class BackupThread {
   /** The thread gets a copy of `environment` when it starts. */
   constructor(private readonly environment: NodeJS.ProcessEnv) {}
 
-  /** For a process that exits after its restore. Call it before the first job. */
+  /** Sizes the thread for a process that exits after its restore. Call it before the first job. */
   sizeForCommand(): void {
     this.user = "command";
   }

@@ -5,7 +5,7 @@
 import type { MessagePort } from "node:worker_threads";
 import { assert } from "../../../../base/assert.js";
 
-/** At most a window passes in one turn of a member. Its 2 to 3 MiB are about what such a turn takes from an import. */
+/** The flow-control window, and so the most that passes in one turn of a member. Its 2 to 3 MiB are about what such a turn takes from an import. */
 const windowItems = 32;
 /** Each message may wake the other thread, which costs more than copying a chunk. */
 const groupItems = 8;
