@@ -70,7 +70,7 @@ export async function newPassword(host: CliHost, user: string, isInteractive: bo
   return password;
 }
 
-/** For a new password from a script. Anybody could log in with the empty one, which an unset variable gives. Errors: CliFailure. */
+/** Checks a new password from a script. Refuses the empty one, which an unset variable gives and anybody could log in with. Errors: CliFailure. */
 export function givenPassword(password: string): string {
   if (password === "")
     throw badArguments(

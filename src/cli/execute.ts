@@ -6,7 +6,7 @@ import { ignoresHangup } from "../base/runtime/signals.js";
 import type { ChildEnd } from "./host.js";
 import { terminateTree } from "./process-tree.js";
 
-/** As `CliHost.execute`. `output` receives the program's standard output and errors; "inherit" uses those of this process. */
+/** Implements `CliHost.execute`. `output` receives the program's standard output and errors; "inherit" uses those of this process. */
 export function execute(
   command: readonly string[],
   environment: Readonly<Record<string, string>>,

@@ -11,7 +11,7 @@ export const ExitCode = {
   /** A known flag with an invalid value. */
   BadFeature: 4,
   Interrupted: 5,
-  /** Not one of etcd's, which uses 6 for I/O errors. An import has left out keys that somebody changed. */
+  /** An import has left out keys that somebody changed. etcd has no such code, and uses 6 for I/O errors. */
   Conflict: 7,
   BadArguments: 128,
   /** What a shell reports for a program that SIGPIPE has ended. */

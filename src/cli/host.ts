@@ -11,8 +11,8 @@ export interface CliHost {
   readonly environment: Readonly<Record<string, string | undefined>>;
   out(text: string | Uint8Array): void;
   /**
-   * As `out`, for output without a bound: resolves when the reader has taken it. Nothing is escaped. If the reader has closed the pipe,
-   * the process exits with `ExitCode.ClosedOutput`.
+   * Works like `out` for unbounded output, and resolves when the reader has taken it. Nothing is escaped. If the reader has closed the pipe, the
+   * process exits with `ExitCode.ClosedOutput`.
    */
   outAndWait(text: string | Uint8Array): Promise<void>;
   error(text: string): void;

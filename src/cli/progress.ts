@@ -12,9 +12,9 @@ export class Progress {
 
   constructor(
     private readonly host: CliHost,
-    /** By default, the numbers are bytes. */
+    /** Formats a count; as bytes by default. */
     private readonly textOf: (count: number) => string = (bytes) => humanBytes(BigInt(bytes)),
-    /** For a command with several steps. */
+    /** The name of the step, if the command has several. */
     private readonly step = "",
   ) {}
 

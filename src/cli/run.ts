@@ -77,7 +77,7 @@ async function hintAt(found: CommandPath, argv: readonly string[], host: CliHost
   return "";
 }
 
-/** As in etcdctl, a command that only has subcommands prints its help for any word. This says which word is wrong. */
+/** The message that names an unknown subcommand. As in etcdctl, a command that only has subcommands prints its help for any word. */
 function unknownWord({ names, spec }: CommandPath, word: string): string {
   return `${unknownCommandText(names.join(" "), spec.children ?? [], word)}\n`;
 }

@@ -33,7 +33,7 @@ export function splitWords(line: string): string[] {
   });
 }
 
-/** By the letter after the backslash. */
+/** The character of each escape, by the letter after the backslash. */
 const escapes = new Map(Object.entries(escapedCharacters).map(([character, short]) => [short[1], character]));
 
 const escapePattern =

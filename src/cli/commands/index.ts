@@ -20,7 +20,7 @@ function inEachProgram(entryOf: (program: ProgramName) => CommandEntry): readonl
   return programs.map((program) => ({ ...entryOf(program), programs: [program] }));
 }
 
-/** By their headings in the help text. */
+/** The commands, by their headings in the help text. */
 const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Key-value commands": [
     {

@@ -26,7 +26,7 @@ export const firstKeys = 16;
 const retriesMax = 5;
 const backoff = { firstMs: 250, msMax: 4_000 } as const;
 
-/** For a call that may be repeated. Errors: those of `call`. */
+/** Retries a call after temporary errors. It must be safe to repeat. Errors: those of `call`. */
 export async function callWithRetries<Answer>(
   call: () => Promise<Answer>,
   signal?: AbortSignal,
@@ -69,7 +69,7 @@ export function fewerKeys(keys: number): number {
   return Math.ceil((keys * answerBytes) / messageBytes.receiveBytesMax);
 }
 
-/** So many calls are on their way at once: the members work while the command prepares the next one, and others' writes wait for few. */
+/** The most calls in flight. The members work while the command prepares the next call, and the writes of other clients wait behind only a few. */
 const callsMax = 4;
 
 /** Calls `call` for several items at once, and yields the results in order. It ends, also by an error, only when no call is left. */

@@ -13,7 +13,7 @@ const formats = new Map([
 export interface NamedFormat {
   readonly format: ExportFormat;
   readonly isCompressed: boolean;
-  /** For an extension that may promise another format. It is no error, because an import reads the file under any name. */
+  /** A note for the user if the extension suggests another format. It is no error, because an import reads the file under any name. */
   readonly note: string | undefined;
 }
 

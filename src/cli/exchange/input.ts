@@ -16,11 +16,11 @@ const readBytes = 1024 * 1024;
 
 /** Prefixes are latin1. */
 export interface Selection {
-  /** Only keys of the file that begin with it are imported. */
+  /** Imports only the file's keys that begin with this prefix. */
   readonly prefix: string;
   /** What they begin with in the cluster. */
   readonly destination: string;
-  /** Of a file that is no export. Undefined: text, unless that is ambiguous. */
+  /** How to read the values of a file that is not an export. Undefined: as text, unless that is ambiguous. */
   readonly reading: Reading | undefined;
 }
 

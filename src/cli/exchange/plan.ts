@@ -10,7 +10,7 @@ export interface Change extends WantedPair {
   /** The key's last change must still have this revision. 0: the key must not exist. */
   readonly revision: bigint;
   readonly lease: bigint;
-  /** In the input. 0 for a deletion. */
+  /** The line number in the input; 0 for a deletion. */
   readonly line: number;
 }
 
@@ -38,10 +38,10 @@ export class Plan {
   };
   /** Number of keys that are written without their lease, because the cluster does not have it. */
   withoutLease = 0;
-  /** Of all changes. */
+  /** The request size of all changes together. */
   requestBytes = 0;
   largest: Change | undefined;
-  /** Without their values, which the input has. Deletions come last, so a key that has moved is never missing under both names. */
+  /** The changes without their values, which stay in the input. Deletions come last, so a key that has moved is never missing under both names. */
   private readonly listed: SpooledList<Change>;
   private readonly knownLeases = new Map<bigint, boolean>();
 

@@ -6,7 +6,7 @@ import { checkRepetition } from "../../base/exchange/reader.js";
 import { heldBytes, type Spool, SpooledList } from "./spool.js";
 
 export interface InputPair {
-  /** In the cluster, as latin1. */
+  /** The key in the cluster, as latin1. */
   readonly key: string;
   readonly value: Uint8Array;
   readonly lease: bigint;
@@ -72,7 +72,7 @@ function merged(runs: readonly AsyncIterable<InputPair>[]): AsyncIterable<InputP
   return half === 0 ? runs[0]! : mergedTwo(merged(runs.slice(0, half)), merged(runs.slice(half)));
 }
 
-/** Of equal keys, that of `earlier` comes first. */
+/** Merges two sorted streams. If keys are equal, the pair from `earlier` comes first. */
 async function* mergedTwo(
   earlier: AsyncIterable<InputPair>,
   later: AsyncIterable<InputPair>,

@@ -7,7 +7,7 @@ import { answerBytes, boundedPages, callWithRetries, fewerKeys, firstKeys, isCom
 
 /** What a key should be. */
 export interface WantedPair {
-  /** As latin1. */
+  /** The key's bytes as latin1. */
   readonly key: string;
   /** Undefined: it should not exist. */
   readonly value?: Uint8Array | undefined;

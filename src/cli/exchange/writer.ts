@@ -55,7 +55,7 @@ export class Writer {
   }
 
   /**
-   * To be called first, because even a probe beyond the quota raises the alarm NOSPACE. Returns false if it cannot check. Errors:
+   * Checks the quota. Call it first, because even a probe beyond the quota raises the alarm NOSPACE. Returns false if it cannot check. Errors:
    * CliFailure, QuorateClientError.
    */
   async checkSpace(): Promise<boolean> {

@@ -41,7 +41,7 @@ const restartDelayMs = 3_000;
 const shortLifeMs = 5_000;
 /** Members that still run after this time are killed. A member needs at most 1.5 s to stop. */
 const stopMsMax = 3_000;
-/** After this time, members that are not ready are named. On a busy machine, a start takes some seconds. */
+/** The time after which members that are not ready are reported. On a busy machine, a start takes some seconds. */
 const patienceMs = 20_000;
 /** No event tells that npm was killed, so this process looks for its parent at this interval. */
 const parentCheckMs = 500;
@@ -141,7 +141,7 @@ class LocalCluster {
     }, parentCheckMs).unref();
   }
 
-  /** Only the first signal counts, because npm forwards Ctrl-C a second time. Members that hang are killed. */
+  /** Stops all members, and kills those that hang. Only the first signal counts, because npm forwards Ctrl-C a second time. */
   private stop(status: number): void {
     if (this.stopping) return;
     this.stopping = true;

@@ -110,7 +110,7 @@ interface MemberEnd {
   /** The exit status or the signal. */
   readonly how: string;
   readonly next: string;
-  /** Of its log. */
+  /** The last lines of the member's log. */
   readonly lastLines: readonly string[];
 }
 

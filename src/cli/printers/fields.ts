@@ -12,7 +12,7 @@ import type { EndpointHash, EndpointHealth, EndpointStatus, Printable, Render } 
 
 export const renderFields: Render = (item, hex) => linesOf(item, hex)?.join("");
 
-/** Those of a response begin with its header. */
+/** The lines to print for an item. A response begins with its header. */
 function linesOf(item: Printable, hex: boolean): string[] | undefined {
   const own = ownLines(item, hex);
   if (own === undefined) return undefined;

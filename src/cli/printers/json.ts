@@ -68,7 +68,7 @@ function hexIds(json: string): string {
   );
 }
 
-/** In chunks, because a string holds 512 MB at most, and a store more. */
+/** Yields the JSON in chunks, because a string holds at most 512 MB and a store can be larger. */
 function* rangeJson(response: RangeResponse): Generator<string> {
   const fieldsOf = (shape: Shape): string => message(response, shape).slice(1, -1);
   const start = fieldsOf(rangeShape.slice(0, 1));
@@ -269,7 +269,7 @@ function answerJson(response: ResponseOp["response"]): string {
   }
 }
 
-/** With --hex, responses about members contain all ids as strings, including zero. */
+/** The JSON of a response about members under --hex. It has all ids as strings, including zero. */
 function hexMembersJson(
   { header, members }: { readonly header: ResponseHeader | undefined; readonly members: readonly Member[] },
   added?: Member,

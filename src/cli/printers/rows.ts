@@ -92,7 +92,7 @@ export function statusRows(items: readonly EndpointStatus[]): Rows {
   return { header: statusHeader, rows: items.map(statusRow) };
 }
 
-/** For a table. The age of the newest backup is there if an endpoint reports one. */
+/** The status rows for a table. They include the age of the newest backup if an endpoint reports one. */
 export function statusTableRows(items: readonly EndpointStatus[]): Rows {
   const { header, rows } = statusRows(items);
   if (items.every(({ response }) => response.backup === undefined)) return { header, rows };

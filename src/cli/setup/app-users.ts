@@ -96,7 +96,7 @@ export function hasHadCertificate(draft: Draft, { users }: Plan, app: string): b
   return users.has(app) || draft.has(`serials/${app}`) || draft.has(`apps/${app}/client.crt`);
 }
 
-/** For a directory that was lost: writes a folder for each user that has the role of its own name, as `setup app` makes it. */
+/** Recovers the apps of a lost directory: writes a folder for each user that has the role of its own name, as `setup app` creates it. */
 export async function adoptApps({ auth }: QuorateClient, draft: Draft, plan: Plan): Promise<Plan> {
   const users = new Map(plan.users);
   const apps = new Set<string>();

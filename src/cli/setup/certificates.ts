@@ -26,7 +26,7 @@ export const cas = ["ca", "peer-ca"] as const;
 export type Ca = (typeof cas)[number];
 
 export interface Leaf {
-  /** Without ".crt" or ".key". */
+  /** The path without ".crt" or ".key". */
   readonly path: string;
   readonly ca: Ca;
   readonly commonName: string;

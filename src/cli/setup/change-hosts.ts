@@ -242,7 +242,7 @@ function noHost({ hosts }: Plan, text: string): CliFailure {
   return badArguments(`${text} is no host of the cluster, which has ${hosts.map(hostText).join(" ")}`);
 }
 
-/** By the name of its member, or by its address. */
+/** Finds a host by its member's name or by its address. */
 export function findHost(hosts: readonly Host[], text: string): Host | undefined {
   const isAt = (host: Host): boolean => hostText(parseHost(text, host.name)) === hostText(host);
   return hosts.find(({ name }) => name === text) ?? hosts.find(isAt);

@@ -57,8 +57,8 @@ export async function saveRecorded(draft: Draft, { host }: CommandContext): Prom
 }
 
 /**
- * Also moves the folders of former hosts away, so that nobody installs them, and a later host at that address gets new keys.
- * `keepsLeaving`: a host that `apply` has not removed yet can return with its keys and settings.
+ * Saves the plan and the hosts' folders. Also moves the folders of former hosts away, so that nobody installs them, and a later host at that
+ * address gets new keys. `keepsLeaving`: a host that `apply` has not removed yet can return with its keys and settings.
  */
 export async function saveHosts(
   context: CommandContext,

@@ -39,7 +39,7 @@ export class Draft {
   /** `directory` is as the operator has typed it. */
   constructor(readonly directory: string) {}
 
-  /** In the order in which they are written. */
+  /** The changed paths, in the order in which they are written. */
   get changed(): readonly string[] {
     return [...this.changes.keys()];
   }
@@ -100,7 +100,7 @@ export class Draft {
     if (!this.has(path)) this.set(path, content);
   }
 
-  /** For a new folder and its files. Any other gets the owner of the folder above it. */
+  /** Sets the owner of a new folder and its files. By default, a folder gets the owner of its parent. */
   setOwner(folder: string, owner: Owner): void {
     this.owners.set(folder, owner);
   }
@@ -175,7 +175,7 @@ function makeFolder(path: string, owner: Owner | undefined): void {
   giveAway(path, owner);
 }
 
-/** For the folder of an application. Its user may own it, and must not get what a link leads to. */
+/** Reads a file without following a symbolic link. An application's user may own its folder, and must not get what a link leads to. */
 function readUnlessLink(path: string): Buffer {
   const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
   try {
@@ -185,7 +185,7 @@ function readUnlessLink(path: string): Buffer {
   }
 }
 
-/** Only certificates are public. */
+/** Replaces a file. Only certificates are readable by everybody. */
 function writeFile(path: string, bytes: Buffer): void {
   replaceFileNow(path, bytes, { isShared: true, ...(path.endsWith(".crt") && { mode: 0o644 }) });
   giveAway(path, undefined);

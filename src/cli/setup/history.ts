@@ -13,7 +13,7 @@ import type { Draft } from "./draft.js";
 import { folderOf, type Host, memberAt, type Plan } from "./plan.js";
 
 export const historyFile = "history";
-/** In each folder after a restore: its ID. */
+/** The file in each folder that holds the ID of the last restore. */
 export const generationFile = "generation";
 export const packageFile = "quorate.deb";
 

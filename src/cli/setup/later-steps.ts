@@ -53,7 +53,7 @@ function rolloutOf(draft: Draft, plan: Plan): readonly string[] {
   return [plan.hosts.map(({ name }) => `docker compose up -d --wait --force-recreate ${name}`).join(" && ")];
 }
 
-/** For the phase that the directory is in. */
+/** The next steps for the rotation phase that the directory is in. */
 export function rotationSteps(draft: Draft, plan: Plan): string {
   if (plan.rotation === undefined) return rotatedSteps(draft);
   const next = setupCommand(draft, plan, "rotate --continue");
@@ -98,7 +98,7 @@ export interface AppliedChange {
   readonly oldClients: readonly string[] | undefined;
   /** The former hosts that did not answer. */
   readonly lost: readonly Host[];
-  /** By address. */
+  /** The home directories that hold a copy of the host's folder, by its address. */
   readonly homeCopies: ReadonlyMap<string, readonly string[]>;
 }
 

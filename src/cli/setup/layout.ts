@@ -28,10 +28,10 @@ import { addBackupKey, backupKeyFile, newPassword, newTag, passwordFile, passwor
 import { addClientSettings, addMemberSettings, recipientsFile, revocationFile } from "./settings.js";
 
 export const rootPair = "admin/root";
-/** With its spaces, a member's name is that of no application, so its certificate has the rights of none. */
+/** The prefix of a member's user name. No application's name has spaces, so a member's certificate never has an application's rights. */
 export const memberPrefix = "quorate member ";
 
-/** Only for a new cluster. If one of these is lost later, a new one would not replace it. */
+/** Creates the CAs and root's password, only for a new cluster. If one of them is lost later, a new one would not replace it. */
 export function addSecrets(draft: Draft): void {
   assert(!cas.some((ca) => draft.has(`${ca}.key`)), "only a rotation replaces the key of a CA");
   const clusterTag = newTag();
@@ -39,7 +39,7 @@ export function addSecrets(draft: Draft): void {
   draft.add(passwordFile, newPassword());
 }
 
-/** For a cluster that has had no backups. */
+/** Adds the backup settings and keys to a cluster that has had no backups. */
 export function addBackups(draft: Draft, bucketSettings: string | undefined): void {
   if (bucketSettings !== undefined) draft.set("bucket.env", bucketSettings);
   // An interrupted run may have left one half of a pair.

@@ -137,7 +137,7 @@ export function renewalSteps(draft: Draft, plan: Plan, changed: readonly string[
   );
 }
 
-/** For a host that the cluster now expects. */
+/** The next steps for a new host that the cluster now expects. */
 export function newHostSteps(draft: Draft, plan: Plan, added: Host): string {
   const others = plan.hosts.filter(({ name }) => name !== added.name);
   return (

@@ -9,11 +9,11 @@ import { parseServerUrl } from "../../server/flags/urls.js";
 import { badArguments } from "../failure.js";
 
 export interface Host {
-  /** Of its member. */
+  /** The name of the host's member. */
   readonly name: string;
   /** An IP address or a DNS name, in its one spelling. */
   readonly address: string;
-  /** For clients. The next two are for peers and for metrics. */
+  /** The client port. The next two ports are for peers and for metrics. */
   readonly port: number;
 }
 
@@ -106,12 +106,12 @@ export function endpointsOf({ hosts }: Plan): readonly string[] {
   return hosts.map((host) => urlOf(host, "client"));
 }
 
-/** By its address, so that one variable of a loop names both the folder and the host. */
+/** The folder of a host. It is named by address, so that one variable of a loop names both the folder and the host. */
 export function folderOf({ address, port }: Host): string {
   return `hosts/${address}${port === usualPort ? "" : `_${port}`}`;
 }
 
-/** As `parseHost` reads it. */
+/** Formats a host as `parseHost` reads it. */
 export function hostText({ name, address, port }: Host): string {
   return `${name}=${port === usualPort ? address : `${bracketed(address)}:${port}`}`;
 }

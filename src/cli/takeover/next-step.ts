@@ -46,7 +46,7 @@ const ownRelease = 7;
 const releasesTried: readonly number[] = [5, 6, 7];
 /** A busy member can be some hundred entries behind for a moment. */
 const lateEntriesMin = 1_000;
-/** With fewer, one member would have the only copy of the data while another one changes its program. */
+/** The fewest voters that stay. With fewer, one member would have the only copy of the data while another one changes its program. */
 const votersToStayMin = 3;
 
 /** `reasonsAgainst` must have found nothing. */
@@ -156,7 +156,7 @@ export function lateVoter({
   return late !== undefined && late.entries > lateEntriesMin ? late : undefined;
 }
 
-/** Those that make room, in their order. The leader comes last, so that it hands over only once. */
+/** The members to remove, in order. The leader comes last, so that leadership moves only once. */
 function leaversOf(members: readonly SurveyedMember[], plan: Plan): readonly SurveyedMember[] {
   const leavers = members.filter(
     (member) => !member.isLearner && !plan.comers.some((comer) => isJoiningMember(member, comer, plan)),

@@ -24,7 +24,7 @@ export interface MemberStatus {
   readonly version: string;
   readonly dbSizeBytes: bigint;
   readonly leads: boolean;
-  /** Of the log, as far as the member knows. */
+  /** The commit index, as far as the member knows. */
   readonly committedIndex: number;
   readonly appliedIndex: number;
   /** The version at which the cluster works, "3.7"; undefined from etcd 3.5. */

@@ -7,7 +7,7 @@ import { addCounts, type LoadInterval, p50Ms, p99Ms, perSecond } from "../../dia
 
 export interface Column {
   readonly title: string;
-  /** In a narrow window, columns with the highest number are left out first. */
+  /** The order in which a narrow window drops columns: the highest rank first. */
   readonly rank: number;
   readonly isText?: boolean;
   readonly text: (member: TopMember, view: TopView) => string;
@@ -44,7 +44,7 @@ export function cpuPercent({ processorMs, seconds }: LoadInterval): number {
   return processorMs / seconds / 10;
 }
 
-/** Of reads and writes together. */
+/** The latency buckets of reads and writes together. */
 export function requestsOf({ reads, writes }: LoadInterval): readonly number[] {
   return addCounts(reads, writes);
 }

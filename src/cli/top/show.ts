@@ -12,7 +12,7 @@ import { firstState, press, screenOf, type TopState, withNewView } from "./scree
 /** The second look comes soon, because rates need two. */
 const firstPauseMs = 1_000;
 
-/** Between the end of a look and the next one. */
+/** The shortest pause between the end of one poll and the next. */
 const pauseMsMin = 100;
 
 /** Control sequences of xterm, which all terminals of today know. */

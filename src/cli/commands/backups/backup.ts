@@ -120,7 +120,7 @@ function endsOf({ from, to }: RoughInterval) {
   return { from: pointOf(from), to: pointOf(to) };
 }
 
-/** As `--to-time` and `--to-revision` take them. */
+/** Formats a restore point as `--to-time` and `--to-revision` accept it. */
 function pointOf({ timeMs, revision }: RestorePoint) {
   return { time: new Date(timeMs).toISOString(), revision };
 }

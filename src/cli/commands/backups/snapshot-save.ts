@@ -21,7 +21,7 @@ import { Progress } from "../../progress.js";
 import { PartFile } from "./part-file.js";
 import { snapshotExamples } from "./snapshot-examples.js";
 
-/** For so long, the command waits for a member that is not there. */
+/** How long the command waits for an unreachable member. */
 const awayMsMax = 60_000;
 const retryMs = 1_000;
 

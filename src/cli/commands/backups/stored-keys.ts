@@ -37,7 +37,7 @@ export type StoredPair = Pick<KeyValue, "key" | "value" | "lease">;
 export interface StoredKeys {
   readonly revision: Revision;
   readonly count: number;
-  /** In key order. No page is empty. */
+  /** Yields the pairs in key order. No page is empty. */
   pages(): AsyncIterable<readonly StoredPair[]>;
 }
 

@@ -25,7 +25,7 @@ export interface Load {
   readonly clients: number;
 }
 
-/** Those of etcd. */
+/** The same loads as in etcd. */
 const loads: Readonly<Record<string, Load>> = {
   s: { perSecond: 150, clients: 50 },
   m: { perSecond: 1_000, clients: 200 },
@@ -35,18 +35,18 @@ const loads: Readonly<Record<string, Load>> = {
 
 const loadNames = ["s", "m", "l", "xl"];
 const longNames: Readonly<Record<string, string>> = { small: "s", medium: "m", large: "l", xLarge: "xl" };
-/** For each step of the cleanup. A million keys take long to delete. */
+/** The timeout of each step of the cleanup. A million keys take long to delete. */
 const cleanupMs = 120_000;
 
 const durationMs = 60_000;
-/** Between two looks at the clock. Each sends all writes that are due. */
+/** The interval at which all writes that are due are sent. */
 const tickMs = 5;
 const keyBytes = 256;
 const value = new Uint8Array(1_024);
 
 export interface LoadResult {
   readonly seconds: number;
-  /** Of the writes that succeeded, in seconds. */
+  /** The latencies of the successful writes, in seconds. */
   readonly latencies: readonly number[];
   /** How often each error occurred. */
   readonly errors: ReadonlyMap<string, number>;
@@ -181,7 +181,7 @@ interface Scale {
   readonly clients: number;
 }
 
-/** Those of etcd. Tests take fewer keys. */
+/** The same scales as in etcd. Tests use fewer keys. */
 export const scales: Record<string, Scale> = {
   s: { keys: 10_000, clients: 50 },
   m: { keys: 100_000, clients: 200 },
@@ -189,7 +189,7 @@ export const scales: Record<string, Scale> = {
   xl: { keys: 3_000_000, clients: 1_000 },
 };
 
-/** Of each key, and of each value. */
+/** The size of each key, and of each value. */
 const halfBytes = 512;
 /** Then the rest would fail too. */
 const errorsMax = 100;

@@ -1,4 +1,4 @@
-/** For commands that wait for a change of the members, of which no watch tells. */
+/** Polls the member list for commands that wait for a membership change, which no watch reports. */
 import type { Member, QuorateClient } from "../../../client/index.js";
 import { isTemporary } from "../../failure.js";
 import type { Session } from "../../session.js";

@@ -152,7 +152,7 @@ receives all data, and gets its vote again. If the process has exited, start it 
 };
 
 interface MemberCommandDeps {
-  /** Of the other members. */
+  /** A client of the other members. */
   readonly client: QuorateClient;
   readonly session: Session;
   readonly host: CliHost;

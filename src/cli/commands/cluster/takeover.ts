@@ -122,7 +122,7 @@ class Takeover {
    * does that as rarely as possible, and not while it leads, as all writes would wait for it.
    */
   private readonly compared = new Set<bigint>();
-  /** Of each new member, by its name. */
+  /** The data transfer to each new member, by its name. */
   private readonly transfers = new Map<string, Transfer>();
 
   constructor(

@@ -156,7 +156,7 @@ function changesText(changes: readonly string[]): string {
   return changes.length === 0 ? "" : `\nAutomatic changes:\n${changes.map((line) => `- ${line}\n`).join("")}`;
 }
 
-/** Only the lines of problems begin with "!", so that scripts can count them. */
+/** Formats the advice as a list with "-". Only the lines of problems begin with "!", so that scripts can count them. */
 function adviceText(items: readonly Problem[]): string {
   const lines = items.map(({ text, advice }) => `- ${text}\n  ${advice}\n`);
   return lines.length === 0 ? "" : `\nAdvice for production:\n${lines.join("")}`;

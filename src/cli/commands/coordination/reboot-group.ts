@@ -32,7 +32,7 @@ import {
   locksmithFlag,
 } from "../../reboot-client.js";
 
-/** Of a group that is created without --slots. */
+/** The slots of a group that is created without --slots. */
 const newSlots = 1;
 
 const listCommand: Subcommand = {

@@ -45,7 +45,7 @@ import {
 } from "../../reboot-client.js";
 import type { Session } from "../../session.js";
 
-/** Between two attempts with --wait. */
+/** The pause between two attempts with --wait. */
 const askMs = 5_000;
 
 const rebootLockCommand: Subcommand = {
@@ -264,7 +264,7 @@ const rebootHistoryCommand: Subcommand = {
   },
 };
 
-/** In UTC, to the second. */
+/** Formats a time in UTC, to the second. */
 function isoTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }

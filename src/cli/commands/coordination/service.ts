@@ -93,7 +93,7 @@ returns with the connection. The store may start later than this command.`,
   },
 };
 
-/** Between two attempts to reach a store that is not there. */
+/** The pause between two attempts to reach an unavailable store. */
 const retryPauseMs = 1_000;
 
 /** Repeats `act` until the store answers: the machine may have started this command first. Undefined if `interrupted` ends it before. */

@@ -17,7 +17,7 @@ export const putFlags: readonly FlagSpec[] = [
   switchFlag("ignore-lease", "keep the current lease"),
 ];
 
-/** Only for the command: an operation of `txn` cannot create a lease. */
+/** A flag of the command only, because an operation of `txn` cannot create a lease. */
 const ttlFlag: FlagSpec = intFlag(
   "ttl",
   "attach the key to a new lease with this TTL in seconds, and print the lease",

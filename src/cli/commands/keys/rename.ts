@@ -28,7 +28,7 @@ const stepKeysMax = 64;
 const firstKeys = 8;
 /** A member accepts 1.5 MiB in a request (`--max-request-bytes`). A larger value than this has a step to itself. */
 const stepBytesMax = 1024 * 1024;
-/** So many keys that are too large are named at once. */
+/** The most oversized keys that one message names. */
 const largestKeysMax = 10;
 /** What the store needs for a move beside names and value: the records of a put and of a deletion. */
 const moveOverheadBytes = 64;
@@ -227,7 +227,7 @@ class Rename {
     );
   }
 
-  /** With "<", the transaction has no effect. */
+  /** Builds the transaction that renames `kvs`. With the comparison "<", it has no effect. */
   private moving(kvs: readonly KeyValue[], comparison: "=" | "<" = "="): TxnBuilder {
     const txn = this.client.txn();
     for (const { key, value, modRevision, lease } of kvs) {

@@ -10,7 +10,7 @@ import { failureText } from "../../failure.js";
 import { type Host, urlOf } from "../plan.js";
 import type { Finding } from "./state.js";
 
-/** As for etcd's `endpoint health`. */
+/** The key that etcd's `endpoint health` reads. */
 const probeKey = "health";
 
 export interface Targets {
@@ -20,7 +20,7 @@ export interface Targets {
 }
 
 export interface FindingDeps {
-  /** As root. */
+  /** Connects as the user root. */
   readonly connect: (endpoints: readonly string[]) => QuorateClient;
   readonly timeoutMs: number;
 }
@@ -107,7 +107,7 @@ async function askWhy(
   return view === undefined ? [] : [...brokenLinksIn(view), ...otherProblemsIn(view)];
 }
 
-/** Only to members that are past their start, which may take long. */
+/** Finds broken links. Except for TLS failures, it ignores links to members that are still starting, which may take long. */
 function brokenLinksIn({ members }: ClusterView): readonly Finding[] {
   return members.flatMap((from) =>
     members.flatMap((to) => {

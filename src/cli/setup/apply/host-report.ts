@@ -13,7 +13,7 @@ export interface HostReport {
   readonly state: Omit<ObservedHost, "leavesData" | "objection" | "notes" | "ownBackups">;
   /** Where its present settings keep them. */
   readonly hasPresentData: boolean;
-  /** Of its running member, or 0. */
+  /** The revision of the host's running member, or 0. */
   readonly revision: number;
   /** The home directories in which the steps of 0.6.0 have left the host's folder. */
   readonly homeCopies: readonly string[];

@@ -22,7 +22,7 @@ const forcingFault =
 export class HostSettings {
   readonly present: Environment;
   readonly next: Environment;
-  /** Those of the host's own file. */
+  /** The variables of the host's own file. */
   readonly own: Environment;
   readonly faults: readonly string[];
   /** The variables of members.env and bucket.env to which the host's own file gives another value. */
@@ -77,7 +77,7 @@ export class HostSettings {
   }
 }
 
-/** Beside other members the flag has no effect, so no trial shows it. */
+/** True if the settings have --force-new-cluster. Beside other members the flag has no effect, so no trial reveals it. */
 function isForcing(environment: Environment): boolean {
   const isInFlags = /-force-new-cluster(?!=[0f])/i.test(environment.get("DAEMON_ARGS") ?? "");
   return isInFlags || /^[1t]/i.test(environment.get("ETCD_FORCE_NEW_CLUSTER") ?? "");

@@ -4,7 +4,7 @@ import { HostError } from "./session.js";
 import type { PreparedRestore } from "./state.js";
 
 export interface RestoreReport extends PreparedRestore {
-  /** Of the restored state; undefined for a snapshot file. */
+  /** The time of the restored state; undefined for a snapshot file. */
   readonly time: string | undefined;
 }
 

@@ -44,7 +44,7 @@ export class Run {
   private readonly onTrial = new Set<string>();
   private hasChanged = false;
   private progressMs: number;
-  /** Since when all waits have been brief ones. */
+  /** The time since which all waits have been brief ones. */
   private briefSinceMs: number | undefined;
   /** The lines since the last step that has succeeded. */
   private readonly said = new Set<string>();

@@ -31,12 +31,12 @@ export class HostError extends Error {
 export class HostBusyError extends HostError {}
 
 export interface SessionOptions {
-  /** As ssh takes it. */
+  /** The destination as ssh accepts it. */
   readonly destination: string;
   /** "": as ssh is configured. */
   readonly user: string;
   readonly environment: NodeJS.ProcessEnv;
-  /** For each answer. */
+  /** The timeout of each answer. */
   readonly waitMs: number;
 }
 

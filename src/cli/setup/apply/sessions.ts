@@ -14,7 +14,7 @@ export const sshFlags = [
   durationFlag("wait", 600, "how long one step may take, such as a restore, or a member to become ready"),
 ];
 
-/** By address. */
+/** The session with each host, or the error of opening it, by address. */
 export type Sessions = ReadonlyMap<string, Session | HostError>;
 
 /** One after the other, because ssh may ask questions. So two admins also meet at the first lock. Errors: CliFailure. */

@@ -23,7 +23,7 @@ import { isOfCluster } from "./view.js";
 
 export class Site {
   wanted: WantedState;
-  /** By address. */
+  /** The hosts by address. */
   private readonly remotes: ReadonlyMap<string, RemoteHost>;
   private earlierRevision: number | undefined;
   private prepared: PreparedRestore | undefined;
@@ -41,7 +41,7 @@ export class Site {
     this.remotes = new Map([...plan.hosts, ...plan.leaving].map((host) => [host.address, remoteOf(host)]));
   }
 
-  /** By address. */
+  /** The home directories that hold a copy of the host's folder, by its address. */
   get homeCopies(): ReadonlyMap<string, readonly string[]> {
     return new Map([...this.remotes].map(([address, { report }]) => [address, report?.homeCopies ?? []]));
   }

@@ -15,7 +15,7 @@ export interface WantedState {
   readonly hosts: readonly WantedHost[];
   /** Former hosts, which may still run or vote. */
   readonly leaving: readonly Host[];
-  /** As `history.ts` describes it. */
+  /** The directory's history: see `history.ts`. */
   readonly history: readonly string[];
   /** The ID of the last restore, or "". Data from before it belong to another cluster. */
   readonly generation: string;
@@ -43,11 +43,11 @@ export interface ObservedHost extends Folder {
   readonly kind: "seen";
   /** The first and the last line of its history. Undefined without files, and for the files of another cluster of 0.6.0. */
   readonly history: { readonly cluster: string; readonly version: string } | undefined;
-  /** Who has last applied a directory there, and when; may be empty. */
+  /** The user who last applied a directory there, and the time; may be empty. */
   readonly appliedBy: string;
   /** It was told that the directory's cluster has had data, and remembers that without them. */
   readonly knowsCluster: boolean;
-  /** Of the member in its settings; "" without any. */
+  /** The member name in the host's settings; "" if it has no settings. */
   readonly name: string;
   readonly generation: string;
   /** The digest of the package that `apply` has installed. */
@@ -125,7 +125,7 @@ export interface PreparedRestore {
 }
 
 export interface ObservedState {
-  /** By address, for the wanted hosts and the leaving ones. */
+  /** The state of each wanted or leaving host, by address. */
   readonly hosts: ReadonlyMap<string, HostState>;
   readonly cluster: ObservedCluster | { readonly kind: "unreachable"; readonly reason: string };
   readonly findings: readonly Finding[];
@@ -176,7 +176,7 @@ export type Action = HostStep | ClusterStep;
 export interface Wait {
   readonly kind: "wait";
   readonly reason: string;
-  /** For the seconds in which a working cluster settles, and not for as long as a start may take. */
+  /** True if the wait lasts only the seconds in which a working cluster settles, not as long as a start may take. */
   readonly isBrief?: boolean;
   /** What follows if the wait ends without a change. By default, the run fails. */
   readonly otherwise?: Action;

@@ -14,7 +14,7 @@ export interface View extends Omit<ObservedState, "hosts"> {
   readonly hosts: readonly ReachedHost[];
   /** The leaving hosts that still have the files of their members. */
   readonly former: readonly ReachedHost<Host>[];
-  /** Of the leaving hosts. */
+  /** The number of leaving hosts that do not answer. */
   readonly silentCount: number;
 }
 
@@ -129,7 +129,7 @@ export function readyCountOf({ hosts, former }: View, except?: Host): number {
   return [...hosts, ...former].filter((one) => one.host !== except && isReady(one)).length;
 }
 
-/** Without the cluster's list, every host may vote. */
+/** Counts the voters. If the cluster's member list is unknown, every host counts. */
 export function voterCountOf({ wanted, cluster }: View): number {
   if (cluster.kind === "seen") return cluster.members.filter(({ isLearner }) => !isLearner).length;
   return wanted.hosts.length + wanted.leaving.length;
