@@ -9,13 +9,13 @@ export interface MemberView {
   readonly urls: readonly string[];
   readonly peerUrls?: readonly string[];
   readonly isLearner: boolean;
-  /** Of a learner that the leader will promote by itself. */
+  /** Set for a learner that the leader will promote by itself. */
   readonly joining?: JoiningMember | undefined;
   /** Undefined: it does not answer. */
   readonly status: MemberStatus | undefined;
   /** It was asked once, and may only be slow. */
   readonly isAwaited?: boolean;
-  /** At its address, a member of another cluster answers. */
+  /** True if a member of another cluster answers at its address. */
   readonly isStranger?: boolean;
   /** It does not answer, because this program takes its certificate or the CA for expired. */
   readonly showsExpiredCertificate?: boolean;
@@ -32,7 +32,7 @@ export interface MemberView {
 }
 
 export interface JoiningMember {
-  /** As the other members know it; "" if they do not. */
+  /** Its name as the other members know it; "" if they do not. */
   readonly name: string;
   /** The cluster has one voter fewer until its promotion. */
   readonly isRebuilt: boolean;
@@ -49,7 +49,7 @@ export interface BrokenLink {
 
 /** What a member did in the last seconds. */
 export interface MemberPace {
-  /** Of one core: a member works in one thread. */
+  /** The share of one core that the member uses. It works in one thread. */
   readonly cpuShare: number;
   /** One sync in a hundred of the log took longer, ms. Undefined without any. */
   readonly syncP99Ms: number | undefined;
@@ -63,7 +63,7 @@ export interface MemberPace {
 /** A prefix, a user or the address of clients, and what it asks of all members. */
 export interface BusyCaller {
   readonly kind: "prefix" | "user" | "address";
-  /** For display, with escapes. */
+  /** The name to display, with escapes. */
   readonly name: string;
   /** The exact name, for commands. */
   readonly bytes: Uint8Array;
@@ -75,7 +75,7 @@ export interface MemberStatus {
   readonly isLeader: boolean;
   /** It knows one. */
   readonly hasLeader: boolean;
-  /** Only the dashboard reads it. */
+  /** The Raft term. Only the dashboard reads it. */
   readonly term?: number;
   readonly raftIndex: number;
   readonly appliedIndex: number;
@@ -85,7 +85,7 @@ export interface MemberStatus {
   readonly errors: readonly string[];
   /** What the last of `errors` mean. */
   readonly troubles: readonly Trouble[];
-  /** Only in a self-managed cluster. The JSON API leaves out empty lists. */
+  /** The membership report of a self-managed cluster. The JSON API leaves out empty lists. */
   readonly membership?: Partial<MembershipReport> | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
+/** Finds broken links, from this program to a member or between members. Each member reports the reason, as far as it knows it. */
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
 import { shell } from "../base/text/printed-text.js";
@@ -9,7 +9,7 @@ import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
 
 export interface FaultTolerance {
   readonly voters: number;
-  /** Of these, how many the cluster cannot count on. */
+  /** The number of voters that the cluster cannot count on. */
   readonly lost: number;
   /** How many more may fail, whichever they are; below 0, writes wait. */
   readonly spare: number;

@@ -28,7 +28,7 @@ export interface TopMember extends MemberView {
   readonly peerUrls: readonly string[];
   /** Undefined for a member that does not answer, and for one of etcd. */
   readonly load: MemberLoadResponse | undefined;
-  /** Since the look before. */
+  /** Its load since the previous poll. */
   readonly work: LoadInterval | undefined;
 }
 
@@ -63,7 +63,7 @@ class RefusedList {
 }
 
 export class ClusterReader {
-  /** As in the last list that a member gave. */
+  /** The last list of members that a member returned. */
   private members: MemberList = [];
   private clusterId: bigint | undefined;
   private loads: ReadonlyMap<bigint, MemberLoadResponse> = new Map();

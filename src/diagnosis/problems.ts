@@ -26,14 +26,14 @@ import { isApart, isConflict, isTwin, troubleProblems } from "./trouble-problems
 /** A member this far behind does not catch up by itself under load. */
 const lagEntries = 5_000;
 
-/** From here on, there may be too little time to make room. */
+/** Above this share of the quota, there may be too little time to free space. */
 const fullShare = 0.8;
 
 /** Half of the time at which etcd's own alert begins: writes already feel it. */
 const slowSyncMs = 100;
-/** From here on, requests wait for the thread of the member. */
+/** Above this share of a core, requests wait for the member's thread. */
 const busyShare = 0.85;
-/** From here on, other programs make requests noticeably slower. */
+/** If a member waits for a CPU for this share of the time, other programs slow its requests noticeably. */
 const waitShare = 0.3;
 /** Writes that take longer are slow wherever the members are. */
 const slowWriteMs = 200;

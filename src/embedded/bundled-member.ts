@@ -1,6 +1,6 @@
 /**
- * In the package, this replaces `server/embed.ts`: it runs the bundled server, which is there already for `bin/etcd`.
- * The build makes it a CommonJS module, because programs of both kinds load it.
+ * The package's replacement for `server/embed.ts`. It runs the bundled server, which is there already for `bin/etcd`. The build makes it a CommonJS
+ * module, because programs of both kinds load it.
  */
 import { join } from "node:path";
 import { loadProgram } from "../server/process/load-program.js";

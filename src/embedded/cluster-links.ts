@@ -27,7 +27,7 @@ export class ClusterLinks {
     };
   }
 
-  /** From now on, members reach each other only within a group. Those in no group reach nobody; no groups: all reach all. */
+  /** Partitions the network: members reach each other only within a group. A member in no group reaches nobody. An empty list heals the partition. */
   divide(groups: readonly (readonly string[])[]): void {
     this.groups = groups.map((group) => new Set(group));
     for (const { from, to, channel } of this.links) if (this.isCut(from, to)) channel.close();

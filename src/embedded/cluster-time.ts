@@ -5,7 +5,7 @@ import { quietClock } from "./quiet-clock.js";
 
 /** A message needs one turn of the event loop to reach another member, and some more until it is handled. */
 const quietTurns = 8;
-/** By then a cluster that can have a leader has one. */
+/** A cluster that can elect a leader does so within this time. */
 const readyMsMax = 60_000;
 
 export class ClusterTime {

@@ -18,7 +18,7 @@ export interface TestClusterOptions {
   readonly members?: number;
   /** "virtual": time stands still until `advance`. Default: "real". */
   readonly clock?: "real" | "virtual";
-  /** For all members. */
+  /** The flags of every member. */
   readonly flags?: ServerFlags;
 }
 
@@ -56,7 +56,7 @@ export interface TestCluster extends AsyncDisposable {
   heal(): void;
   /** Moves a virtual clock: leases end, members elect a leader. Resolves when all consequences have happened. */
   advance(time: { readonly seconds?: number; readonly milliseconds?: number }): Promise<void>;
-  /** As `TestServer.reset`. A majority of the members must run. */
+  /** Works like `TestServer.reset`. A majority of the members must run. */
   reset(): Promise<void>;
   /** Stops all members and removes their data. `await using` does the same at the end of the block. */
   stop(): Promise<void>;

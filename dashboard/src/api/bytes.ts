@@ -21,7 +21,7 @@ export function utf8(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** For a list: bytes that are no readable text appear as \x1f. Different keys always look different. */
+/** Formats a key for a list. Bytes that are not readable text appear as \x1f. Different keys always look different. */
 export function shownKey(bytes: Uint8Array): string {
   const text = readableText(bytes);
   if (text !== undefined && !/[\n\r\t\\\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/.test(text))

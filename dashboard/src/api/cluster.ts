@@ -38,7 +38,7 @@ interface JsonMembers {
   }[];
 }
 
-/** By the ids of members that do not answer: how many times they were asked since they did. */
+/** The number of unanswered status requests in a row, by member id. */
 const failures = new Map<string, number>();
 
 /** Errors: GatewayError if the member that served the page does not answer. */
@@ -113,7 +113,7 @@ function viewOf(status: JsonStatus, id: string, release: string | undefined): Me
   };
 }
 
-/** In JSON, the kind is the name of the only field. */
+/** Converts a trouble's kind from JSON, where it is the name of the only field. */
 function kindOf(trouble: object): Trouble["kind"] {
   const [$case, value] = Object.entries(trouble)[0] ?? [];
   return $case === undefined ? undefined : ({ $case, value } as Trouble["kind"]);

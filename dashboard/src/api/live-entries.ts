@@ -13,7 +13,7 @@ const bytesMax = 32 * 1024 * 1024;
 export type LiveEntry = readonly [key: string, pair: StoredPair];
 
 export interface LiveEntries {
-  /** In the order of keys, without the prefix. Undefined until they were read. */
+  /** The entries in key order, without the prefix. Undefined until they were read. */
   readonly value: readonly LiveEntry[] | undefined;
   /** Why they may be old, or are not there. */
   readonly error: Error | undefined;

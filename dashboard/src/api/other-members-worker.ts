@@ -1,13 +1,13 @@
 /** The worker of other-members.ts. */
 
-/** Without a URL: nobody waits for the answer any more. */
+/** A request for the worker to send. One without a URL cancels the request with that id. */
 export interface WorkerRequest {
   readonly id: number;
   readonly url?: string;
   readonly init?: RequestInit;
 }
 
-/** Without a status: no answer came. */
+/** The worker's reply to a request. It has no status if the member did not answer. */
 export interface WorkerResponse {
   readonly id: number;
   readonly status?: number;

@@ -77,12 +77,12 @@ export function meetMembers(urls: readonly string[]): void {
 
 const answerMsMax = 2_000;
 
-/** For each request to another member: one that freezes must not hold up the page. */
+/** Adds a timeout to the signal of a request to another member, so that a frozen member does not hold up the page. */
 export function withAnswerTimeout(signal: AbortSignal, timeoutMs = answerMsMax): AbortSignal {
   return AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
 }
 
-/** As `fetch`, for a URL of any member. Pass the signal as `signal`, not in `init`. It resolves when the whole answer is there. */
+/** Calls `fetch` with a URL of any member. Pass the signal as `signal`, not in `init`. It resolves when the whole answer is there. */
 export function fetchFromMember(url: string, init: RequestInit, signal?: AbortSignal): Promise<Response> {
   messenger ??= new Messenger();
   return messenger.fetch(url, { ...init, credentials: credentialsFor(url) }, signal);

@@ -1,5 +1,5 @@
 /**
- * Who uses the page. The browser keeps the token in sessionStorage, so that a reload does not log out:
+ * The login state of the page. The browser keeps the token in sessionStorage, so that a reload does not log out:
  *
  * - It belongs to this tab and to the address of this member, and is gone when the tab is closed. localStorage would keep the token
  *   on the disk, and give it to all tabs.
@@ -18,7 +18,7 @@ export type Session =
   | { readonly kind: "open" }
   /** `hasEnded`: somebody was logged in until now. */
   | { readonly kind: "loggedOut"; readonly user: string; readonly hasEnded: boolean }
-  /** Without a token, the browser's certificate names the user. */
+  /** If there is no token, the browser's certificate identifies the user. */
   | { readonly kind: "loggedIn"; readonly user: string; readonly token: string | undefined };
 
 const storageKey = "quorate session";

@@ -20,7 +20,7 @@ export async function loadSettings(): Promise<Settings> {
   return last;
 }
 
-/** For a request to another origin. By the standard, a browser shows its certificate there only together with its cookies. */
+/** The `credentials` option of a request to another origin. The Fetch standard sends a client certificate there only together with cookies. */
 export function credentialsFor(url: string): "include" | "omit" {
   return last?.hasCertificate && url.startsWith("https:") ? "include" : "omit";
 }

@@ -13,13 +13,13 @@ export interface LeaseView {
 }
 
 export interface Leases {
-  /** Those that end first come first. */
+  /** The leases, sorted by their remaining time. */
   readonly leases: readonly LeaseView[];
   /** The number of all leases, of which some may not be in `leases`. */
   readonly count: number;
 }
 
-/** At most `count` leases. Errors: GatewayError. */
+/** Loads at most `count` leases. Errors: GatewayError. */
 export async function loadLeases(count: number, signal: AbortSignal): Promise<Leases> {
   const { leases: all = [] } = await call<{ leases?: readonly { ID: string }[] }>(
     "lease/leases",
@@ -57,7 +57,7 @@ export async function loadEachLease(
   );
 }
 
-/** As commands show it. */
+/** Formats a lease id in hexadecimal, as commands print it. */
 export function leaseText(id: string): string {
   return BigInt(id).toString(16).padStart(16, "0");
 }

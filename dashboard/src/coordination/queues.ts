@@ -26,7 +26,7 @@ export interface Queue {
 
 export interface FoundQueues {
   readonly queues: readonly Queue[];
-  /** Of all leases, searched or not. */
+  /** The number of all leases, including those that were not searched. */
   readonly leaseCount: number;
 }
 

@@ -30,7 +30,7 @@ export interface Service {
 
 export interface GoneInstance {
   readonly key: string;
-  /** As far as the name of the key tells it. */
+  /** The address, as far as the key's name reveals it. */
   readonly address: string;
   /** Undefined: longer ago than this member knows. */
   readonly sinceMs: number | undefined;

@@ -24,9 +24,9 @@ const goneShownMax = 3;
 
 /** What the entries do not say. */
 interface ServiceExtras {
-  /** By format. */
+  /** The instances that are gone, one list for each format. */
   readonly gone: readonly (readonly GoneInstance[])[];
-  /** By id. */
+  /** The leases by id. */
   readonly leases: ReadonlyMap<string, LeaseView>;
 }
 

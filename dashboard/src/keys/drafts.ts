@@ -22,12 +22,12 @@ export interface NewKeyDraft {
 }
 
 interface Drafts {
-  /** By the shown names of their keys. */
+  /** The drafts of values, by the displayed name of their key. */
   readonly values: Map<string, Draft>;
   newKey: NewKeyDraft | undefined;
 }
 
-/** By user: the next one in this tab must not see them. They come back with their user. */
+/** The drafts of each user. The next user of this tab must not see them, and they return when their author logs in again. */
 const byUser = new Map<string, Drafts>();
 const listeners = new Set<() => void>();
 

@@ -8,7 +8,7 @@ export interface History {
   readonly isCut: boolean;
 }
 
-/** At most `count` values, the newest first. Errors: GatewayError. */
+/** Loads at most `count` values of a key, the newest first. Errors: GatewayError. */
 export async function historyOf(key: Uint8Array, newest: Pair, count: number): Promise<History> {
   const values = [newest];
   let oldest = newest;

@@ -59,7 +59,7 @@ export async function writePlan({ writes }: ImportPlan, onProgress: (text: strin
   }
 }
 
-/** After any other error, the transaction may have been applied. */
+/** The codes which prove that a transaction was not applied. After any other error, it may have been. */
 const refusals: readonly number[] = [Code.InvalidArgument, Code.PermissionDenied];
 
 async function writeUnchanged(batch: readonly Write[]): Promise<boolean> {

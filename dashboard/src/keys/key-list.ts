@@ -9,9 +9,9 @@ export interface KeyEntry {
   readonly key: Uint8Array;
   readonly isFolder: boolean;
   readonly keys: number;
-  /** Of keys and values. */
+  /** The size of the keys and their current values. */
   readonly bytes: number;
-  /** Of older values and deleted keys. */
+  /** The size of older values and deleted keys. */
   readonly historyBytes: number;
   /** The part of `bytes` that was written after `since`. */
   readonly newBytes: number;
@@ -20,7 +20,7 @@ export interface KeyEntry {
 
 export interface KeyList {
   readonly entries: readonly KeyEntry[];
-  /** Without the limit. */
+  /** The number of entries before the limit was applied. */
   readonly entryCount: number;
   readonly total: KeyEntry;
 }
@@ -33,7 +33,7 @@ export interface KeyListOptions {
   readonly contains?: string;
   /** Default: folders. */
   readonly isFlat?: boolean;
-  /** Also keys that are deleted and still have a history. */
+  /** Includes deleted keys that still have a history. */
   readonly deleted?: boolean;
   readonly since?: string;
 }

@@ -18,7 +18,7 @@ import { NewKey } from "./new-key.js";
 import { ReadableKeys } from "./readable-keys.js";
 
 const orders = { name: "Name", size: "Size", change: "Last change" } as const;
-/** Between two letters of somebody who types. */
+/** The pause after a keystroke that counts as the end of typing. */
 const typingPauseMs = 150;
 
 /** What is searched stays while other pages are looked at. */

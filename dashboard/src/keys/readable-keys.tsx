@@ -9,7 +9,7 @@ export interface ReadableKeysProps {
   readonly onChoose: (search: Search) => void;
 }
 
-/** For a user who may not list all keys: those that they may read. */
+/** Shows the ranges that a user may read, if that user may not list all keys. */
 export function ReadableKeys({ onChoose }: ReadableKeysProps) {
   const { value: permissions = [] } = usePolled(loadOwn, neverMs);
   if (permissions.length === 0) return null;

@@ -1,4 +1,4 @@
-/** Who changed a key, from the audit logs of all members. */
+/** Shows who changed a key, from the audit logs of all members. */
 import { useState } from "preact/hooks";
 import { usePolled } from "../api/polled.js";
 import { Empty, Loaded, Notice } from "../parts/states.js";

@@ -1,7 +1,7 @@
 /** Cells that the tables of members share. */
 import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
 
-/** In hex, as commands and logs print it. */
+/** Shows a member's id in hexadecimal, as commands and logs print it. */
 export function MemberId({ id }: Pick<MemberView, "id">) {
   return <code class="whole id">{BigInt(id).toString(16)}</code>;
 }

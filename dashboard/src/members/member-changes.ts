@@ -19,7 +19,7 @@ export type StartSettings = ReturnType<typeof startSettings>;
 
 export interface NewMember {
   readonly name: string;
-  /** With commas between them. */
+  /** Comma-separated peer URLs. */
   readonly peerUrls: string;
 }
 

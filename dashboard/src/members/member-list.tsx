@@ -21,7 +21,7 @@ export interface MembersProps {
 }
 
 export function Members({ cluster: { members, newestIndex, revision }, history }: MembersProps) {
-  /** Those to which a member has no connection now; undefined if it does not say so. */
+  /** The members to which this member has no connection; undefined if it does not report its links. */
   const lostLinks = ({ brokenLinks }: MemberView): readonly MemberView[] | undefined =>
     brokenLinks && members.filter(({ id }) => brokenLinks.has(id));
   return (

@@ -2,7 +2,7 @@
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
 
-/** Before its first start, a member has no name. Commands know it by its id in hexadecimal. */
+/** The name to show for a member. Before its first start it has none, and commands use its id in hexadecimal. */
 export function nameOf({ name, joining, id }: MemberView): string {
   return name || joining?.name || BigInt(id).toString(16);
 }

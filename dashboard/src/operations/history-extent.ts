@@ -10,7 +10,7 @@ export interface HistoryExtent {
   readonly compacted: number;
   /** Revisions that failovers have skipped. They are no changes. */
   readonly gaps: Gaps;
-  /** Of old values and deleted keys. */
+  /** The size of older values and deleted keys. */
   readonly bytes: number;
   /** The revision of up to an hour ago; undefined if this member has only just started. */
   readonly recent: RevisionAt | undefined;

@@ -36,7 +36,7 @@ export function Operations({ readOnly }: PanelProps) {
 
 interface OperationProps {
   readonly title: string;
-  /** Of the button. */
+  /** The text of the button. */
   readonly label: string;
   readonly children: ComponentChildren;
   /** Returns what to say afterwards. */

@@ -1,6 +1,6 @@
 /** What a member says of ten seconds. */
 
-/** Of requests of one kind since the sample before. */
+/** The rate and latency of one kind of request since the previous sample. */
 export interface RequestStats {
   readonly perSecond: number;
   /** Undefined if there were none. */
@@ -15,7 +15,7 @@ export interface Sample {
   readonly storeBytes: number;
   readonly reads: RequestStats;
   readonly writes: RequestStats;
-  /** Of the Raft log. */
+  /** Syncs of the Raft log. */
   readonly syncs: RequestStats;
   readonly memoryBytes: number;
   readonly diskFreeBytes?: number;
@@ -27,5 +27,5 @@ export interface Sample {
   readonly alarms: readonly string[];
 }
 
-/** By id of the member; empty for those that do not answer or have no dashboard. */
+/** The samples by member id. The list is empty for a member that does not answer or has no dashboard. */
 export type History = ReadonlyMap<string, readonly Sample[]>;

@@ -140,7 +140,7 @@ export function LoadView({ members, history }: LoadViewProps) {
   );
 }
 
-/** Of the member that is nearest to its quota. */
+/** Shows the quota usage of the member that is nearest to its quota. */
 function Quota({ members }: { readonly members: readonly MemberView[] }) {
   const shareOf = ({ status }: MemberView): number =>
     status?.quotaBytes ? status.usedBytes / status.quotaBytes : 0;

@@ -10,8 +10,8 @@ const answerMsMax = 10_000;
 const storageKey = "quorate.history";
 
 /**
- * By member; the oldest sample first. Later calls ask for new samples only. Only a member itself has its samples, so the browser keeps them
- * for a page that opens while that member does not answer. They need no login.
+ * The samples of each member, the oldest first. Later calls ask for new samples only. Only a member itself has its samples, so the browser keeps
+ * them for a page that opens while that member does not answer. They need no login.
  */
 const known = new Map<string, readonly Sample[]>();
 

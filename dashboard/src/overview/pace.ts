@@ -75,7 +75,7 @@ export interface MemberWork {
   readonly pace: MemberPace | undefined;
   /** Prefixes, users and addresses. */
   readonly callers: readonly (readonly BusyCaller[])[];
-  /** As in `MemberView`. */
+  /** How far the clocks of other members are ahead of this member's, in ms, by member id. */
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
@@ -84,7 +84,7 @@ export interface MemberWork {
   readonly certificates: CertificateReport | undefined;
 }
 
-/** By id of the member. */
+/** The counters of the previous answer, by member id. */
 const known = new Map<string, LoadCounts>();
 
 /** Undefined for a member of etcd, or if it does not answer. */

@@ -29,7 +29,7 @@ export interface PlotProps {
   readonly span: Span;
   /** Stands in place of the lines if there is no value at all. */
   readonly empty: string;
-  /** Below the chart. */
+  /** Content to show below the chart. */
   readonly children?: ComponentChildren;
 }
 
@@ -73,7 +73,7 @@ function valueText(value: number | undefined, text: (value: number) => string): 
   return value === undefined ? "–" : text(value);
 }
 
-/** For the keyboard and screen readers: the arrows move the time, and the values are read. */
+/** Makes the chart usable with a keyboard and a screen reader: arrow keys move the time, and its values are read aloud. */
 function TimeSlider({
   title,
   span: { fromMs, toMs, pointedMs, point },

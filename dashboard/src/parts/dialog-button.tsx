@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 
 export interface DialogButtonProps {
-  /** With "…" at its end. */
+  /** The text of the button, ending in "…". */
   readonly label: string;
   /** The dialog, with the state of its fields: that begins again each time. */
   readonly children: (onClose: () => void) => ComponentChildren;

@@ -16,7 +16,7 @@ export function useSession(): Session {
   return shown;
 }
 
-/** Who is logged in. Empty where the cluster has no users. */
+/** The logout button, with the user's name. Renders nothing if nobody is logged in. */
 export function LoggedIn() {
   const shown = useSession();
   if (shown.kind !== "loggedIn") return null;

@@ -9,7 +9,7 @@ export interface NavigationProps {
 }
 
 export function Navigation({ current, onShortcuts }: NavigationProps) {
-  /** On a phone alone. */
+  /** The menu opens and closes only on a phone. */
   const [isOpen, setOpen] = useState(false);
   useEffect(() => setOpen(false), [current.id]);
   return (

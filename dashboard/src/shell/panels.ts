@@ -24,7 +24,7 @@ export interface Panel {
   /** Opens the page from the keyboard. */
   readonly letter: string;
   readonly icon: IconName;
-  /** On a phone: in the bar at the bottom, where four have room. The others are in its menu. */
+  /** True if a phone shows the panel in its bottom bar, which has room for four. The others are in its menu. */
   readonly isInBar?: boolean;
   readonly Content: ComponentType<PanelProps>;
 }

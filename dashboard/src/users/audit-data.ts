@@ -10,7 +10,7 @@ export interface AuditQuery {
   readonly keys: { readonly key: Uint8Array; readonly end: Uint8Array } | undefined;
   /** Empty: any. */
   readonly user: string;
-  /** Also refused calls, and reads if they are logged. */
+  /** Includes refused calls, and reads if they are logged. */
   readonly all: boolean;
 }
 
@@ -113,7 +113,7 @@ function notesOf(name: string, { missing = "0", unclear = "0" }: JsonAuditPage):
   ];
 }
 
-/** Who made a call. */
+/** Names the caller of an audited call. */
 export function whoText({ user, certificate, way }: AuditLine): string {
   return user ?? certificate ?? (way === "inside" ? "the member itself" : "somebody without a name");
 }

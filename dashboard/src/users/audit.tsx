@@ -6,7 +6,7 @@ import type { AuditQuery } from "./audit-data.js";
 
 const everything: AuditQuery = { keys: undefined, user: "", all: false };
 
-/** Who did what, from the audit logs of all members. */
+/** The page that searches the audit logs of all members. */
 export function Audit() {
   const [query, setQuery] = useState(everything);
   const search = (event: SubmitEvent): void => {

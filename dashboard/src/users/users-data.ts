@@ -87,7 +87,7 @@ export type LimitSubject = { readonly user: string } | { readonly prefix: string
 
 export interface Limit {
   readonly subject: LimitSubject;
-  /** For people. */
+  /** The name to display. */
   readonly name: string;
   /** Undefined: no limit. */
   readonly keysMax: number | undefined;
