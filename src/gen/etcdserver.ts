@@ -190,7 +190,7 @@ export interface SnapshotResponse {
   remainingBytes: bigint;
   blob: Uint8Array;
   version: string;
-  /** Of quorate alone, if the request has a name: the bytes of the file up to the end of this blob. */
+  /** The bytes of the file up to the end of this blob. Only quorate sets it, if the request has a name. */
   receivedBytes: bigint;
 }
 
@@ -636,7 +636,7 @@ export interface InternalAuthenticateRequest {
 export interface Metadata {
   NodeID: bigint;
   ClusterID: bigint;
-  /** Of quorate alone: the id of the data that the log belongs to. etcd ignores it. */
+  /** The id of the data that the log belongs to. Only quorate sets it, and etcd ignores it. */
   dataId: string;
 }
 
@@ -654,8 +654,8 @@ export interface HashRequest {
 
 export interface SnapshotRequest {
   /**
-   * Of quorate alone: a name that the client chooses for its file, and the bytes of it that the client has. If the transfer broke off
-   * within the last ten minutes, the rest is sent. etcd ignores both.
+   * Two fields that only quorate has: a name that the client chooses for its file, and the bytes of it that the client has. If the transfer
+   * broke off within the last ten minutes, the rest is sent. etcd ignores both.
    */
   name: string;
   receivedBytes: bigint;

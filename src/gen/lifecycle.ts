@@ -32,7 +32,7 @@ export interface LifecycleEntry {
 /** The leader logs it before it acts. */
 export interface AutomaticChange {
   kind: AutomaticChange_Kind;
-  /** On the leader's clock, since 1970. */
+  /** The Unix time on the leader's clock. */
   atMs: number;
   name: string;
   peerUrls: string[];
@@ -74,13 +74,13 @@ export interface LifecycleRecord {
   lastRebuild:
     | AutomaticChange
     | undefined;
-  /** Of members that have not published themselves yet. */
+  /** The grants of members that have not published themselves yet. */
   grants: IdGrant[];
   /** The last few, oldest first. */
   changes: AutomaticChange[];
 }
 
-/** In the record of a removed ID, if an operator has removed or replaced that member (src/core/membership/removed-members.ts). */
+/** The content of the record of a removed ID, if an operator has removed or replaced that member (src/core/membership/removed-members.ts). */
 export interface Exclusion {
   /** The number of removals up to this one. */
   ordinal: number;

@@ -78,14 +78,14 @@ export interface SessionsRequest {
 
 export interface SessionsResponse {
   sessions: Session[];
-  /** Of the users that the sessions belong to. */
+  /** The auth revision of the users that the sessions belong to. */
   authRevision: bigint;
 }
 
 export interface Session {
   token: string;
   user: string;
-  /** Since its last use; 0 while a stream holds it. */
+  /** The time since its last use; 0 while a stream holds it. */
   idleMs: number;
 }
 
@@ -95,10 +95,10 @@ export interface Reply {
     /** The first reply: the caller may send messages now. */
     { $case: "accepted"; value: Accepted }
     | //
-    /** For a caller that the called member cannot call. */
+    /** A Raft message for a caller that the called member cannot call. */
     { $case: "message"; value: Message }
     | //
-    /** From a relay that stops, after the first reply: the caller should end the call, and take another route. Ignored before release 0.6. */
+    /** Set by a relay that stops, after the first reply: the caller should end the call, and take another route. Ignored before release 0.6. */
     { $case: "relayStops"; value: boolean }
     | undefined;
 }
@@ -281,7 +281,7 @@ export interface RenewLeasesRequest {
 }
 
 export interface RenewLeasesResponse {
-  /** In the order of the request. A TTL of -1 says that the member that was asked is not the leader. */
+  /** The answers in the order of the request. A TTL of -1 says that the member that was asked is not the leader. */
   renewed: LeaseKeepAliveResponse[];
 }
 
@@ -322,7 +322,7 @@ export interface ChangeMembersResponse {
   /** A name of etcd/errors.ts, or "notLeader". */
   refusal: string;
   id: bigint;
-  /** Of the log, at which the change was applied. */
+  /** The log index at which the change was applied. */
   index: bigint;
   members: Member[];
 }

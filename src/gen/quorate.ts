@@ -36,7 +36,7 @@ export interface MemberScaleRequest {
 }
 
 export interface MemberForceRequest {
-  /** Of the member's data directory. */
+  /** The id of the member's data directory. */
   dataId: string;
   /** A user with the role root, because nobody can log in without a quorum. Empty: the caller's certificate or token counts. */
   user: string;
@@ -52,11 +52,11 @@ export interface KeyListRequest {
   /** Only keys with this in their names. Letters of ASCII match in upper and lower case. */
   contains: Uint8Array;
   order: KeyListOrder;
-  /** From 1 to 1,000. Other numbers stand for 1,000. */
+  /** The most entries to return, from 1 to 1,000. Other numbers stand for 1,000. */
   limit: bigint;
   /** Also keys that are deleted and still have a history. */
   deleted: boolean;
-  /** For `new_bytes`. */
+  /** The revision after which writes count as `new_bytes`. */
   sinceRevision: bigint;
   /** Only the key that is named as the prefix. It needs no permission for others. */
   exact: boolean;
@@ -77,9 +77,9 @@ export interface KeyListEntry {
   isFolder: boolean;
   /** Number of keys that exist. */
   keys: bigint;
-  /** Of these keys and their values. */
+  /** The size of these keys and their values. */
   bytes: bigint;
-  /** Of older values and deleted keys. A compaction can free them. */
+  /** The size of older values and deleted keys. A compaction can free them. */
   historyBytes: bigint;
   /** The part of `bytes` that was written after `since_revision`. */
   newBytes: bigint;
@@ -91,12 +91,12 @@ export interface UsageLimit {
     | { $case: "user"; value: string }
     | { $case: "prefix"; value: Uint8Array }
     | undefined;
-  /** Of keys and their newest values. */
+  /** The limit on the size of keys and their newest values. */
   bytes?: bigint | undefined;
   keys?:
     | bigint
     | undefined;
-  /** At each member. */
+  /** The rate limit, which applies at each member. */
   requestsPerSecond?: bigint | undefined;
 }
 
@@ -127,7 +127,7 @@ export interface UsageLimits {
 }
 
 export interface AuditSearchRequest {
-  /** As in a RangeRequest. Without a key: calls about any keys, or none. */
+  /** The keys, as in a RangeRequest. Without a key, the search finds calls about any keys, or none. */
   key: Uint8Array;
   rangeEnd: Uint8Array;
   /** Only calls of this user. */
@@ -169,7 +169,7 @@ export interface SlowRequestsResponse {
 export interface SlowRequest {
   /** Unix time at its end, in ms. */
   atMs: bigint;
-  /** From its arrival to its answer, in µs. */
+  /** The time from its arrival to its answer, in µs. */
   tookUs: bigint;
   /** "Put", "Range" and so on, as in the metrics. */
   kind: string;
@@ -177,7 +177,7 @@ export interface SlowRequest {
   key: Uint8Array;
   /** Empty while authentication is off. */
   user: string;
-  /** Of the request, or of the answer to a read. */
+  /** The size of the request, or of the answer to a read. */
   bytes: bigint;
   failed: boolean;
 }
@@ -203,14 +203,14 @@ export interface MemberLoadResponse {
     | undefined;
   /** The release of quorate, as major.minor.patch. */
   release: string;
-  /** Of the build; empty if it is unknown. */
+  /** The commit of the build; empty if it is unknown. */
   commit: string;
   /** Time since the start of the member. */
   uptimeMs: bigint;
   /** CPU time used, on all cores. */
   processorMs: bigint;
   memoryBytes: bigint;
-  /** Of the file system with its data; 0 if it is unknown. */
+  /** The size of the file system with its data; 0 if it is unknown. */
   diskBytes: bigint;
   diskFreeBytes: bigint;
   /** Requests of its clients by duration: src/base/collections/duration-counts.ts describes the buckets. */
@@ -218,16 +218,16 @@ export interface MemberLoadResponse {
   writes: bigint[];
   /** Syncs of its Raft log. */
   syncs: bigint[];
-  /** Since the answer before, or empty if nobody has asked for half a minute. Only for the role root. */
+  /** The busiest prefixes since the previous answer; empty if nobody has asked for half a minute. Only for the role root. */
   busyPrefixes: BusyName[];
   busyUsers: BusyName[];
   /** Time spent runnable, waiting for a CPU. 0 if the system does not report it. */
   processorWaitMs: bigint;
   /** How long it has waited for the sync of its Raft log that is in progress; 0 for none. */
   syncingMs: bigint;
-  /** Of its clients, as for `busy_users`. */
+  /** The addresses of its busiest clients, counted like `busy_users`. */
   busyAddresses: BusyName[];
-  /** Of the other members, as it has compared them with its own. */
+  /** The other members' clocks, as it has compared them with its own. */
   clocks: ComparedClock[];
   /** The other members with which it exchanges no messages. */
   brokenLinks: BrokenLink[];
@@ -261,7 +261,7 @@ export interface JoiningMember {
 
 /** Times are in ms since 1970. */
 export interface CertificateReport {
-  /** By the clock of the member. */
+  /** The time on the member's clock. */
   nowMs: number;
   /** Each certificate and CA that the member has loaded. */
   own: OwnCertificate[];
@@ -269,7 +269,7 @@ export interface CertificateReport {
   clients: ClientCertificate[];
   /** How many of them the list leaves out. */
   moreClients: number;
-  /** For each file that is missing in `own`, because the member has never been able to read it: its path and the reason. */
+  /** The path and the reason for each file that is missing in `own`, because the member has never been able to read it. */
   unreadable: string[];
   /** Absent before release 0.6.1. */
   faults?:
@@ -305,7 +305,7 @@ export interface CertificateFaults {
 }
 
 export interface NewestHandshakes {
-  /** Like failed_handshakes, but at once: also during a renewal, and while a handshake with changed files has not ended. */
+  /** The same as failed_handshakes, but at once: also during a renewal, and while a handshake with changed files has not ended. */
   failed: FailedHandshake[];
 }
 
@@ -329,7 +329,7 @@ export interface OwnCertificate {
   /** The member has made it, for --auto-tls. */
   isAutomatic: boolean;
   endMs: number;
-  /** From then on, its renewal is late. 0 for a CA that nothing needs any more. */
+  /** The time from which its renewal is late. 0 for a CA that nothing needs any more. */
   dueMs: number;
   /** It lives for 30 days or less, and its file has not changed since the member started. */
   awaitsFirstRenewal: boolean;
@@ -359,7 +359,7 @@ export interface Safeguards {
 
 export interface BrokenLink {
   member: bigint;
-  /** As in the log; empty if nothing has failed yet. */
+  /** The reason that the log gives; empty if nothing has failed yet. */
   reason: string;
   /** The other member is there, and the two do not belong together. */
   isRefusal: boolean;
@@ -369,7 +369,7 @@ export interface BrokenLink {
 
 export interface ComparedClock {
   member: bigint;
-  /** Below 0: it is behind. */
+  /** How far that clock is ahead; negative if it is behind. */
   aheadMs: bigint;
 }
 
@@ -433,7 +433,7 @@ export interface StandbyFollowResponse {
 }
 
 export interface StandbyTakeRequest {
-  /** Of the store that the standby has; empty if it has none. */
+  /** The timeline id of the store that the standby has; empty if it has none. */
   history: string;
   revision: bigint;
   /** Where its clients can reach the standby. */
@@ -442,7 +442,7 @@ export interface StandbyTakeRequest {
   lastRevision?:
     | bigint
     | undefined;
-  /** As in StandbyFollowRequest. */
+  /** See StandbyFollowRequest. */
   isPractice?: boolean | undefined;
 }
 
@@ -469,9 +469,9 @@ export interface StandbyTakeHead {
   firstPart: bigint;
   /** True: the primary refuses writes, because it has handed over. */
   isClosed: boolean;
-  /** About the bytes of all answers, to show the progress. */
+  /** The approximate size of all answers, to show the progress. */
   wholeBytes: bigint;
-  /** As in StandbyState, of the primary. The standby refuses the same entries as that one. */
+  /** The primary's StandbyState.hand_over_id. The standby refuses the same entries as the primary. */
   handOverId: string;
   isProvisional: boolean;
 }
@@ -524,15 +524,15 @@ export interface StandbyStatusResponse {
   /** The cluster that it follows, or that has replaced it. */
   others: string[];
   /**
-   * Of a standby: everything is there that the primary had written until then, in ms of Unix time. 0: nothing yet.
-   * Of a demoted cluster: when its writes stopped. 0: unknown.
+   * A Unix time in ms. A standby has everything that the primary had written until then; 0: nothing yet. A demoted cluster stopped its
+   * writes then; 0: unknown.
    */
   timeMs: bigint;
   /** The newest revision of the primary that this member knows of; 0 if it does not ask there. */
   firstRevision: bigint;
   /** Why the standby makes no progress; empty if it does. */
   problem: string;
-  /** Of the primary: standbys that read from this member now. */
+  /** The standbys that read from this member of the primary now. */
   readers: StandbyReader[];
   /** Age of the state of a standby in ms. Before it has any: how long it has waited for it. */
   ageMs: bigint;
@@ -562,7 +562,7 @@ export interface StandbyStatusResponse {
 }
 
 export interface StandbyFenceRequest {
-  /** Of the caller. */
+  /** The caller's status. */
   status:
     | StandbyStatusResponse
     | undefined;
@@ -577,7 +577,7 @@ export interface StandbyFenceResponse {
 
 /** Diverged writes: those that only one cluster had when it began to follow another one. Each member has saved them in a file. */
 export interface GivenUpWrites {
-  /** In the data directory. */
+  /** The file's path in the data directory. */
   file: string;
   count: bigint;
   firstRevision: bigint;
@@ -590,7 +590,7 @@ export interface StandbyReader {
   index: bigint;
   /** Entries that it lacks. */
   behind: bigint;
-  /** During a full resync: bytes sent, and in total. */
+  /** The bytes of a full resync that were sent, and its total. */
   takenBytes: bigint;
   wholeBytes: bigint;
 }
@@ -598,7 +598,7 @@ export interface StandbyReader {
 export interface StandbyPromoteRequest {
   /** Switchover: first stop the primary's writes, and replicate all of them. */
   afterLastWrite: boolean;
-  /** For a drill: afterwards it is a stranger to all clusters, which neither miss it nor report a split brain. */
+  /** Marks a drill: afterwards the cluster is a stranger to all clusters, which neither miss it nor report a split brain. */
   isPractice: boolean;
   /** Also at a cluster that is no standby: it records a promotion, for which the sites that know it stop. */
   force?: boolean | undefined;
@@ -657,7 +657,7 @@ export interface StandbyWaitResponse {
     | undefined;
   /** What the standby has. */
   revision: bigint;
-  /** As in the request. An earlier release ignores the name, and leaves this empty. */
+  /** The name in the request. An earlier release ignores the name, and leaves this empty. */
   standby: string;
 }
 
@@ -691,7 +691,7 @@ export interface FollowedEntry {
   term: bigint;
   /** If not 0: with this entry, everything is there that was written until this Unix time in ms. */
   timeMs: bigint;
-  /** As in the log of the primary; empty for an entry that only tells the time. */
+  /** The entry as it is in the log of the primary; empty for an entry that only tells the time. */
   data: Uint8Array;
 }
 
@@ -708,22 +708,22 @@ export interface TakenRecords {
 export interface TakenRevisions {
   part: bigint;
   revisions: StoreRevision[];
-  /** Of the store after this part. */
+  /** The store's revision after this part. */
   revision: bigint;
 }
 
 export interface Promotion {
   /** Random: the id of the timeline that begins. */
   history: string;
-  /** Of that timeline, if it leaves out numbers (see StoreHistory). */
+  /** The first revision of that timeline, if it leaves out numbers (see StoreHistory). */
   firstRevision: bigint;
-  /** As in StandbyPromoteRequest. */
+  /** See StandbyPromoteRequest. */
   isPractice: boolean;
 }
 
 export interface HandOver {
   successors: string[];
-  /** As in StandbyHandOverRequest. */
+  /** See StandbyHandOverRequest. */
   id: string;
   isFinal: boolean;
   /** Unix time. */
@@ -747,14 +747,14 @@ export interface FollowedCluster {
   endpoints: string[];
 }
 
-/** Like StandbyEntry, for steps of feature version 3. */
+/** An entry like StandbyEntry, for steps of feature version 3. */
 export interface PlaceEntry {
   step: { $case: "followBegun"; value: FollowBegun } | { $case: "storeSwitched"; value: StoreSwitched } | //
   /** One that leaves out revisions. */
   { $case: "promotion"; value: Promotion } | undefined;
 }
 
-/** Like PlaceEntry, for steps of feature version 4. */
+/** An entry like PlaceEntry, for steps of feature version 4. */
 export interface SiteEntry {
   step: { $case: "timelineStarted"; value: TimelineStarted } | { $case: "forgotten"; value: ForgottenSite } | undefined;
 }
@@ -768,7 +768,7 @@ export interface ForgottenSite {
 
 /** A primary continues above the diverged writes of the other side of a split brain. */
 export interface TimelineStarted {
-  /** As in Promotion. */
+  /** See Promotion. */
   history: string;
   firstRevision: bigint;
   /** Nothing happens if the store is above this revision already. */
@@ -788,7 +788,7 @@ export interface FollowBegun {
 /** All members replace their store by another one, which they have got before. */
 export interface StoreSwitched {
   id: string;
-  /** Of the new store. */
+  /** The head of the new store. */
   head: StandbyTakeHead | undefined;
 }
 
@@ -818,7 +818,7 @@ export interface StandbyState {
   givenUp:
     | GivenUpWrites
     | undefined;
-  /** Of the switchover for which the cluster has handed over. While it is provisional, it ends by itself. */
+  /** The id of the switchover for which the cluster has handed over. While it is provisional, it ends by itself. */
   handOverId: string;
   isProvisional: boolean;
   /** Other clusters that share a timeline: standbys that this one has had, and those that it has followed. Each with all its URLs. */
@@ -7497,7 +7497,7 @@ export const StandbyDefinition = {
   name: "Standby",
   fullName: "quorate.v1.Standby",
   methods: {
-    /** At the primary: sends the entries that are applied after a position in its log, as they come. */
+    /** The primary sends the entries that are applied after a position in its log, as they come. */
     standbyFollow: {
       name: "StandbyFollow",
       requestType: StandbyFollowRequest as typeof StandbyFollowRequest,
@@ -7506,7 +7506,7 @@ export const StandbyDefinition = {
       responseStream: true,
       options: {},
     },
-    /** At the primary: sends what a standby lacks of the store, which does not find its position in the log. */
+    /** The primary sends what a standby lacks of the store, which does not find its position in the log. */
     standbyTake: {
       name: "StandbyTake",
       requestType: StandbyTakeRequest as typeof StandbyTakeRequest,
@@ -7515,7 +7515,7 @@ export const StandbyDefinition = {
       responseStream: true,
       options: {},
     },
-    /** At the primary: demotes it, or resumes its writes. */
+    /** Demotes the primary, or resumes its writes. */
     standbyHandOver: {
       name: "StandbyHandOver",
       requestType: StandbyHandOverRequest as typeof StandbyHandOverRequest,
@@ -7524,7 +7524,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At any cluster: what one member knows of its standby or of the cluster that it follows. */
+    /** Returns what one member of any cluster knows of its standby or of the cluster that it follows. */
     standbyStatus: {
       name: "StandbyStatus",
       requestType: StandbyStatusRequest as typeof StandbyStatusRequest,
@@ -7533,7 +7533,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the standby: makes it the primary. */
+    /** Makes the standby the primary. */
     standbyPromote: {
       name: "StandbyPromote",
       requestType: StandbyPromoteRequest as typeof StandbyPromoteRequest,
@@ -7542,7 +7542,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At any cluster: it follows another one from now on, without a restart. */
+    /** Makes any cluster follow another one from now on, without a restart. */
     standbyBegin: {
       name: "StandbyBegin",
       requestType: StandbyBeginRequest as typeof StandbyBeginRequest,
@@ -7551,7 +7551,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the primary: a standby says what it has on its disks, because somebody waits for it. */
+    /** A standby tells the primary what it has on its disks, because somebody waits for it. */
     standbyConfirm: {
       name: "StandbyConfirm",
       requestType: StandbyConfirmRequest as typeof StandbyConfirmRequest,
@@ -7560,7 +7560,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the primary: waits until a standby has a revision on its disks. */
+    /** The primary waits until a standby has a revision on its disks. */
     standbyWait: {
       name: "StandbyWait",
       requestType: StandbyWaitRequest as typeof StandbyWaitRequest,
@@ -7569,7 +7569,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At any cluster: another site tells its state. The cluster is demoted if that site has replaced it. */
+    /** Another site tells any cluster its state. The cluster is demoted if that site has replaced it. */
     standbyFence: {
       name: "StandbyFence",
       requestType: StandbyFenceRequest as typeof StandbyFenceRequest,
@@ -7578,7 +7578,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the primary: the user of a token that a client has shown to a standby. */
+    /** The primary returns the user of a token that a client has shown to a standby. */
     standbyTokenUser: {
       name: "StandbyTokenUser",
       requestType: StandbyTokenUserRequest as typeof StandbyTokenUserRequest,

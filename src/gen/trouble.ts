@@ -70,7 +70,7 @@ export interface Trouble {
     /** Clients ask for more than the cluster can do. */
     { $case: "overload"; value: Overload }
     | //
-    /** Since its start, the member "cannot be reached at its stored peer URL …". */
+    /** Set if the member "cannot be reached at its stored peer URL …" since its start. */
     { $case: "peerUrl"; value: string }
     | //
     /** A second process runs on a copy of a member's data directory. */
@@ -98,7 +98,7 @@ export interface Degraded {
 }
 
 export interface Overload {
-  /** Of the client with the most calls waiting at this member. */
+  /** The address of the client with the most calls waiting at this member. */
   address: string;
   /** Empty without authentication. */
   user: string;
@@ -120,7 +120,7 @@ export interface SavedWrites {
   count: number;
 }
 
-/** Of a member with --initial-cluster-state=auto. */
+/** The report of a member with --initial-cluster-state=auto. */
 export interface MembershipReport {
   size: number;
   problems: MembershipProblem[];
@@ -140,7 +140,7 @@ export interface MembershipProblem {
 }
 
 export interface ReportedChange {
-  /** Since 1970. */
+  /** The Unix time of the change. */
   atMs: number;
   text: string;
 }

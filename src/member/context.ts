@@ -23,7 +23,7 @@ import type { Driver } from "./driver.js";
 export interface MemberPeers extends PeerTransport, PeerAsker {
   /** Peers whose link is up. */
   readonly activeCount: number;
-  /** As `ask`, on a connection of its own, so that no link begins. */
+  /** Works like `ask`, on a connection of its own, so that no link begins. */
   askUnlinked<Name extends PeerRpc>(
     peer: Peer,
     rpc: Name,
@@ -63,7 +63,7 @@ export interface Meters {
   readonly requestTimes: RequestTimes;
   readonly leaseMetrics: LeaseMetrics;
   hashed(what: HashScope, durationMs: number): void;
-  /** As leader, this member refused to promote a learner. */
+  /** This member, as the leader, refused to promote a learner. */
   promotionRefused(code: ChangeRefusal): void;
 }
 

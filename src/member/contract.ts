@@ -74,7 +74,7 @@ export interface MemberStatus {
   readonly stall?: string | undefined;
 }
 
-/** Of a linearizable read. */
+/** The confirmation that a linearizable read waits for. */
 export interface Confirmation extends Later<void> {
   /** When it was asked for, ms on the monotonic clock. */
   readonly startedMs: number;
@@ -171,11 +171,11 @@ export interface Keys {
     read: () => Result,
     isLong?: () => boolean,
   ): Result | Promise<Awaited<Result>>;
-  /** For `admitList`: true if these ranges and compares look at more keys than one step does, or one returns many values. */
+  /** Tells `admitList` whether these ranges and compares look at more keys than one step does, or one returns many values. */
   areLong(reads: readonly (KeySpan & Partial<RangeRequest>)[]): boolean;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
   sizeOf(key: string): number;
-  /** For a look at many keys in steps. */
+  /** Gives access to the key names, for work that visits many keys in steps. */
   names(caller: Caller): KeyNames;
   /** Asserts that the transaction only reads. See MvccStore.readTxn. */
   readTxn(request: TxnRequest, caller: Caller): Steps<TxnResult | TxnReading>;
@@ -192,9 +192,9 @@ export interface Leases {
   renew(lease: LeaseId, caller: Caller): Later<KeptSeconds | "gone">;
   /** Errors as of `renew`, after the request timeout. */
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
-  /** As `LoopPort.nextShare`. */
+  /** Waits for the caller's next share of the event loop: see `LoopPort.nextShare`. */
   nextRenewals(caller: Caller): Promise<void>;
-  /** In the local state: the number of leases, and that of the keys of one. */
+  /** The number of leases in the local state. `countKeys` reads the same state. */
   readonly count: number;
   countKeys(lease: LeaseId): number;
   /** Latin1, sorted, from the local state: the leader would have to send them in one message. */
@@ -232,7 +232,7 @@ export interface Cluster {
   moveLeader(target: MemberId, caller: Caller): Promise<void>;
 }
 
-/** Whether this member is degraded, and who could serve in its place. The properties are plain fields: read them for each call. */
+/** Tells whether this member is degraded, and who could serve in its place. The properties are plain fields: read them for each call. */
 export interface Health {
   /** Undefined while this member is healthy. An ordinary election degrades nobody, nor does a slowness that all members share. */
   readonly degradation: Degradation | undefined;
@@ -256,7 +256,7 @@ export interface Health {
   withdraw(select: (caller: Caller) => boolean, error?: Error): void;
 }
 
-/** Whether the other members can rely on this one after its start. */
+/** Tells whether the other members can rely on this one after its start. */
 export interface Reachability {
   /** "cannot be reached at its stored peer URL …"; undefined if it has been reached there, or that is not known yet. */
   readonly urlProblem: string | undefined;
@@ -265,7 +265,7 @@ export interface Reachability {
 }
 
 export interface Overload {
-  /** Of the client with the most calls waiting. */
+  /** The address of the client with the most calls waiting. */
   readonly address: string;
   /** Empty without authentication. */
   readonly user: string;
@@ -314,11 +314,11 @@ export interface Upkeep {
   shortage(bytes: number): string | undefined;
   /** The same for memory alone. */
   memoryShortage(kind: DataKind): string | undefined;
-  /** For a standby, which waits by itself: why the disks cannot take `bytes` right now. Otherwise they count as used. */
+  /** Returns why the disks cannot take `bytes` right now, or else counts them as used. A standby calls it, and waits by itself. */
   diskShortage(bytes: number): string | undefined;
   /** Calls `listener` again and again while the disk of this member is nearly full, until the result is called. */
   onDiskShortage(listener: () => void): () => void;
-  /** Whether the disks have space for the tombstones of these keys. */
+  /** Tells whether the disks have space for the tombstones of these keys. */
   spaceForDelete(spans: readonly KeySpan[]): DeleteSpace;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
@@ -342,7 +342,7 @@ export interface Stores {
 
 /** The timelines of the store (core/timelines/timelines.ts). */
 export interface Timelines {
-  /** As this member has applied it. */
+  /** The history as this member has applied it. */
   readonly history: History;
   /**
    * Gives the current timeline an id, unless it has one or cannot get one now: the store is empty, or a member is down or runs etcd.
@@ -375,7 +375,7 @@ export interface Member {
   header(revision?: Revision): ResponseHeader;
 }
 
-/** Whether the listed members have the data of one cluster. */
+/** Checks whether the listed members have the data of one cluster. */
 export interface IdentityChecks {
   /** Undefined while this member has only a backup. */
   readonly data: OwnData;

@@ -40,7 +40,7 @@ export interface DriverDeps {
 }
 
 export class Driver {
-  /** In the order of `turnSteps`. */
+  /** The listeners in the order of `turnSteps`. */
   private readonly listeners: {
     readonly order: number;
     readonly news: number;
@@ -94,12 +94,12 @@ export class Driver {
     this.goneListeners.push(listener);
   }
 
-  /** As `PeerEvents.gone`. */
+  /** See `PeerEvents.gone`. */
   peerGone(peer: MemberId): void {
     if (!this.isStopped) for (const listener of this.goneListeners) listener(peer);
   }
 
-  /** As `Ticks.stayAwake`. */
+  /** See `Ticks.stayAwake`. */
   stayAwake(): void {
     if (!this.isStopped) this.ticks.stayAwake();
   }

@@ -93,7 +93,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly changes: MemberChanges;
   readonly selfManaged: SelfManagedPart;
   readonly versions: ClusterVersions;
-  /** For the RPCs of other members. */
+  /** The handlers for the RPCs of other members. */
   readonly answers: PeerAnswers;
   readonly hashes: Hashes;
   readonly checks: CorruptionChecks;
@@ -207,7 +207,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     await this.parts.cluster.handOver(undefined, handOverMsMax);
   }
 
-  /** As `MemberRequests.refuseNew`. */
+  /** See `MemberRequests.refuseNew`. */
   refuseNewRequests(): void {
     this.parts.requests.refuseNew();
   }

@@ -9,7 +9,7 @@ export const News = {
   Notices: 4,
   /** Also a new commit index. */
   Appends: 8,
-  /** As `Effects.isApplying`. */
+  /** See `Effects.isApplying`. */
   State: 16,
   Reads: 32,
   Renewals: 64,

@@ -83,7 +83,7 @@ export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Sh
   readonly removed: () => void;
 }
 
-/** Without --backup-dir. */
+/** The backups of a member without --backup-dir. */
 export const noBackups: MemberBackups = {
   look: async () => {},
   stop: async () => {},

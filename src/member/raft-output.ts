@@ -33,7 +33,7 @@ export class RaftOutput {
   /** Set by `finished`. */
   private isDraining = false;
   private drained = (): void => {};
-  /** Of the writes that needed a sync. */
+  /** The durations of the writes that needed a sync. */
   readonly syncsMs = new RecentSamples();
   readonly disk: DiskGauge;
 
@@ -66,7 +66,7 @@ export class RaftOutput {
     });
   }
 
-  /** To be called after the driver was stopped. Writes the appends that wait, so that the store can flush all that is applied. */
+  /** Call it after the driver was stopped. Writes the appends that wait, so that the store can flush all that is applied. */
   finished(): Promise<void> {
     const { backlog } = this.deps;
     const snapshotAt = backlog.waiting.findIndex(({ snapshot }) => snapshot !== undefined);

@@ -21,7 +21,7 @@ export interface AssembleOptions {
   readonly learnersMax: number;
   /** Remove all other members at the start (--force-new-cluster). */
   readonly forceNewCluster: boolean;
-  /** With `forceNewCluster`: they replace the stored peer URLs of this member. */
+  /** The URLs that replace this member's stored peer URLs with `forceNewCluster`. */
   readonly forcedPeerUrls?: readonly string[] | undefined;
   /** Refuse changes of the members that endanger the quorum (--strict-reconfig-check). */
   readonly strictChanges: boolean;
@@ -52,7 +52,7 @@ export interface AssembleOptions {
   readonly leaseCheckpoints: boolean;
   /** False: only memory bounds what is in flight, and calls wait in the order of their arrival (feature gate AdmissionControl). */
   readonly admissionControl: boolean;
-  /** For live data; negative: no quota. */
+  /** The quota for live data; negative: no quota. */
   readonly quotaBytes: number;
   /** End the alarm NOSPACE when there is free space again (--quota-auto-disarm). */
   readonly autoDisarm: boolean;

@@ -37,7 +37,7 @@ export type StartContext = Omit<MemberPortsDeps, "applyObserver"> &
 
 interface OpenedMember extends OpenedPart {
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
-  /** To open another store after a snapshot was received. */
+  /** What is needed to open another store after a snapshot was received. */
   readonly storeDeps: RevisionStoreDeps;
 }
 

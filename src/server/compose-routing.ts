@@ -42,7 +42,7 @@ interface RoutingDeps {
 
 export interface Routing {
   readonly router: Router;
-  /** From now on, redirects the calls whose clients repeat them, also those that wait and have had no effect. */
+  /** From now on, this redirects the calls whose clients repeat them, also those that wait and have had no effect. */
   redirectCalls(): void;
   close(): void;
 }
@@ -106,8 +106,9 @@ export function openRouting(
 }
 
 /**
- * At the peer port. A member can write anything into the log, so its word about a client adds no privilege. Any other caller gets no more
- * than at the client port: if that requires a certificate, nothing. It is told so at its greeting, before it forwards a client's call.
+ * Admits forwarded calls at the peer port. A member can write anything into the log, so its word about a client adds no privilege. Any other
+ * caller gets no more than at the client port: if that requires a certificate, nothing. It is told so at its greeting, before it forwards a
+ * client's call.
  */
 export function admitFromPeer(
   config: ServerConfig,
@@ -133,7 +134,7 @@ export function admitFromPeer(
   };
 }
 
-/** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
+/** Admits forwarded calls at the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
 export function admitFromClient(
   config: ServerConfig,
   member: Pick<Member, "access" | "gate" | "cluster" | "identity">,

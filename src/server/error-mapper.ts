@@ -7,7 +7,7 @@ import { toRpcStatus } from "../net/api/error-table.js";
 
 const caller = "api";
 
-/** For services that do not read from the store. Unexpected errors are logged. */
+/** The error mapper of services that do not read from the store. Unexpected errors are logged. */
 export function errorMapper(logger: Logger): ErrorMapper {
   return (error) =>
     toRpcStatus(error, (unexpected) => {
@@ -18,8 +18,8 @@ export function errorMapper(logger: Logger): ErrorMapper {
 }
 
 /**
- * For services that read from the store. If a read finds damaged data, the member stops: later reads would fail too, and
- * more data may be damaged. The client gets the error "server stopped", so it retries on another member.
+ * The error mapper of services that read from the store. If a read finds damaged data, the member stops: later reads would fail too, and more
+ * data may be damaged. The client gets the error "server stopped", so it retries on another member.
  */
 export function damageStops(mapError: ErrorMapper, fail: (error: unknown) => void): ErrorMapper {
   return (error) => {

@@ -43,11 +43,11 @@ export interface Extension {
   /** Reads its settings. Errors: ConfigError. */
   readonly configure: (values: FlagValues) => OpenExtension;
   /**
-   * For --check-config, after `configure`: judges the files and addresses that `open` and `join` would use. It neither writes nor connects.
-   * Errors: ConfigError.
+   * --check-config calls it after `configure`. It judges the files and addresses that `open` and `join` would use. It neither writes nor
+   * connects. Errors: ConfigError.
    */
   readonly check?: (values: FlagValues, checker: Checker) => unknown;
-  /** For a process that has no member yet. One extension at most has it. */
+  /** Gives access to backups in a process that has no member yet. One extension at most has it. */
   readonly storedBackups?: (values: FlagValues) => StoredBackups;
 }
 
@@ -142,7 +142,10 @@ export interface ExtensionInstance {
 export interface ExtensionHooks {
   /** They stand beside `join`. */
   readonly methods?: never;
-  /** By path, at the client URLs. They wait at the member's gate unless they are among the `ungatedEndpoints`, as those of `ownPort` do. */
+  /**
+   * HTTP endpoints at the client URLs, by path. Like those of `ownPort`, they wait at the member's gate unless `ungatedEndpoints` exempts
+   * them.
+   */
   readonly endpoints?: Endpoints;
   /** URLs that have only these endpoints, beside /metrics and the health endpoints. */
   readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };

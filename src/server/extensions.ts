@@ -15,7 +15,7 @@ import { standby } from "../extensions/standby/extension.js";
 import { tracing } from "../extensions/tracing/extension.js";
 import type { Extension } from "./extension.js";
 
-/** Of those that wrap methods, the last one sees a call first. */
+/** Among the extensions that wrap methods, the last one sees a call first. */
 export const extensions: readonly Extension[] = [
   audit,
   load,

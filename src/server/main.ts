@@ -28,7 +28,7 @@ export async function main(args: readonly string[]): Promise<void> {
   await runServer(exact);
 }
 
-/** For programs that embed a member (src/embedded/). */
+/** Loads the entry point for programs that embed a member (src/embedded/). */
 export function embedding(): Promise<typeof import("./embed.js")> {
   return import("./embed.js");
 }

@@ -3,7 +3,7 @@ import type { DeclaredFlag } from "../base/text/shown-arguments.js";
 
 interface Program {
   readonly name: string;
-  /** For `etcd --help`. */
+  /** The text for `etcd --help`. */
   readonly help: string;
   flags(): Promise<readonly DeclaredFlag[]>;
   /** `args` follow the name. */

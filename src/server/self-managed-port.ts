@@ -11,7 +11,7 @@ import { ownUrlTest } from "./start/discovery/own-urls.js";
 import { peerCalls, surveyOptions } from "./start/peer-calls.js";
 import { peerPortRisk } from "./tls/peer-exposure.js";
 
-/** For a name lookup, a TLS handshake and one RPC, ms, before `scaledWaitMs`. */
+/** The timeout for a name lookup, a TLS handshake and one RPC, ms, before `scaledWaitMs`. */
 const callbackMs = 3_000;
 
 /** Undefined without --initial-cluster-state=auto. */

@@ -28,7 +28,7 @@ import type { WalObserver } from "../storage/wal/wal.js";
 import type { ExtensionInstance, Measurements } from "./extension.js";
 import { type FeatureGates, featureNames, featureSpecs } from "./flags/feature-gates.js";
 
-/** Of the Raft log. */
+/** The sync times of the Raft log. */
 class SyncTimes extends DurationCounts {
   /** When the sync that is in progress began, on the monotonic clock. */
   beganMs: number | undefined;

@@ -19,7 +19,7 @@ export function makeDirectory(directory: string): void {
   syncDirectoryNow(dirname(path));
 }
 
-/** As `makeDirectory`, without blocking the event loop. */
+/** Works like `makeDirectory`, without blocking the event loop. */
 export async function makeSubdirectory(directory: string): Promise<void> {
   try {
     await mkdir(directory, { mode: directoryMode });
@@ -53,7 +53,7 @@ export async function renameDurably(from: string, to: string): Promise<void> {
   await syncDirectory(dirname(to));
 }
 
-/** Like `syncDirectory`, before anything else continues. */
+/** The synchronous form of `syncDirectory`: nothing else runs meanwhile. */
 export function syncDirectoryNow(directory: string): void {
   try {
     const fd = openSync(directory, "r");

@@ -24,7 +24,7 @@ const fuseType = 0x65735546;
 const pageBytes = 4_096;
 const answerMsMax = 2_000;
 
-/** By directory and kind of its file system, because another one can be mounted there later. */
+/** The fragment sizes, by directory and by the kind of its file system, because another one can be mounted there later. */
 const known = new Map<string, number>();
 
 /** Errors: those of the system. */
@@ -63,9 +63,9 @@ function note(key: string, answer: string): void {
   known.set(key, Number.parseInt(answer, 10) || 0);
 }
 
-/** Of the fuller disk, if the Raft log is on another one than the store. */
+/** The space of the fuller disk, if the Raft log is on another one than the store. */
 export interface MemberSpace extends Space {
-  /** Of the store's disk. */
+  /** The free space on the store's disk. */
   readonly storeFreeBytes: number;
 }
 

@@ -19,7 +19,7 @@ export class DiskWaits {
     return this.phase === "starting";
   }
 
-  /** As `DiskHeadroom.isBlocked`. */
+  /** See `DiskHeadroom.isBlocked`. */
   get isBlocked(): boolean {
     return this.phase === "blocked";
   }
@@ -47,7 +47,7 @@ export class DiskWaits {
     return true;
   }
 
-  /** To be called after each check. */
+  /** Call it after each check. */
   retry(): void {
     if (this.isBlocked && this.waiters.length === 0 && !this.hasFailed) {
       this.phase = "running";

@@ -40,7 +40,7 @@ export class PartLog implements AsyncDisposable {
     return new PartLog(path, await open(path, "w+", 0o600));
   }
 
-  /** To be called again only when the last call has ended. Errors: those of the system. Then the log is as before. */
+  /** Call it again only when the last call has ended. Errors: those of the system. Then the log is as before. */
   async append(parts: readonly Uint8Array[]): Promise<void> {
     assert(!this.isAppending, "one call at a time appends to a log of parts");
     this.isAppending = true;
@@ -81,10 +81,10 @@ export class PartLog implements AsyncDisposable {
   }
 }
 
-/** Between two parts. */
+/** A position between two parts. */
 interface Position {
   readonly at: number;
-  /** Of all before it. */
+  /** The checksum of everything before this position. */
   readonly checksum: number;
 }
 
@@ -93,7 +93,7 @@ const start: Position = { at: 0, checksum: 0 };
 interface Range {
   readonly from: Position;
   readonly to: number;
-  /** For messages. */
+  /** The file's path, for error messages. */
   readonly path: string;
 }
 

@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { renameDurably, syncDirectoryNow } from "./directory.js";
 import { writeStream } from "./write-parts.js";
 
-/** Of a file that is not finished. A crash can leave one, and the next call writes over it. */
+/** The name ending of a file that is not finished. A crash can leave one, and the next call writes over it. */
 export const unfinishedEnding = ".part";
 
 interface FileOptions {

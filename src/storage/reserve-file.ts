@@ -89,7 +89,7 @@ async function largestIn(directory: string): Promise<number> {
 
 const unknownSpace: Space = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY };
 
-/** Of the nearest parent that exists, because a new member has no directories yet. */
+/** The space at `path`, or at its nearest parent that exists, because a new member has no directories yet. */
 async function spaceAt(path: string): Promise<Space> {
   try {
     const space = await spaceOf(path);

@@ -81,7 +81,7 @@ export class ReplicationState implements Replication, KeptRecord {
   chosenTimeline = "";
   /** The URLs that the last entry of `standby follow` has named, until the role machine takes them. */
   namedPrimary: readonly string[] | undefined;
-  /** A count of arrivals for each list of endpoints, since the start of this member. */
+  /** The counts that `arrivalsOf` returns, since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
   constructor(private readonly deps: ReplicationDeps) {

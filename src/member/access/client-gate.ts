@@ -38,7 +38,7 @@ export class ClientGate implements Gate {
   private closure: Closure | undefined;
   authEpoch = 0;
   awaitsUsers = false;
-  /** Of the auth store, when `authEpoch` last rose. */
+  /** The auth store's epoch when `authEpoch` last rose. */
   private notedEpoch: symbol | undefined;
   private readonly holds: (() => string | undefined)[] = [];
   private readonly changeListeners: (() => void)[] = [];
@@ -163,7 +163,7 @@ export class ClientGate implements Gate {
 }
 
 interface Closure {
-  /** On the monotonic clock. */
+  /** The time from which calls are refused instead of waiting, on the monotonic clock. */
   readonly overdueMs: number;
   readonly ended: Promise<void>;
   readonly end: () => void;

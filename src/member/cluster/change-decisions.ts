@@ -63,7 +63,7 @@ export class ChangeDecisions {
       readonly cluster: ClusterControl;
       readonly requests: MemberRequests;
       readonly keeper: StoreKeeper;
-      /** As `HealthMonitor.leaveStalledDisk`. */
+      /** See `HealthMonitor.leaveStalledDisk`. */
       readonly leaveStalledDisk: () => Promise<void>;
     },
   ) {}
@@ -157,7 +157,7 @@ export class ChangeDecisions {
     this.checkLearners(change);
   }
 
-  /** For an automatic change. Errors: TooManyLearners. */
+  /** Checks the number of learners for an automatic change. Errors: TooManyLearners. */
   checkLearners(change: MemberChange): void {
     if (change.kind === "remove") return;
     const leaver = change.kind === "repair" ? change.id : undefined;

@@ -23,7 +23,7 @@ export class ClusterControl implements Cluster {
     private readonly options: Settings<"memberId" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
       readonly leaders: LeaderWatch;
-      /** As `DiskIntake.isPaused`. */
+      /** See `DiskIntake.isPaused`. */
       readonly isPaused: () => boolean;
     },
   ) {}
@@ -79,7 +79,7 @@ export class ClusterControl implements Cluster {
     });
   }
 
-  /** As `LinkedMember.brokenLinks`, for the checks that protect the quorum. */
+  /** This member's `LinkedMember.brokenLinks`, for the checks that protect the quorum. */
   unusableLinks(): readonly MemberId[] {
     return this.deps.isPaused() ? this.members().map(({ id }) => id) : this.brokenLinks();
   }

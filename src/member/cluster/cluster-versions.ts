@@ -22,7 +22,7 @@ import { type Settings, scaledWaitMs, type Timers } from "../settings.js";
 import { askOthers } from "./ask-others.js";
 
 const caller = "member/cluster-versions";
-/** As in etcd. */
+/** The same interval as in etcd. */
 export const versionIntervalMs = 4_000;
 const answerMsMax = 1_000;
 
@@ -58,7 +58,7 @@ export class ClusterVersions implements Versions {
     return this.current();
   }
 
-  /** To be called every `versionIntervalMs`, but not while an earlier call is under way. */
+  /** Call it every `versionIntervalMs`, but not while an earlier call is under way. */
   async look(): Promise<void> {
     this.announce();
     const { clusterVersion, downgradeTarget } = this.membership;
@@ -69,8 +69,8 @@ export class ClusterVersions implements Versions {
   }
 
   /**
-   * To be called every --downgrade-check-time, in the same way: a downgrade is over when all members have the release that it
-   * leads to.
+   * Ends a downgrade when all members have its target release. Call it every --downgrade-check-time, but not while an earlier call is under
+   * way.
    */
   async endDowngrade(): Promise<void> {
     const { downgradeTarget } = this.membership;
@@ -127,7 +127,7 @@ export class ClusterVersions implements Versions {
     await this.deps.requests.propose(RequestField.DowngradeInfoSet, body, caller);
   }
 
-  /** Of all members, this one first. "silent": the member did not answer. */
+  /** The releases of all members, this one first. "silent": the member did not answer. */
   private async releases(): Promise<readonly string[]> {
     const { memberId } = this.options;
     const others = { memberId, members: this.membership.members(), peers: this.deps.peers };

@@ -59,7 +59,7 @@ export class LeaderWatch {
     return this.leader === 0n && nowMs - this.lostMs > this.options.electionMs / 2;
   }
 
-  /** To be called after each turn in which the leader may have changed. */
+  /** Call it after each turn in which the leader may have changed. */
   changed(leader: MemberId, nowMs: number): void {
     if (leader === this.leader) return;
     this.leader = leader;
@@ -71,7 +71,7 @@ export class LeaderWatch {
     for (const waiter of this.waiters) if (waiter.test(leader)) waiter.done(true);
   }
 
-  /** To be called after everything that may ask `until` again has stopped. */
+  /** Call it after everything that may ask `until` again has stopped. */
   stop(): void {
     this.stopped = true;
     for (const waiter of this.waiters) waiter.done(false);

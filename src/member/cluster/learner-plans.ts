@@ -18,7 +18,7 @@ import { pause } from "../timers/pause.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 
 export const planIntervalMs = 1_000;
-/** For one attempt, which includes RPCs to the other members. */
+/** The timeout of one attempt, which includes RPCs to the other members. */
 const attemptMs = 10_000;
 const lookAgainMs = 10;
 
@@ -34,7 +34,7 @@ export class LearnerPlans {
     },
   ) {}
 
-  /** To be called every second, but not while an earlier call is under way. */
+  /** Call it every second, but not while an earlier call is under way. */
   async look(): Promise<void> {
     const { core, decisions, logger } = this.deps;
     const plans = [...core.state.membership.plans];

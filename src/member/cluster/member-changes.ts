@@ -19,7 +19,7 @@ import type { LeaderWatch } from "./leader-watch.js";
  * under which the member has to come back.
  */
 const repairMs = 30_000;
-/** Between two looks whether this member has applied a change. */
+/** The pause between two checks of whether this member has applied a change. */
 const lookAgainMs = 10;
 
 export class MemberChanges implements Changes {

@@ -115,7 +115,7 @@ export class MemberLinks {
     if (state !== "checking") this.checking.resolve();
   }
 
-  /** Until the next state. Calls `unlinked` when a peer says that it has no link to this member. */
+  /** Probes the peers until the next state. Calls `unlinked` when a peer says that it has no link to this member. */
   private probe(intervalMs: number, unlinked: () => void): void {
     const { memberId, heartbeatMs, electionTicks } = this.options;
     const ask = async ({ id, peerUrls: urls }: MemberRecord): Promise<void> => {

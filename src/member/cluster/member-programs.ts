@@ -29,7 +29,7 @@ export class MemberPrograms {
     private readonly deps: PartContext<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
-  /** To be called regularly, but not while an earlier call is under way. */
+  /** Call it regularly, but not while an earlier call is under way. */
   async look(): Promise<void> {
     const { core, peers, logger } = this.deps;
     const { membership } = core.state;

@@ -9,7 +9,7 @@ import type { Settings } from "../settings.js";
 interface Report {
   /** The peer has the watermark up to here. */
   index: Index;
-  /** On the monotonic clock. The next report waits until then. */
+  /** The earliest time of the next report, on the monotonic clock. */
   readonly untilMs: number;
 }
 

@@ -53,7 +53,10 @@ export class DiskGauge {
 
   constructor(private readonly deps: PartContext<"loop">) {}
 
-  /** Of a typical recent write, or of the last one if that took twice as long. Clients fail within the three syncs that the median needs to follow. */
+  /**
+   * The sync time of a typical recent write, or of the last one if that took twice as long. Clients fail within the three syncs that the
+   * median needs to follow.
+   */
   diskMs(nowMs: number): number {
     const { last } = this.samplesMs;
     const median = this.samplesMs.median(nowMs) ?? last;

@@ -1,5 +1,5 @@
 /**
- * Whether the cluster can rely on a member that has just started. A rollout stops the next member as soon as this one is ready, so
+ * Decides whether the cluster can rely on a member that has just started. A rollout stops the next member as soon as this one is ready, so
  * serving is not enough: its links must survive that.
  *
  * - Two members with new addresses, which DNS does not give yet, both serve through the third, and have no quorum without it.
@@ -35,7 +35,7 @@ export class MemberReachability implements Reachability {
   /** The stored URLs that peers have dialled to reach this process. */
   private readonly calledUrls = new Set<string>();
   private urlFailure: string | undefined;
-  /** On the monotonic clock. */
+  /** The end of the wait for links, on the monotonic clock. */
   private waitsUntilMs = 0;
   /** Probes that come at the same time share it. */
   private survey: ReturnType<Cluster["surveyLinks"]> | undefined;

@@ -32,7 +32,7 @@ import { Waiter, WaitTable } from "../requests/waiters.js";
 import type { Settings } from "../settings.js";
 import { RenewalBatches } from "./renewal-batches.js";
 
-/** Below a second, so that slow ticks do not take one more off the time left. */
+/** It is below a second, so that slow ticks do not take one more off the time left. */
 const countedLateMsMax = 900;
 /**
  * If the clocks of this member differ by more than before, ms, its machine may have been suspended, and the others may have another

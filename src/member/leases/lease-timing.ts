@@ -65,7 +65,7 @@ export class LeaseTiming {
     return 2 * voters.filter((id) => isDistant(peers.about(id).roundTripMs ?? 0)).length >= voters.length;
   }
 
-  /** Of learners too, as the next leader may promote one. */
+  /** The lowest lease extension of all members. Learners count too, because the next leader may promote one. */
   private lowestExtensionMs(): number {
     const { core, peers } = this.deps;
     const others = [...core.raft.state.tracker.progress.keys()].filter((id) => id !== this.options.memberId);

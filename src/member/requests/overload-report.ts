@@ -23,7 +23,7 @@ export class OverloadReport {
   hasWaits = false;
   private waitedMs = Number.NEGATIVE_INFINITY;
   private untilMs = 0;
-  /** Since the last tick. */
+  /** The longest wait and the last refused caller since the last tick. */
   private readonly recent = { waitMs: 0, refused: undefined as Caller | undefined };
   private readonly waitListeners: ((durationMs: number) => void)[] = [];
 

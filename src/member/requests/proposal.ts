@@ -40,7 +40,7 @@ export class Proposal extends Waiter<ApplyResult> implements MeasuredRequest {
     untilMs: number,
     readonly caller: Caller,
     readonly id: RequestId,
-    /** As in AppliedRequest. */
+    /** See `AppliedRequest.field`. */
     readonly field: number,
     /** The encoded request, to propose it again; undefined for a change of the configuration. */
     readonly data: Uint8Array | undefined,

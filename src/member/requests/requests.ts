@@ -59,7 +59,7 @@ export class MemberRequests implements Requests {
     return { proposals: this.writes.failures, reads: this.reads.failures };
   }
 
-  /** Of the writes that have their disk space, and no outcome yet. */
+  /** The size of the writes that have their disk space, and no outcome yet. */
   get pendingBytes(): number {
     return this.writes.hold.passedBytes;
   }
@@ -81,12 +81,12 @@ export class MemberRequests implements Requests {
     return this.writes.get(id) !== undefined;
   }
 
-  /** As `WaitingWrites.holdsOrder`. */
+  /** See `WaitingWrites.holdsOrder`. */
   get holdsOrder(): boolean {
     return this.writes.holdsOrder;
   }
 
-  /** As `CoreDeps.givenUp`. */
+  /** See `CoreDeps.givenUp`. */
   givenUp(ids: readonly RequestId[]): readonly RequestId[] {
     const nowMs = this.deps.clock.monotonicMs();
     return ids.filter((id) => {
@@ -161,8 +161,8 @@ export class MemberRequests implements Requests {
   }
 
   /**
-   * For answers from local state, such as hashes and snapshots: a leader first applies what it has announced, because a follower may have
-   * answered those writes (core/raft/early-commit.ts). Without a quorum it gives up, so that a backup still works.
+   * Before it answers from local state, as for a hash or a snapshot, a leader first applies what it has announced, because a follower may
+   * have answered those writes (core/raft/early-commit.ts). Without a quorum it gives up, so that a backup still works.
    */
   async applyAnnounced(): Promise<void> {
     const { core, clock } = this.deps;
@@ -203,15 +203,15 @@ export class MemberRequests implements Requests {
   }
 
   /**
-   * From now on refuses all requests that certainly have no effect, so that clients can send them to other members.
-   * Writes that may be in the log still wait for their answer.
+   * From now on, this member refuses all requests that certainly have no effect, so that clients can send them to other members. Writes that
+   * may be in the log still wait for their answer.
    */
   refuseNew(): void {
     this.stopped = true;
     this.withdraw(() => true);
   }
 
-  /** As `Health.withdraw`. Not to be called within a turn before its step "answers", which notes what was proposed. */
+  /** See `Health.withdraw`. Never call it within a turn before its step "answers", which notes what was proposed. */
   withdraw(select: (caller: Caller) => boolean, error: Error = notBegunError()): void {
     this.writes.withdraw(select, error);
     this.reads.withdraw(select, error);

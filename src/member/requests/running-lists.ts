@@ -23,7 +23,7 @@ export class RunningLists {
     private readonly deps: ListsDeps,
   ) {}
 
-  /** As `Keys.admitList`. */
+  /** See `Keys.admitList`. */
   admit<Result>(
     caller: Caller,
     read: () => Result,
@@ -76,7 +76,7 @@ class ClientLists implements Capacity<List> {
     });
   }
 
-  /** As a step, because thousands of short lists may have gathered behind the long ones. */
+  /** Starts the list as a step of its own, because thousands of short lists may have gathered behind the long ones. */
   start({ caller, read, resolve, reject }: List): number {
     if (isCancelled(caller)) reject(storeError("Canceled"));
     else this.follow(this.deps.loop.nextStep(caller.call).then(read).then(resolve, reject));

@@ -16,7 +16,7 @@ export interface SpaceHoldDeps {
 export class SpaceHold {
   /** Oldest first. */
   private readonly held = new Set<Proposal>();
-  /** Of the writes that have their space, and no outcome yet. */
+  /** The size of the writes that have their space, and no outcome yet. */
   passedBytes = 0;
   heldBytes = 0;
 

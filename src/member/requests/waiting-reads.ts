@@ -63,7 +63,7 @@ export class WaitingReads implements Capacity<Read> {
     return read;
   }
 
-  /** To be called in each turn, with the reads that it has confirmed. */
+  /** Call it in each turn, with the reads that the turn has confirmed. */
   answer(tickets: readonly ReadTicket[]): void {
     const { queue, time, table } = this;
     if (tickets.length + queue.size === 0) return;

@@ -52,7 +52,7 @@ export class WaitingWrites {
   private readonly flight: WritesInFlight;
   /** Writes in flight whose callers have timed out. */
   private readonly abandoned = new Map<RequestId, Proposal>();
-  /** Of the writes that had to wait since the last search for cancelled ones. */
+  /** The size of the writes that had to wait since the last search for cancelled ones. */
   private unsweptBytes = 0;
   private proposedTerm: Term = 0;
 
@@ -201,7 +201,7 @@ export class WaitingWrites {
     }
   }
 
-  /** After a snapshot replaced entries: what was proposed before may be among them. */
+  /** Runs after a snapshot has replaced entries, because earlier proposals may be among those. */
   private forgetProposed(): void {
     for (const proposal of this.table.filter(({ term }) => term > 0)) proposal.term = unknownTerm;
   }

@@ -65,7 +65,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     return admittedMs >= 0 && admittedMs < this.applied.admittedMs;
   }
 
-  /** To be called in each tick. `overdueMs` is one election timeout ago. */
+  /** Call it in each tick. `overdueMs` is one election timeout ago. */
   tick(nowMs: number, overdueMs: number): void {
     if (this.count > 0) this.window = windowForDisks(this.window, this.deps.quorumDiskMs(nowMs));
     this.needsProbe = Math.max(this.startedMs, this.applied.atMs) <= overdueMs;
@@ -90,7 +90,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     round.totalMs += nowMs - admittedMs;
   }
 
-  /** To be called after the answers of a turn. A round ends when half of what it had in flight is applied. */
+  /** Call it after the answers of a turn. A round ends when half of what it had in flight is applied. */
   adjust(nowMs: number): void {
     const { count, cost, totalMs, peakCost, entries, startedMs } = this.round;
     if (count === 0 || 2 * cost < peakCost) return;

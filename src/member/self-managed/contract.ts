@@ -11,6 +11,6 @@ export interface SelfManaged {
   force(dataId: string): Promise<void>;
   /** Undefined without that flag. */
   report(): MembershipReport | undefined;
-  /** For the one of `members` that was just added. Undefined if it must start with the state `existing`. */
+  /** The flags for the one of `members` that was just added. Undefined if it must start with the state `existing`. */
   sharedFlags(members: readonly MemberRecord[]): SharedFlags | undefined;
 }

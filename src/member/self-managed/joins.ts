@@ -18,7 +18,7 @@ import {
 const joinersMax = 16;
 
 export class Joins {
-  /** By name: the last answers that were "wait". */
+  /** The last answers that were "wait", by name. */
   private readonly waits = new Map<string, { readonly reason: string; readonly untilMs: number }>();
   private inProgress = 0;
 
@@ -141,7 +141,7 @@ export function redirection(
   return undefined;
 }
 
-/** With the peer URLs as they are stored. */
+/** Returns the request with the peer URLs as they are stored. */
 function validated(request: JoinRequest): JoinRequest | undefined {
   const texts = [request.name, request.nonce, request.peerUrls.join()];
   if (texts.some((text) => text === "" || text.length > limits.peerUrlsCharactersMax)) return undefined;

@@ -35,7 +35,7 @@ export interface SelfManagedDeps extends PartContext<"core" | "peers" | "clock" 
 export const logCaller = "member/lifecycle";
 
 export class ManagedLog {
-  /** As last seen: the members that are to be replaced or removed have no link. */
+  /** The feature versions as last seen, because the members that are to be replaced or removed have no link. */
   private readonly featureVersions = new Map<MemberId, number>();
 
   constructor(private readonly deps: SelfManagedDeps) {}

@@ -21,7 +21,7 @@ import {
 import { storedUrlBlocker } from "./stored-urls.js";
 
 export class RebuildForecast {
-  /** As of the last look, each reason once. */
+  /** The blockers that the last check found, each reason once. */
   blockers: readonly Blocker[] = [];
   /** What each peer has answered last, and when it was asked. Release 0.4 tells nothing. */
   private readonly told = new Map<

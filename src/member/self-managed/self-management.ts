@@ -33,7 +33,7 @@ export interface SelfManagedPart extends SelfManaged {
   readonly answers: Pick<PeerAnswers, "join" | "sizeFile" | "joinFlags">;
   /** What would stop this member from rebuilding another one. */
   readonly blockers: readonly Blocker[];
-  /** For an operator's change. Errors: FailedPrecondition if it breaks a rule of self-managed membership; those of `linearize`. */
+  /** Checks an operator's change. Errors: FailedPrecondition if it breaks a rule of self-managed membership; those of `linearize`. */
   checkChange(change: MemberChange, caller: Caller): Promise<void>;
   /** Starts the timers. Call the result to stop them. */
   start(): () => void;

@@ -3,7 +3,7 @@ import { askOthers } from "../cluster/ask-others.js";
 import type { SelfManagedDeps, SelfManagedOptions } from "./managed-log.js";
 
 export class SizeFile {
-  /** As last read; 0 without a valid file. */
+  /** The size as last read; 0 without a valid file. */
   size = 0;
   problem: string | undefined;
 

@@ -38,7 +38,7 @@ export class QuorumSpace {
   constructor(
     private readonly options: Settings<"memberId"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "headroom"> & {
-      /** As `MemberRequests.pendingBytes`. */
+      /** See `MemberRequests.pendingBytes`. */
       readonly pendingBytes: () => number;
     },
   ) {
@@ -69,7 +69,7 @@ export class QuorumSpace {
     this.count(copiesWritten * pendingBytes(), [room]);
   }
 
-  /** As `DiskHeadroom.shortage`, for this member, the leader and a quorum. */
+  /** Extends `DiskHeadroom.shortage` to this member, the leader and a quorum. */
   shortage(bytes: number): string | undefined {
     const { core, headroom } = this.deps;
     if (this.rooms.size === 0) return headroom.shortage(bytes);
@@ -81,7 +81,7 @@ export class QuorumSpace {
     return headroom.shortage(0) ?? `the disk of the data directory is nearly full at ${names}`;
   }
 
-  /** As `DiskHeadroom.admit`, for this member, the leader and a quorum. */
+  /** Extends `DiskHeadroom.admit` to this member, the leader and a quorum. */
   admit(bytes: number): boolean {
     const { headroom, pendingBytes } = this.deps;
     if (this.rooms.size === 0) return headroom.admit(bytes, pendingBytes());
@@ -98,7 +98,7 @@ export class QuorumSpace {
     return this.shortage(0) === undefined;
   }
 
-  /** As `DiskHeadroom.deleteRoomBytes`, for this member, the leader and a quorum. */
+  /** Extends `DiskHeadroom.deleteRoomBytes` to this member, the leader and a quorum. */
   get deleteRoomBytes(): number {
     const own = this.deps.headroom.deleteRoomBytes;
     if (this.rooms.size === 0) return own;

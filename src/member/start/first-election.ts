@@ -9,7 +9,7 @@ import type { Settings } from "../settings.js";
 
 /** A new member waits for this before it leads: mostly one that a test starts. */
 const lookIntervalMs = 10;
-/** After this the election timeout has run out by itself; etcd gives up after 5 s too. */
+/** After so many checks, the election timeout has run out by itself; etcd gives up after 5 s too. */
 const looksMax = 500;
 
 /** Call the result to stop looking. */

@@ -25,7 +25,7 @@ export interface StoredPosition {
 export interface ReconciledLog {
   /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
-  /** To be made durable before raft starts; undefined where the log on disk needs nothing. */
+  /** What must be made durable before raft starts; undefined where the log on disk needs nothing. */
   readonly append: LogAppend | undefined;
 }
 

@@ -37,7 +37,10 @@ export async function replayLog(
   }
 }
 
-/** For a crash before the first flush of the store: true if `id` is the only initial member, and has led since. Initial members are in the first term. */
+/**
+ * True if `id` is the only initial member, and has led since. This matters after a crash before the store's first flush. Initial members are
+ * in the first term.
+ */
 function foundedAlone(log: RaftLog, id: MemberId): boolean {
   if (log.firstIndex() !== 1 || log.lastIndex() < 2 || log.term(2) === log.term(1)) return false;
   const founding = entryConfChange(log.entry(1));

@@ -20,7 +20,7 @@ export interface SurveyPorts {
   readonly addressesOf: (serviceUrl: string) => Promise<readonly string[]>;
 }
 
-/** Between two rounds. A process that starts at a peer URL need not call, so there is no event to wait for. */
+/** The pause between two rounds. A process that starts at a peer URL need not call, so there is no event to wait for. */
 export const surveyIntervalMs = 1_000;
 
 /** One answer for each initial member, for each other one of `logged`, and for each address of the service. Never rejects. */

@@ -37,7 +37,7 @@ const emptyId = "empty";
 /** A member that lacks the store asks the others this often. */
 const askMs = 1_000;
 const tidyIntervalMs = 10_000;
-/** For the RPC. The store itself may take long. */
+/** The timeout of the RPC. The store itself may take long. */
 const answerMsMax = 2_000;
 
 /** Records that say what the keys are, and not who the members are. */

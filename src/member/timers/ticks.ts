@@ -34,7 +34,7 @@ export class Ticks {
   /** When the last interval that was counted ended. */
   private countedMs = 0;
   private stopTimer: () => void;
-  /** At most so many intervals pass at once. The rest of an election timeout passes in real time, with time to hear the leader. */
+  /** The most intervals that pass at once. The rest of an election timeout passes in real time, with time to hear the leader. */
   private readonly restTicks: number;
 
   constructor(
@@ -45,20 +45,20 @@ export class Ticks {
     this.stopTimer = this.startTimer();
   }
 
-  /** To be called before an event other than a heartbeat, and after a change of the leader. */
+  /** Call it before an event other than a heartbeat, and after a change of the leader. */
   wake(): void {
     this.quiet = 0;
     if (this.isResting && !this.deps.hearsLeader()) this.endRest();
   }
 
-  /** As `wake`, where clients wait: they must not wait for the slow timer if the leader falls silent. */
+  /** Replaces `wake` where clients wait: they must not wait for the slow timer if the leader falls silent. */
   stayAwake(): void {
     this.quiet = 0;
     this.awake = awakeTicks;
     if (this.isResting) this.endRest();
   }
 
-  /** To be called before a heartbeat, or the answer to one. */
+  /** Call it before a heartbeat, or the answer to one. */
   heartbeat(): void {
     if (this.isResting) this.countPassed();
   }

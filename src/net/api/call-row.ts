@@ -25,7 +25,7 @@ export interface CallRow<Request> {
   /** True for a request that reads little, however large the store is. Other reads share the time of a turn (shared-time.ts). */
   readonly isShort?: (request: Request) => boolean;
   readonly logged: AuditedCalls | ((request: Request) => AuditedCalls);
-  /** For the audit log: what a request is about other than `keys`. Undefined: the names and ids among its fields. */
+  /** Tells the audit log what a request is about other than `keys`. Undefined: the names and ids among its fields. */
   readonly about?: ((request: Request) => AuditDetails) | undefined;
   /** False: limits of requests do not count it. */
   readonly limited?: false;
@@ -62,7 +62,7 @@ export function permissionsFor<Request>(
   return typeof permissions === "function" ? permissions(request) : permissions;
 }
 
-/** Of the calls by which administrators change the cluster. */
+/** The shared row of the calls by which administrators change the cluster. */
 export const administration: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> & {
   readonly recheck: "never";
 } = {

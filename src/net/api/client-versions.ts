@@ -10,7 +10,7 @@ import { limits } from "../../base/limits.js";
 const versionKey = "client-api-version";
 
 export class ClientVersions {
-  /** By the text that clients send. */
+  /** The counters, by the version text that clients send. */
   private readonly counters = new Map<string, Counter>();
 
   constructor(

@@ -33,7 +33,7 @@ export interface EtcdEndpointDeps {
   readonly storedBytes: () => number;
   /** Promotes a learner for a client of another member. `token` is the client's. Throws StoreError. */
   readonly promote: (id: MemberId, token: string | undefined) => Promise<readonly MemberRecord[]>;
-  /** After a linearizable read. Undefined: no downgrade is under way. */
+  /** The target version, after a linearizable read. Undefined: no downgrade is under way. */
   readonly downgradeTarget: () => Promise<string | undefined>;
 }
 

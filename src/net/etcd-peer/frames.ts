@@ -155,7 +155,7 @@ class MessageFrames {
 }
 
 class AppendFrames {
-  /** Of the last append message: its term, and the index of its last entry. */
+  /** The term of the last append message, and the index of its last entry. */
   private term: Term = 0;
   private index: Index = 0;
 

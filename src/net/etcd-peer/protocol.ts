@@ -71,7 +71,7 @@ export function answerHeaders(clusterId: ClusterId): Record<string, string> {
 /** What the other end says of itself in the head of a request or an answer. */
 export interface PeerHead {
   readonly program: HttpProgram;
-  /** Of etcd, whose protocol this is: "3.7.1". Undefined if the other end does not speak it. */
+  /** The version of etcd, whose protocol this is: "3.7.1". Undefined if the other end does not speak it. */
   readonly version: string | undefined;
 }
 

@@ -16,7 +16,7 @@ export interface GrpcLinkDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** A connection that this member had opened has ended. */
   readonly broke: () => void;
-  /** As `PeerSilence.wasRecent`. */
+  /** See `PeerSilence.wasRecent`. */
   readonly wasSilent: () => boolean;
 }
 
@@ -46,7 +46,7 @@ export class GrpcLink implements Link {
     return this.lanes.long.isReliable;
   }
 
-  /** As `PeerState.isUncallable`. */
+  /** See `PeerState.isUncallable`. */
   get isUncallable(): boolean {
     return this.active && this.lanes.short.channel === undefined;
   }

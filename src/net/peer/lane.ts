@@ -53,7 +53,7 @@ export interface LaneDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** The call of this member has ended after it was accepted. */
   readonly broke: () => void;
-  /** As `PeerSilence.wasRecent`. */
+  /** See `PeerSilence.wasRecent`. */
   readonly wasSilent: () => boolean;
   readonly sent: Counter;
   readonly received: Counter;
@@ -72,7 +72,7 @@ export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boole
 export class Lane {
   /** True if the peer takes part in relaying, as of the last call that it has accepted. */
   relays: boolean | undefined;
-  /** As `PeerState.leaseExtensionMs`. It ends with the own call, because the next process may have other flags. */
+  /** See `PeerState.leaseExtensionMs`. It ends with the own call, because the next process may have other flags. */
   leaseExtensionMs: number | undefined;
   private own: OwnCall | undefined;
   private theirs: PeerCall | undefined;
@@ -95,7 +95,10 @@ export class Lane {
     return this.theirs !== undefined || this.own?.isAccepted === true;
   }
 
-  /** As `isOpen`, for a message that nobody repeats. A cut that broke the own call has probably broken the peer's too, which shows only when that has timed out. */
+  /**
+   * A stricter `isOpen`, for a message that nobody repeats. An outage that broke the own call has probably broken the peer's too, which shows
+   * only when that has timed out.
+   */
   get isReliable(): boolean {
     if (this.own?.isAccepted === true) return !this.own.channel.isOverdue;
     const { theirs, brokeMs, deps } = this;
@@ -107,7 +110,7 @@ export class Lane {
     return this.theirs !== undefined;
   }
 
-  /** For other calls to the peer; undefined while it does not take any. */
+  /** The channel for other calls to the peer; undefined while it does not take any. */
   get channel(): GrpcChannel | undefined {
     return this.own?.isAccepted === true ? this.own.channel : undefined;
   }

@@ -27,7 +27,7 @@ export interface Link extends Carrier {
   readonly active: boolean;
   /** The peer has called this member, and the call stands. */
   readonly isCalled: boolean;
-  /** As the peer has said itself; undefined until then. */
+  /** The program that the peer says it runs; undefined until it has said so. */
   readonly program: PeerProgram | undefined;
   /** The peer is there: a long pause before the next call ends at once. */
   wake(): void;

@@ -18,12 +18,12 @@ import { scaledWaitMs, type Timers } from "../../member/settings.js";
 import { connectToAny } from "./ask.js";
 import type { ConnectPeer } from "./lane.js";
 
-/** For the connection, and again for the answer, ms, before `scaledWaitMs`. */
+/** The timeout for the connection, and again for the answer, ms, before `scaledWaitMs`. */
 const keyAnswerMs = 1_000;
 
 export interface MemberProofDeps {
   readonly timers: Timers;
-  /** From the membership, never from the caller. */
+  /** The URLs come from the membership, never from the caller. */
   readonly urlsOf: (id: MemberId) => readonly string[];
   readonly connect: ConnectPeer;
   /** The verified certificate of the server at `url`, as of the last connection to it. */

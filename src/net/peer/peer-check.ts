@@ -76,7 +76,7 @@ export async function checkPeer(
   if (caller.to !== deps.memberId) throw new Refusal("mismatch", otherMemberText);
 }
 
-/** For a call that is meant for another member. Returns the caller. Throws Refusal unless this member's own log names it. */
+/** Checks a call that is meant for another member. Returns the caller. Throws Refusal unless this member's own log names it. */
 export function checkListedPeer(caller: PeerCaller, deps: PeerCheckDeps): MemberId {
   const from = checkData(caller, "member", deps);
   if (!deps.directory.isMember(from)) throw unknownSender();

@@ -33,14 +33,17 @@ export interface PeerLinkDeps<Other extends Link>
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
   readonly left: () => void;
-  /** As `PeerEvents.gone`. Called once for each time that the link was up. */
+  /** See `PeerEvents.gone`. Called once for each time that the link was up. */
   readonly gone: () => void;
   /** The peer refuses this member. */
   readonly refused: (reason: string) => void;
 }
 
 export class PeerLink<Other extends Link> {
-  /** In the list of members, for the next connection. One that works stays, because the peer moves only when it starts again. */
+  /**
+   * The peer's URLs in the list of members, for the next connection. A connection that works stays, because the peer moves only when it
+   * starts again.
+   */
   urls: readonly string[];
   readonly routed: RoutedLink;
   readonly process: PeerProcess;
@@ -54,9 +57,9 @@ export class PeerLink<Other extends Link> {
   private isClosed = false;
   /** "refused": its port has refused a connection since the link was last up. "gone": that was reported, or the link was never up. */
   private life: "up" | "refused" | "gone" = "gone";
-  /** Since when the link stands, on the monotonic clock; undefined while it does not. */
+  /** The time at which the link came up, on the monotonic clock; undefined while it is down. */
   private sinceMs: number | undefined;
-  /** Of the last attempt; undefined while the peer is active. */
+  /** The problem of the last attempt; undefined while the peer is active. */
   private problem: LinkProblem | undefined;
   /** The same since it was last active. */
   private readonly reasons = new LoggedReasons();

@@ -81,7 +81,7 @@ export class PeerLinks<Other extends Link = Link>
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();
-  /** As the peers have said. */
+  /** The feature version that each peer has reported. */
   private readonly featureVersions = new Map<MemberId, number>();
   private readonly stopProbes: () => void;
   private readonly input = new PiledInput(() => this.deps.events.resumed());

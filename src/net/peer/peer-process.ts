@@ -23,7 +23,7 @@ export class PeerProcess {
     },
   ) {}
 
-  /** As `PeerState.twinUrls`. */
+  /** See `PeerState.twinUrls`. */
   get twinUrls(): readonly string[] | undefined {
     const { twin } = this;
     return twin && this.deps.clock.monotonicMs() < twin.untilMs ? twin.urls : undefined;

@@ -11,7 +11,7 @@ export class PiledInput {
 
   constructor(private readonly wasRead: () => void) {}
 
-  /** To be called at each tick, and before `isUnread` is used. */
+  /** Call it at each tick, and before `isUnread` is used. */
   noteAwake(nowMs: number): void {
     if (nowMs - this.awakeMs > freezeMs) void this.read();
     this.awakeMs = nowMs;

@@ -35,7 +35,7 @@ export class Redial {
     this.dial();
   }
 
-  /** After a call that failed or ended. `pauseMsMin`: the peer will not take this call soon. */
+  /** Schedules the next attempt after a call that failed or ended. `pauseMsMin`: the peer will not take this call soon. */
   later(pauseMsMin = 0): void {
     this.cancel();
     if (this.isOver) return;

@@ -45,8 +45,8 @@ export interface RelayChannels {
 
 export interface RelayLinks extends RelayChannels {
   /**
-   * Of Raft messages. Nobody repeats a proposal that is lost with its relay. So a member that stops asks the senders to end their streams, and
-   * passes on all that they have sent until then.
+   * The relayed streams of Raft messages. Nobody repeats a proposal that is lost with its relay. So a member that stops asks the senders to
+   * end their streams, and passes on all that they have sent until then.
    */
   readonly relayedStreams: OpenCalls;
   /** This member begins to relay messages. Call the result when that has ended. */

@@ -25,7 +25,7 @@ export interface RelayDeps extends RelayChannels {
   readonly timers: RouteTimers;
   /** The members that can relay to `peer` now. */
   relaysTo(peer: MemberId): readonly MemberId[];
-  /** As `PeerLink.distanceMs`; 0 until that is known. */
+  /** The peer's `PeerLink.distanceMs`; 0 until that is known. */
   distanceMs(peer: MemberId): number;
 }
 
@@ -33,7 +33,7 @@ export interface RoutedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet" | "pool"> {
   readonly relaying: RelayDeps;
   readonly direct: () => Carrier;
-  /** Of the direct link. */
+  /** True if the direct link carries entries. */
   readonly carriesEntries: () => boolean;
   readonly unreachable: () => void;
   readonly gone: () => void;
@@ -42,13 +42,13 @@ export interface RoutedLinkDeps
 export class RoutedLink implements Carrier {
   readonly route: PeerRoute;
   private relayed: RelayedLink | undefined;
-  /** Since when the peer is reachable on one route or another. Valid while messages are relayed. */
+  /** The time since which the peer has been reachable on one route or another. Valid while messages are relayed. */
   private reachedMs = 0;
   /** Each fails an RPC that is in flight on the current route. */
   private readonly rpcs = new Set<(error: Error) => void>();
   /** The peer's calls through relays. */
   private readonly calls = new Set<PeerCall>();
-  /** As `PeerState.relayedTo`, once for each call. */
+  /** The members of `PeerState.relayedTo`, once for each call. */
   private readonly relayedTo: MemberId[] = [];
   private isClosed = false;
 
@@ -100,7 +100,7 @@ export class RoutedLink implements Carrier {
     return () => this.calls.delete(call);
   }
 
-  /** As `RelayLinks.noteRelaying`, for the messages of this peer. */
+  /** Implements `RelayLinks.noteRelaying` for the messages of this peer. */
   noteRelaying(to: MemberId): () => void {
     this.relayedTo.push(to);
     return () => this.relayedTo.splice(this.relayedTo.indexOf(to), 1);

@@ -345,7 +345,7 @@ function readChange({
   }
 }
 
-/** For a field of 32 bits. */
+/** Rounds `ms` so that it fits a field of 32 bits. */
 function wholeMs(ms: number): number {
   return Math.min(Math.round(ms), 0xffff_ffff);
 }

@@ -71,7 +71,7 @@ export interface CallingProcess {
 export interface CalledLinks extends RelayLinks {
   /** True if this member takes part in relaying. */
   readonly relays: boolean;
-  /** As `PeerState.leaseExtensionMs`, of this member. */
+  /** This member's `PeerState.leaseExtensionMs`. */
   readonly leaseExtensionMs: number;
   readonly origin: MemberOrigin;
   watermarkOf(peer: MemberId): Watermark | undefined;
@@ -80,7 +80,7 @@ export interface CalledLinks extends RelayLinks {
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall, processId: string): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
-  /** As `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer gets no link. */
+  /** Works like `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer gets no link. */
   attachRelayed(peer: Peer, relay: MemberId, call: PeerCall): (() => void) | undefined;
   received(peer: MemberId, message: Message): void;
 }

@@ -15,7 +15,7 @@ const harmless = [
   /^ETCD_LOCK_(?:KEY|REV)=/,
 ];
 
-/** Without the prefix, other programs use these names too. So they do with any single word. */
+/** Other programs use these names too, without the prefix. The same holds for any single word. */
 const commonNames =
   /^(?:[^_]*|LOG_\w+|(?:DATA|BACKUP)_DIR|(?:CERT|KEY|CONFIG)_FILE|AUTH_TOKEN|FEATURE_GATES)$/;
 

@@ -28,7 +28,7 @@ export function withAdvice(error: unknown, known: KnownCluster): unknown {
   return new DamageError(`${error.message}. ${adviceFor(known)}`, { cause: error });
 }
 
-/** For a member that needs no operator. */
+/** Strips the advice from an error, for a member that needs no operator. */
 export function withoutAdvice(error: Error): Error {
   const { cause } = error;
   return cause instanceof Error && error.message.startsWith(cause.message) ? withoutAdvice(cause) : error;

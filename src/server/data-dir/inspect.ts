@@ -61,7 +61,7 @@ export async function inspectDisk(config: ServerConfig, logger: Logger, damage?:
 export interface LoggedMembers {
   readonly own: readonly (InitialAddress & { readonly id: MemberId })[];
   readonly others: readonly InitialAddress[];
-  /** As the member would tell it. Undefined without an intact lineage. */
+  /** The origin as the member would report it. Undefined without an intact lineage. */
   readonly origin?: Origin | undefined;
 }
 

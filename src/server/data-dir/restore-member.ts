@@ -120,7 +120,7 @@ async function withFetched<Result>(
 /** The cluster that the restored member belongs to. */
 export interface RestoredCluster extends MemberIdentity {
   readonly members: readonly MemberRecord[];
-  /** Before any bump. */
+  /** The revision before any bump. */
   readonly revision: Revision;
 }
 

@@ -112,7 +112,7 @@ export function dropDataAside(
   return stop;
 }
 
-/** Before a start: deletes the data that `--discard-data` names, and reminds of those that are still kept. */
+/** Runs before a start. Deletes the data that `--discard-data` names, and reminds of those that are still kept. */
 export async function discardNamedData(
   config: DataDirs & Pick<ServerConfig, "discardData">,
   { logger, checkUnused }: { readonly logger: Logger; readonly checkUnused: () => Promise<void> },

@@ -75,7 +75,7 @@ export function snapshotReceiver(
   };
 }
 
-/** For MemberPorts.nextStores. */
+/** Implements `MemberPorts.nextStores`. */
 export function nextStores(config: ServerConfig, storeDeps: RevisionStoreDeps): NextStores {
   const stores = new NextStoresOnDisk(storeDirectory(config), {
     ...storeDeps,

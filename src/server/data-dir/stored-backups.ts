@@ -13,7 +13,7 @@ export interface StoredBackups {
 export interface RestoreSettings {
   /** Undefined: that of --backup-identity-file. */
   readonly identityFile: string | undefined;
-  /** As --restore-accept-revision. */
+  /** The value of --restore-accept-revision. */
   readonly acceptedRevision?: string | undefined;
 }
 

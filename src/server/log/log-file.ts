@@ -11,7 +11,7 @@ import type { LogRotator } from "./log-rotation.js";
 export interface LogOutput {
   /** `batch` contains whole lines. Never blocks. False if it is dropped, because too much waits. */
   write(batch: Buffer): boolean;
-  /** For a process that ends: tries to write the waiting lines until `deadlineMs` (monotonic clock). */
+  /** Tries to write the waiting lines until `deadlineMs` (monotonic clock), before the process exits. */
   drain(deadlineMs: number): void;
 }
 

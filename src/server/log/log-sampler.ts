@@ -4,7 +4,7 @@
  */
 import { setTimeout } from "../../base/timers.js";
 
-/** As in etcd's logger. */
+/** The same limit as in etcd's logger. */
 const linesPerWindowMax = 100;
 const windowMs = 1_000;
 

@@ -25,7 +25,7 @@ export class LogWriter implements Logger {
   private linesLength = 0;
   private scheduled = false;
   private droppedLines = 0;
-  /** For warnings and errors. Lower levels record changes, such as those of users, or were asked for. */
+  /** Samples only warnings and errors. Lower levels record changes, such as those of users, or were asked for. */
   private readonly sampler = new LogSampler((message, lines) =>
     this.write("warn", "server/log", "suppressed repeated log lines", { message, lines }),
   );
@@ -55,13 +55,13 @@ export class LogWriter implements Logger {
     if (this.sampler.passes(message)) this.write("error", caller, message, fields);
   }
 
-  /** For the last line of a process that cannot continue. The line is written before this returns. */
+  /** Writes the last line of a process that cannot continue. The line is written before this returns. */
   fatal(caller: string, message: string, fields?: LogFields): void {
     this.write("fatal", caller, message, fields);
     this.flush();
   }
 
-  /** For the last line of a process that stops because of a bug. The line is written before this returns. */
+  /** Writes the last line of a process that stops because of a bug. The line is written before this returns. */
   panic(caller: string, message: string, fields?: LogFields): void {
     this.write("panic", caller, message, fields);
     this.flush();

@@ -17,7 +17,7 @@ const answerMsMax = 500;
 
 export class KnownAddresses implements Resolver {
   private readonly path: string;
-  /** By host name. */
+  /** The addresses, by host name. */
   private readonly kept: Map<string, readonly string[]>;
   /** The last answer of DNS for each name, however late it was. */
   private readonly found = new Map<string, readonly string[]>();

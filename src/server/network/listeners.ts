@@ -77,7 +77,7 @@ export class Listeners {
     await Promise.all(this.clientServers.map((server) => server.drain(options)));
   }
 
-  /** As `GrpcServer.pause` does, for all addresses. */
+  /** Calls `GrpcServer.pause` for all addresses. */
   pause(): void {
     for (const server of this.servers) server.pause();
   }

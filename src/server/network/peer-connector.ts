@@ -134,7 +134,7 @@ function peerConnector(
   });
 }
 
-/** Below the 5 s after which etcd closes an idle connection. */
+/** It is below the 5 s after which etcd closes an idle connection. */
 const idleMsMax = 4_000;
 /** Connections to one member for RPCs. Its port has room for ten of each member, and two are for streams. */
 const connectionsMax = 8;

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 
 export interface SearchConfig {
-  /** Without dots at the end. */
+  /** The search domains, without dots at the end. */
   readonly domains: readonly string[];
   /** A name with fewer dots is tried with the domains first. */
   readonly ndots: number;

@@ -29,7 +29,7 @@ export function dataSizes(core: Pick<MemberCore, "state">, store: RevisionStore)
   };
 }
 
-/** About the memory of leases, users and roles. */
+/** Estimates the memory of leases, users and roles. */
 function recordBytes({ state }: Pick<MemberCore, "state">): number {
   return state.leases.count * leaseBytes + state.auth.memoryBytes;
 }

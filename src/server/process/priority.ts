@@ -1,7 +1,7 @@
 import { getPriority, setPriority } from "node:os";
 import { threadIds } from "../../base/async/thread-pool.js";
 
-/** As "nice" counts: a thread at -5 gets three times the CPU time of one at 0. */
+/** A nice value: a thread at -5 gets three times the CPU time of one at 0. */
 const raisedPriority = -5;
 
 /**

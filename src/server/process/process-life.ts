@@ -48,7 +48,7 @@ export class ProcessLife {
     return this.stopSignal !== undefined || this.removed;
   }
 
-  /** From now on a signal stops `server`. If a signal came before, `server` is stopped now. */
+  /** From now on, a signal stops `server`. If a signal came before, `server` is stopped now. */
   serve(server: Stoppable): void {
     this.server = server;
     if (this.stopping) void this.stop(server);

@@ -43,7 +43,7 @@ interface Resources {
 
 let resources: Resources | undefined;
 
-/** To be called at a member's start: loading a module blocks, and later its disk may hang. */
+/** Call it at a member's start: loading a module blocks, and later its disk may hang. */
 export function prepareResources(logger: Logger, memory: MemoryReadings): void {
   resources ??= loadResources(memory);
   // A small pool is no reason for a warning: every program that embeds a member has one by default.
@@ -101,7 +101,7 @@ function loadResources(memory: MemoryReadings): Resources {
   return { loaded, missing };
 }
 
-/** Without the list of files that Node.js appends if it misses a module. */
+/** The error's message, without the list of files that Node.js appends if it misses a module. */
 function reasonOf(error: unknown): string {
   return (error instanceof Error ? error.message : String(error)).split("\n", 1)[0]!;
 }

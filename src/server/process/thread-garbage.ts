@@ -14,7 +14,7 @@ export function threadCollector(containerBytes: number, dataBytes: () => number)
   // Of this thread's heap.
   const readings = new ProcessReadings("program");
   const otherBytes = (): number => readings.heapBytes() - dataBytes();
-  /** Since the last collection. */
+  /** The lowest reading since the last collection. */
   let lowestBytes = Number.POSITIVE_INFINITY;
   return () => {
     const bytes = otherBytes();

@@ -1,4 +1,4 @@
-/** With what a self-managed cluster begins: nothing, or the newest state of --restore-from. */
+/** The state with which a self-managed cluster begins: nothing, or the newest state of --restore-from. */
 
 import type { Logger } from "../../base/logger.js";
 import { discardAdvice } from "../../core/identity/conflicts.js";
@@ -25,7 +25,7 @@ export function initialState(
       acceptedRevision: acceptedRevision ?? bootstrap.restoreAcceptRevision,
     });
   };
-  /** By backup. They show only at the end of its log, which is not replayed again while the process waits. */
+  /** The related sites of each backup. They show only at the end of its log, which is not replayed again while the process waits. */
   const sitesOf = new Map<string, readonly string[]>();
   return {
     readState: async () => {

@@ -8,7 +8,7 @@ import type { ServerConfig } from "../flags/server-config.js";
 
 export interface RestoreRequest extends RestoreSettings {
   readonly location: string;
-  /** As --restore-as-primary. */
+  /** The value of --restore-as-primary. */
   readonly asPrimary?: string | undefined;
 }
 

@@ -18,7 +18,7 @@ export interface CertificateFile {
 }
 
 export interface LoadedFile extends CertificateFile {
-  /** For a pair: the certificate's file, then the key's. */
+  /** The contents of the files. A pair has the certificate's file, then the key's. */
   readonly contents: readonly PemFile[];
 }
 
@@ -58,7 +58,7 @@ export const failureEffects = {
 export interface FileState {
   /** The certificates that the next connection would use. Undefined if their expiry does not matter, or if none were read. */
   readonly inUse: CertificateFile | undefined;
-  /** As in `WatchedFiles`. */
+  /** See `WatchedFiles.changedMs`. */
   readonly changedMs: number;
   /** Without `effect`, the files have never been read. */
   readonly failure: (FileFailure & { readonly effect: string | undefined }) | undefined;
@@ -67,7 +67,7 @@ export interface FileState {
 /** Looks at the disk. Never rejects. */
 export type CertificateSource = () => Promise<readonly FileState[]>;
 
-/** For files whose expiry does not matter. */
+/** The state of files whose expiry does not matter. */
 export function failureOf({ inUse, changedMs, failure }: WatchedFiles<unknown>, effect: string): FileState {
   const ofUse = inUse === undefined ? undefined : effect;
   return { inUse: undefined, changedMs, failure: failure && { ...failure, effect: ofUse } };
@@ -85,7 +85,7 @@ export function sourceOf(
   };
 }
 
-/** For a CA bundle that a library reads. */
+/** The source for a CA bundle that a library reads. */
 export function bundleSource(path: string): CertificateSource {
   const all = [watchBundle(path)];
   return sourceOf(watchTogether(all), all, failureEffects.library);

@@ -67,7 +67,7 @@ export class CertificateInventory {
   /** The problems that are in the log and still last. */
   private logged = new Set<string>();
   private readonly clients = new Set<Client>();
-  /** By the name of each file, the certificates that it had at the start. */
+  /** The certificates that each file had at the start, by its name. */
   private readonly first = new Map<string, string>();
 
   /** Many requests at once share one look at the files. */

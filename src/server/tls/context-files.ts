@@ -35,7 +35,7 @@ export interface TlsContext {
   readonly trusted: readonly X509Certificate[] | undefined;
   readonly pair: LoadedPair | undefined;
   readonly bundle: LoadedFile | undefined;
-  /** Of `bundle`. At another time, the same files may give another context. */
+  /** The CAs that `bundle` trusts. At another time, the same files may give another context. */
   readonly trust: Trust | undefined;
 }
 
@@ -77,7 +77,7 @@ export class ContextFiles {
     return this.current();
   }
 
-  /** For the files in use, and the time of the call. It is the same object until one of them makes a difference. */
+  /** The context for the files in use, and the time of the call. It is the same object until one of them makes a difference. */
   current(): TlsContext {
     const [pair, bundle, { made }] = [this.pair?.inUse, this.bundle?.inUse, this];
     if (made && made.pair === pair && made.bundle === bundle && (made.trust?.isCurrent() ?? true))

@@ -10,7 +10,7 @@ export interface FileFailure {
   /** The first of the files that `error` names. */
   readonly path: string;
   readonly error: Error;
-  /** By the times of the files, so it is also known if nobody has looked for hours. */
+  /** The start of the failure. It comes from the times of the files, so it is also known if nobody has looked for hours. */
   readonly sinceMs: number;
 }
 
@@ -57,7 +57,10 @@ export class WatchedFiles<Value> {
     private readonly parse: (contents: readonly PemFile[]) => Value,
   ) {}
 
-  /** For the start of a process, because it blocks. Errors: those of `parse`, or an Error that names the file that cannot be read. */
+  /**
+   * Loads the files. It blocks, so call it only at the start of a process. Errors: those of `parse`, or an Error that names the file that
+   * cannot be read.
+   */
   load(): Value {
     const stamps = this.paths.map(stampNow).join();
     this.use(this.paths.map(loadPem), stamps);

@@ -39,7 +39,7 @@ function checksClients({ listenClientUrls, listenClientHttpUrls, clientTls }: Se
 
 interface Exposure {
   readonly look: () => Promise<void>;
-  /** By the bundles that were read last. The listeners use those too while the disk is slow. */
+  /** Why the port is exposed, judged by the bundles that were read last. The listeners use those too while the disk is slow. */
   readonly reason: () => string | undefined;
   readonly assertKnown: () => void;
 }

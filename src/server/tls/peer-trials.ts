@@ -26,7 +26,7 @@ export interface FailedTrial {
   /** The own file that takes part: the certificate if the other side refuses, otherwise the CA bundle. */
   readonly path: string;
   readonly reason: string;
-  /** Since the last change of an own file. When those of the other member changed is not known here. */
+  /** The time of the last change of an own file. When those of the other member changed is not known here. */
   readonly sinceMs: number;
 }
 
@@ -88,7 +88,7 @@ function pathFor(reason: string, { certFile, clientCertFile, trustedCaFile }: Tr
 class Trial {
   private failed: Omit<FailedTrial, "path"> | undefined;
   private triedMs = Number.NEGATIVE_INFINITY;
-  /** Of the own files: as last heard, and as tried. */
+  /** When the own files last changed: as last reported, and as of the last trial. */
   private changedMs = 0;
   private triedChangeMs = 0;
   /** A report does not wait for a distant or slow member. The next one has the result. */

@@ -9,16 +9,13 @@ import { pemBlocks } from "../../tls/pem.js";
 
 /** CAs are named as `nameKey` gives them. */
 export interface RevokedSerials {
-  /** For each serial number, the CAs that have revoked it. */
+  /** The CAs that have revoked each serial number. */
   readonly revokers: ReadonlyMap<bigint, readonly string[]>;
   /** The CAs that have a list, also an empty one, or entries in an indirect list. */
   readonly issuers: ReadonlySet<string>;
 }
 
-/**
- * In PEM there may be several lists, for example of a CA and of those below it. Throws DerError if `bytes` is not a
- * revocation list.
- */
+/** A PEM file may have several lists, for example of a CA and of those below it. Throws DerError if `bytes` is not a revocation list. */
 export function parseRevocationLists(bytes: Buffer): RevokedSerials {
   const inPem = pemBlocks(bytes).filter(({ label }) => label === "X509 CRL");
   const lists = inPem.length === 0 ? [bytes] : inPem.map(({ der }) => der);

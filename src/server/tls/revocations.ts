@@ -27,7 +27,7 @@ export class Revocations {
   /** Never rejects. */
   readonly look: () => Promise<void>;
   readonly list: WatchedFiles<RevokedSerials>;
-  /** For the trusted CAs that another CA has certified. The other side need not send their certificates. */
+  /** The CA bundle, for the trusted CAs that another CA has certified. The other side need not send their certificates. */
   private readonly bundle: WatchedFiles<LoadedFile> | undefined;
   /** Gets a sentence about a certificate whose number is in the list of another CA. */
   private readonly warn: (text: string) => void;
@@ -48,7 +48,7 @@ export class Revocations {
     this.warn = oncePerText((text) => log.warn("server/tls", text, { "crl-file": crlFile }));
   }
 
-  /** For the start of a process. Errors: Error that names the file that cannot be used. */
+  /** Loads the files at the start of a process. Errors: Error that names the file that cannot be used. */
   load(): void {
     this.bundle?.load();
     this.list.load();

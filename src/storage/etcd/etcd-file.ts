@@ -75,7 +75,7 @@ export class EtcdFile implements FileBytes {
     finish(this.sha256Check());
   }
 
-  /** As `checkSha256`, but accepts the copy of a database, which has no hash. */
+  /** Checks like `checkSha256`, but accepts the copy of a database, which has no hash. */
   checkAnySha256(): void {
     if (hasSha256(this.sizeBytes)) this.checkSha256();
     else if (this.sizeBytes % sectorBytes !== 0)

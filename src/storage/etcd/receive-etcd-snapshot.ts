@@ -33,7 +33,7 @@ import { readSnapshotHead } from "./snapshot-head.js";
 import { positionOf } from "./snapshot-position.js";
 
 export interface EtcdSnapshot {
-  /** Without the data that etcd 3.5 needs. */
+  /** The Raft message, without the data that etcd 3.5 needs. */
   readonly message: SnapshotMessage;
   readonly snapshot: SnapshotOnDisk;
 }

@@ -36,10 +36,10 @@ import { type BucketPair, compactionPair, metaPair, pairOfState } from "./save-s
 import { WaitingPairs } from "./waiting-pairs.js";
 
 export interface Snapshot {
-  /** Without the hash. */
+  /** The size without the hash. */
   readonly sizeBytes: number;
   readonly revision: Revision;
-  /** Of the records that each pass holds at once, mostly users and roles. */
+  /** The size of the records that each pass holds at once, mostly users and roles. */
   readonly sortedBytes: number;
   /** The file in chunks of limits.backupChunkBytes. Errors: DamageError. */
   pages(): AsyncIterable<Uint8Array>;

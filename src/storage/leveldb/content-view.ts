@@ -16,7 +16,7 @@ export class ContentView implements StoreView {
   readonly compactedRevision: Revision;
   protected readonly view: HeldView;
   protected readonly mark: StoreMark;
-  /** For each block. */
+  /** The dead records of each block. */
   private readonly dead: readonly (DeadRecords | undefined)[];
   private isClosed = false;
 

@@ -29,7 +29,7 @@ import { type Pass, storedEntries } from "./stored-entries.js";
 /** The content of one atomic batch. */
 export interface ContentChange {
   readonly applied: AppliedPosition;
-  /** In ascending order, without overlap. */
+  /** The splices in ascending order, without overlap. */
   readonly splices: readonly BlockSplice[];
   /** New blocks from `writeAhead`. */
   readonly written?: readonly StoredBlockKey[];
@@ -38,7 +38,7 @@ export interface ContentChange {
 
 /** The content at one moment. The files of its blocks stay until it is closed. */
 export interface HeldView {
-  /** As `storedEntries`. */
+  /** See `storedEntries`. */
   entries(range: KeyRange, pass: Pass): AsyncIterable<readonly StoreEntry[]>;
   /** May be called twice. */
   close(): Promise<void>;

@@ -73,7 +73,7 @@ export class ContentSummary {
     return counts && this.plainSum === plainSum && this.mixedSum === mixedSum;
   }
 
-  /** For error texts. */
+  /** Describes the summary in error messages. */
   toString(): string {
     const digest = [this.plainSum, this.mixedSum].map((sum) => sum.toString(16).padStart(8, "0")).join("");
     return `${this.blocks} blocks and ${this.states} state records with digest ${digest}`;

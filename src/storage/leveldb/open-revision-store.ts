@@ -67,7 +67,7 @@ async function openActive(
   }
 }
 
-/** For a directory without an active database: the one that a crash kept from becoming active, or a new one. */
+/** Chooses the database of a directory that has no active one: the one that a crash kept from becoming active, or a new one. */
 async function firstDatabase(directory: string): Promise<string> {
   const names = await listDatabases(directory);
   if (names.length > 1) throw missingActive(directory, `says which of ${names.join(", ")} is in use`);

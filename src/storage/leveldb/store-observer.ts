@@ -13,7 +13,7 @@ export interface RevisionStoreObserver {
   snapshotClosed(durationMs: number): void;
 }
 
-/** For tests and the simulator. */
+/** The observer of tests and the simulator. */
 export const silentStoreObserver: RevisionStoreObserver = {
   flushed() {},
   dropped() {},

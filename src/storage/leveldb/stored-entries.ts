@@ -35,8 +35,8 @@ interface Window {
 }
 
 /**
- * As `OrderedStore.entries`. A block that is missing in its file has too few bytes, which the caller notices by the size in
- * the key. While the caller works on a slice, the next one is read.
+ * Iterates like `OrderedStore.entries`. A block that is missing in its file has too few bytes, which the caller notices by the size in the
+ * key. While the caller works on a slice, the next one is read.
  */
 export async function* storedEntries(
   ordered: OrderedStore,

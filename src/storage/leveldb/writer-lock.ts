@@ -18,7 +18,7 @@ export class WriterLock {
     });
   }
 
-  /** As `run`. After a failure of `task` no other runs, because neither LevelDB nor the page cache can be trusted. */
+  /** Runs `task` like `run`. After a failure of `task` no other runs, because neither LevelDB nor the page cache can be trusted. */
   write<Result>(task: () => Promise<Result>): Promise<Result> {
     return this.run(async () => {
       try {

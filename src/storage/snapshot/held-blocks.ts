@@ -7,7 +7,7 @@ import type { RevisionId } from "../../core/mvcc/contract.js";
 import { type BlockKey, blockKeyBytes, decodeStoredKey, type StoredBlockKey } from "../leveldb/keys.js";
 
 export class HeldBlocks {
-  /** By the revision with which they begin. Two blocks with the same one would make a store damaged. */
+  /** The blocks' keys, by the revision with which each begins. Two blocks with the same one would make a store damaged. */
   private readonly keys = new Map<string, StoredBlockKey>();
 
   add(key: StoredBlockKey): void {

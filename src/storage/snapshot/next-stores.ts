@@ -72,7 +72,7 @@ export class NextStoresOnDisk {
   }
 }
 
-/** On a full disk, each attempt would otherwise take more of it. */
+/** Removes `path` if the work fails. On a full disk, each attempt would otherwise take more space. */
 function removedOnFailure<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
   return work().catch(async (error: unknown) => {
     await rm(path, { recursive: true, force: true });

@@ -19,7 +19,7 @@ import { decodeState } from "../leveldb/state-table.js";
 export const snapshotMagic: Uint8Array = latin1ToBytes("quorate store image\n");
 /** The release before this one knows only the first. Only a snapshot that leaves out blocks has the second. */
 export const snapshotVersions = { whole: 1, partial: 2 } as const;
-/** In place of the length of a value that is left out. */
+/** This marker replaces the length of a value that is left out. */
 export const heldValue = 0xffff_ffff;
 /** In place of a key length, this starts the trailer. */
 export const trailerStart = 0xffff_ffff;

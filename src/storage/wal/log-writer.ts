@@ -34,7 +34,7 @@ export interface WriterStart {
 }
 
 export interface PlannedWrite {
-  /** To be written one after the other. Valid until the next call of `plan`. */
+  /** The buffers to write, one after the other. Valid until the next call of `plan`. */
   readonly parts: readonly Uint8Array[];
   readonly lengthBytes: number;
   readonly offsetBytes: number;

@@ -114,7 +114,7 @@ export class CallRight implements Disposable {
     this.watches?.proceed();
   }
 
-  /** For a call without watches, before it delivers something. */
+  /** Finishes a due review at once. A call without watches does this before it delivers something. */
   reviewNow(): void {
     if (this.isInDoubt) finish(this.review());
   }

@@ -26,7 +26,7 @@ export interface HashRequest {
   /** See PasswordHasher. */
   readonly salt: string | number;
   readonly call: WaitingCall;
-  /** Of the client, without the port. */
+  /** The client's address, without the port. */
   readonly address: string;
   /** Returns how long the hash must still wait after wrong passwords, in ms; 0 or less if it may start. */
   readonly waitMs: () => number;
@@ -53,7 +53,7 @@ export interface HashQueueDeps {
 
 export class HashQueue {
   private readonly jobs = new Map<string, Job>();
-  /** By address. The first one has the next turn. */
+  /** The waiting jobs, by address. The first address is served next. */
   private readonly lanes = new Map<string, QueuedJob[]>();
   private running = 0;
   private stopTimer = (): void => {};

@@ -93,7 +93,7 @@ export class Passwords {
   }
 }
 
-/** With a cost of 4 to 30: one of 31 takes months. A client can set any text as the hash of a user. */
+/** Matches a hash with a cost of 4 to 30: one of 31 takes months. A client can set any text as the hash of a user. */
 export const bcryptHash = /^\$2[aby]\$(0[4-9]|[12]\d|30)\$[./A-Za-z0-9]{53}$/;
 
 /** A hash that no password has. */

@@ -55,7 +55,7 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   /** Makes the request that goes into the log; undefined: it goes as it came. */
   readonly prepare?: (request: Request, call: CallContext, caller: Caller) => Promise<Request>;
   readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => HandlerResponse<Response>;
-  /** Of a change: etcd's message for the log of the server, and its fields. Never a secret. */
+  /** The message that etcd logs for this change, and its fields. Never a secret. */
   readonly says?: string;
   readonly fields?: (request: Request) => LogFields;
 }

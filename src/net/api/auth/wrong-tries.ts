@@ -24,7 +24,7 @@ export interface LoginThrottle {
 }
 
 export class WrongTries {
-  /** In the order of the last one. */
+  /** The wrong tries, in the order of each key's last one. */
   private readonly tries = new Map<string, Tries>();
 
   constructor(private readonly deps: { readonly clock: Pick<Clock, "monotonicMs"> }) {}

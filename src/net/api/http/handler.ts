@@ -34,7 +34,7 @@ type Page =
   | Endpoint
   | { readonly serve: Endpoint; readonly prepare?: () => Promise<void>; readonly isProbe?: true };
 
-/** For the client port: /version, /health, /livez, /readyz, /metrics, /debug/vars, and /v3/ through the gateway. */
+/** The handler of the client port: /version, /health, /livez, /readyz, /metrics, /debug/vars, and /v3/ through the gateway. */
 export function createHttpHandler(
   member: Member,
   registry: MetricRegistry,
@@ -52,7 +52,7 @@ export function createHttpHandler(
   return withPathTarget(withAccessControl(withPlainPath(handler), options, log));
 }
 
-/** For ports without the API: `options.endpoints`, /metrics and the health endpoints. */
+/** The handler of ports without the API: `options.endpoints`, /metrics and the health endpoints. */
 export function createMetricsHandler(
   member: Member,
   registry: MetricRegistry,

@@ -32,7 +32,7 @@ export async function metricsEndpoint(
   respond(response, 200, type, await compress(text));
 }
 
-/** Of a process that is no member yet. A member's other metrics are left out, because zeros would read as measurements. */
+/** Serves the metrics of a process that is no member yet. A member's other metrics are left out, because zeros would read as measurements. */
 export function waitingMetrics(reason: string, response: HttpResponse): void {
   const registry = new MetricRegistry();
   registry.gauge("quorate_start_waiting", reason).set(1);

@@ -84,7 +84,7 @@ function isForeign(request: HttpRequest, sites: Sites): boolean {
 }
 
 /**
- * For a request without an origin, such as that for an image or a frame. "same-site" includes other ports of this host. A link is
+ * Judges a request without an origin, such as that for an image or a frame. "same-site" includes other ports of this host. A link is
  * harmless, because its page cannot read the answer, unless it starts a profile.
  */
 export function isLoadedByOtherSite(request: HttpRequest): boolean {
@@ -113,7 +113,7 @@ function mayBeRebound(request: HttpRequest): boolean {
 }
 
 /**
- * For a plain connection. Browsers send Sec-Fetch-Site only to `https` URLs and to loopback names, and open no plain WebSocket for a page
+ * Judges a plain connection. Browsers send Sec-Fetch-Site only to `https` URLs and to loopback names, and open no plain WebSocket for a page
  * with TLS. Unlike X-Forwarded-Proto, a page can set neither that header nor its origin.
  */
 function isBehindTlsProxy(request: HttpRequest): boolean {

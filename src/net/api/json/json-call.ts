@@ -61,7 +61,7 @@ export interface JsonCallOptions<Response> {
   readonly mapError: ErrorMapper;
   readonly meter: CallMeter;
   readonly account: MemoryAccount;
-  /** As `Settings.requestTimeoutMs`. */
+  /** See `Settings.requestTimeoutMs`. */
   readonly requestTimeoutMs: number;
   /** Called when a call is refused because the name in its certificate is ignored. */
   readonly refusedName: (ignored: IgnoredName) => void;
@@ -140,7 +140,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     return typeof value === "string" ? value : value?.[0];
   }
 
-  /** Over HTTP/1.1. Clients of the JSON API that use HTTP/2 keep their connection. */
+  /** Closes an HTTP/1.1 connection after the response. Clients of the JSON API that use HTTP/2 keep their connection. */
   sendAway(): void {
     const isHttp1 = this.response.removeHeader !== undefined;
     if (isHttp1 && !this.response.headersSent) this.response.setHeader("Connection", "close");

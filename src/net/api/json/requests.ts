@@ -12,7 +12,7 @@ import { unlimitedAccount } from "../../../memory/budget.js";
 import { invalidArgument } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
 
-/** About the text of one step of `readMessage`, where it is all brackets. */
+/** Roughly the text that one step of `readMessage` reads, if it is all brackets. */
 const stepTextBytes = 4 * 1024;
 
 /**

@@ -7,7 +7,7 @@ import type { PartReader } from "./part-reader.js";
 type NumberType = Exclude<ScalarType, ScalarType.STRING | ScalarType.BYTES | ScalarType.BOOL>;
 
 interface NumberCodec {
-  /** From the text of a JSON value. A bigint is a varint on the wire, bytes are of a fixed length. Undefined: not allowed. */
+  /** Parses the text of a JSON value. A bigint is a varint on the wire, bytes are of a fixed length. Undefined: not allowed. */
   readonly read: (text: string) => bigint | Uint8Array | undefined;
   /** Undefined: a varint. */
   readonly take?: (reader: PartReader) => number | bigint;
@@ -130,7 +130,7 @@ function withoutLastZeros(digits: string): string {
   return digits.slice(0, end);
 }
 
-/** As `readInteger`; "NaN", "Infinity" and "-Infinity" are strings in JSON. */
+/** Parses like `readInteger`; "NaN", "Infinity" and "-Infinity" are strings in JSON. */
 function readReal(text: string): number | undefined {
   if (text === "NaN") return Number.NaN;
   if (text === "Infinity" || text === "-Infinity") return Number(text);

@@ -20,7 +20,7 @@ import { Pressure } from "../../../memory/gauge.js";
 export interface LongText {
   /** True after the last chunk. */
   readonly isOver: boolean;
-  /** Of the encoded message, as far as it is in memory. */
+  /** The size of the encoded message, as far as it is in memory. */
   readonly heldBytes: number;
   /** What to wait for before `next`, which otherwise blocks on the disk. */
   readonly waitsFor?: Wait | undefined;

@@ -53,12 +53,12 @@ export function refuseForSpace(
   });
 }
 
-/** By the account of a connection: the bytes of the records that it has added since their memory became short. */
+/** The bytes of the records that each connection has added since their memory became short, by its account. */
 const lateRecordBytes = new WeakMap<object, number>();
 /** A hundred leases. */
 const lateRecordBytesMax = 100 * overheadBytes;
 
-/** For a lease, a user or a role. The connection that keeps adding them is refused before the others. */
+/** Refuses a new lease, user or role when memory is short. The connection that keeps adding them is refused before the others. */
 export function refuseWithoutMemory(
   member: Member,
   call: CallContext,

@@ -86,7 +86,7 @@ export function rangeInSlices(
 interface BegunRange extends Pick<RangeCaller, "call"> {
   readonly pool: BufferPool;
   readonly header: ResponseHeader;
-  /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
+  /** The size of the first slice. A single value may be larger than the steps in which an answer is sent. */
   readonly sliceBytes: number;
 }
 
@@ -227,7 +227,7 @@ async function answerLater(
   }
 }
 
-/** Of both calls that read a range. */
+/** The shared row of both calls that read a range. */
 export const rangeRow: Pick<
   CallRow<ReceivedRequest<RangeRequest>>,
   "needs" | "keys" | "effect" | "logged"

@@ -22,7 +22,7 @@ export interface ReadTimesDeps {
   readonly times: RequestTimes;
 }
 
-/** For the list of slow requests. */
+/** What the list of slow requests shows of a read. */
 export interface ReadSubject {
   readonly caller: Caller;
   /** Undefined for a transaction without keys. */
@@ -33,19 +33,19 @@ export class ReadTimes {
   constructor(private readonly deps: ReadTimesDeps) {}
 
   /**
-   * For reads of local state that take microseconds, for example of one key. Their duration is recorded as 0: with the two looks at
-   * the clock, a get took a tenth more CPU time.
+   * Counts reads of local state that take microseconds, for example of one key. Their duration is recorded as 0: with the two looks at the
+   * clock, a get took a tenth more CPU time.
    */
   atOnce<Answer>(name: RequestName, answer: () => Answer): Answer {
     return runWithEndListener(answer, (error) => this.deps.times.observe(name, error === undefined, 0));
   }
 
-  /** For other reads of local state. If `answer` returns a promise, the read ends when that settles. */
+  /** Times other reads of local state. If `answer` returns a promise, the read ends when that settles. */
   local<Answer>(name: RequestName, answer: () => Answer, subject?: ReadSubject): Answer {
     return this.since(this.deps.clock.monotonicMs(), name, answer, subject);
   }
 
-  /** For reads that arrived at `startedMs`. */
+  /** Times reads that arrived at `startedMs`. */
   since<Answer>(startedMs: number, name: RequestName, answer: () => Answer, subject?: ReadSubject): Answer {
     const { clock, times } = this.deps;
     return runWithEndListener(answer, (error, answered) => {
@@ -65,7 +65,6 @@ function measuredRead({ caller, key = emptyBytes }: ReadSubject, answer: unknown
   return { about: () => ({ key, user: userOf(caller.identity), bytes: sizeOf(answer) }) };
 }
 
-/** Of an encoded answer. */
 function sizeOf(answer: unknown): number {
   if (answer instanceof LongMessage) return answer.bytes;
   return Array.isArray(answer) ? partsBytes(answer) : 0;

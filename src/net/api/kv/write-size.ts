@@ -34,7 +34,7 @@ export function checkTxnBytes(bytes: number, memory: MemoryLimits): void {
   throw new StoreError({ code: "Other", status: "ResourceExhausted", text });
 }
 
-/** For `decodeTxnRequest`: stops the decoding of such a transaction. */
+/** Returns a callback for `decodeTxnRequest` that stops the decoding of a transaction that is too large for the memory. */
 export function opsCounter(memory: MemoryLimits): () => void {
   let ops = 0;
   return () => checkTxnBytes(++ops * limits.txnOpBytes, memory);

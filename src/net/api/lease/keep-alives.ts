@@ -27,7 +27,7 @@ type RenewingMember = Pick<Member, "header" | "leases">;
 
 /** What a renewal counts for while it waits for the leader: mostly promises. Its request has a few bytes. */
 const renewalBytes = 2_048;
-/** About 1 ms where each is forwarded to the leader. */
+/** A step takes about 1 ms if each keep-alive is forwarded to the leader. */
 const keepAlivesPerStep = 64;
 
 export function keepAliveMethod(

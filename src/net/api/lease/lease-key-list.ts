@@ -10,7 +10,7 @@ import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js"
 import { type LongCall, partsFor } from "../long-work.js";
 
 const keysField = 5;
-/** Of a key in the list. Its text belongs to the index. */
+/** The memory of a key in the list. Its text belongs to the index. */
 const referenceBytes = 8;
 
 /** `head`: the other fields. `keys`: latin1, none empty. A long message calls `release` when it is closed. */

@@ -51,7 +51,7 @@ export function electionMethods(member: Member, options: LeaseOptions): readonly
   ];
 }
 
-/** Of the calls that a leader makes with its own key. */
+/** The shared row of the calls that a leader makes with its own key. */
 const leading: SharedRow<ProclaimRequest | ResignRequest> = {
   needs: {
     voter: true,

@@ -55,7 +55,7 @@ export function candidateKey(name: Uint8Array, lease: LeaseId): Uint8Array {
 
 export type SharedRow<Request> = Pick<CallRow<Request>, "needs" | "keys" | "effect" | "logged">;
 
-/** Of the calls that enter the queue. */
+/** The shared row of the calls that enter the queue. */
 export const entering: SharedRow<LockRequest | CampaignRequest> = {
   needs: {
     voter: true,

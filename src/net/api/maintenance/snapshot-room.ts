@@ -13,7 +13,7 @@ export class SnapshotRoom {
 
   constructor(private readonly bytesMax: () => number) {}
 
-  /** For one caller at a time. Clients that do not read must not stop all backups, so while memory is free the wait has a limit. */
+  /** Only one caller may wait at a time. Clients that do not read must not stop all backups, so while memory is free the wait has a limit. */
   async wait(call: LongCall): Promise<void> {
     while (this.heldBytes > this.bytesMax() && !call.cancelled) {
       this.freed = new AbortController();

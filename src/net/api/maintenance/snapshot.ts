@@ -131,7 +131,7 @@ class OpenFiles {
     }
   }
 
-  /** To be called at the end of each call that sends the file. */
+  /** Call it at the end of each call that sends the file. */
   async leave(file: OpenFile, { isBroken }: { readonly isBroken: boolean }): Promise<void> {
     file.calls--;
     if (file !== this.newest) return closeUnused(file);

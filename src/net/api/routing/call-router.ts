@@ -50,7 +50,7 @@ export class CallRouter {
   private passed: readonly RoutingPolicy[] = [];
   private failed: FailedForward | undefined;
   private startedMs = 0;
-  /** Of the last forward. */
+  /** The channel of the last forward. */
   private channel: CallInTransit["channel"] | undefined;
 
   constructor(
@@ -128,7 +128,7 @@ export class CallRouter {
     return (await this.open(plan, sink)).only(this.routed.request);
   }
 
-  /** As in queued-calls.ts. Once the target may have begun the call, only its answer counts: it removes the key if the call fails. */
+  /** See queued-calls.ts. Once the target may have begun the call, only its answer counts: it removes the key if the call fails. */
   async waitOrForward<Response>(
     wait: Promise<Response>,
     decode: (bytes: Uint8Array) => Response,

@@ -26,7 +26,7 @@ export interface ClusterLinkDeps {
 }
 
 export class ClusterLink {
-  /** By endpoint. */
+  /** The channels, by endpoint. */
   private readonly channels = new Map<string, GrpcChannel>();
   /** Index of the endpoint for new calls. */
   private current: number;
@@ -111,7 +111,7 @@ export class ClusterLink {
     for (const channel of this.channels.values()) channel.close();
   }
 
-  /** As `close`, but each connection stays until its calls have ended. */
+  /** Works like `close`, but each connection stays until its calls have ended. */
   drain(): void {
     this.closed = true;
     for (const channel of this.channels.values()) channel.drain();

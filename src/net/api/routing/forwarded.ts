@@ -85,7 +85,7 @@ export class ForwardedCall implements CallContext {
   constructor(
     private readonly call: CallContext,
     isTrusted: boolean,
-    /** For a call on a connection that has none. */
+    /** Pass an account if the call's connection has none. */
     readonly account = call.account,
   ) {
     this.peer = (isTrusted ? decoded(call.metadata(addressKey)) : undefined) ?? call.peer;

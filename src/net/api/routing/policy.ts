@@ -30,7 +30,7 @@ export interface FailedForward {
 }
 
 export interface RoutingPolicy {
-  /** For the metric of routed calls. */
+  /** The label in the metric of routed calls. */
   readonly reason: string;
   /** False while this member serves every call, and `isLateRefusal` holds for no error. The router then does not ask. */
   readonly isActive: boolean;

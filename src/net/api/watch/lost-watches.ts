@@ -11,8 +11,8 @@ import { goErrorText } from "../error-table.js";
 export const deniedReason = goErrorText(denied);
 
 /**
- * As `Watches.keepOnly`. The other watches need no resumption, at which npm's etcd3 would stop after the first refusal. If there are none,
- * the whole call fails: after a response that only cancels a watch, Go's client reports no error, and Patroni waits.
+ * Implements `Watches.keepOnly`. The other watches need no resumption, at which npm's etcd3 would stop after the first refusal. If there are
+ * none, the whole call fails: after a response that only cancels a watch, Go's client reports no error, and Patroni waits.
  */
 export function* keepOnly(
   { watches }: WatchStream,

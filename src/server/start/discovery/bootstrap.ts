@@ -65,7 +65,7 @@ export class Bootstrap {
     }
   }
 
-  /** As `SharedPorts.describeAt`. */
+  /** See `SharedPorts.describeAt`. */
   describeAt(url: string): Promise<ClusterDirectory> {
     return this.ask(url, joinTimeoutMs);
   }

@@ -42,7 +42,7 @@ export async function matchMembers(
   return found.get(ownName)!;
 }
 
-/** As Go prints etcd's list of members. */
+/** Formats a list of members as Go prints etcd's. */
 function describe({ clusterId, members }: ClusterDirectory): string {
   const texts = members.map(
     ({ id, name, peerUrls, clientUrls, isLearner }) =>

@@ -5,13 +5,13 @@ import type { ServerConfig } from "../../flags/server-config.js";
 import { isLoggedOneOf } from "../../flags/urls.js";
 import { readableCluster } from "./initial-cluster.js";
 
-/** As `Policy.isOwnUrl`. A bootstrap stores the listed URLs, so every later step must know them as its own. */
+/** Implements `Policy.isOwnUrl`. A bootstrap stores the listed URLs, so every later step must know them as its own. */
 export function ownUrlTest({ name, advertisePeerUrls, bootstrap }: ServerConfig): (url: string) => boolean {
   const listed = readableCluster(bootstrap.initialCluster).get(name) ?? [];
   return isLoggedOneOf([...advertisePeerUrls, ...listed]);
 }
 
-/** As `Policy.place`. */
+/** Computes `Policy.place`. */
 export function storedPlace(config: ServerConfig, { own, others }: LoggedMembers): StoredPlace | undefined {
   const stored = own.at(-1);
   if (stored === undefined) return undefined;

@@ -24,7 +24,7 @@ export interface Registration {
 
 interface Registry {
   readonly size: number;
-  /** In the order of registration. */
+  /** The members in the order of registration. */
   readonly members: readonly StoredPair[];
 }
 

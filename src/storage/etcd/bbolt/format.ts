@@ -14,7 +14,7 @@ import { allocateBytes, viewOf } from "../../../base/bytes.js";
 export const pageBytes = 4_096;
 export const pageHeaderBytes = 16;
 export const elementBytes = 16;
-/** In a leaf element: the value is a bucket. */
+/** The flag of a leaf element whose value is a bucket. */
 export const bucketFlag = 1;
 export const bucketValueBytes = 16;
 /** The page number that stands for "the free pages are not listed". */

@@ -61,7 +61,7 @@ export class Page {
     return (this.view.getUint32(pageHeaderBytes + element * elementBytes, true) & bucketFlag) !== 0;
   }
 
-  /** Of a branch: the page below the element. */
+  /** The page below an element of a branch. */
   child(element: number): number {
     return Number(this.view.getBigUint64(pageHeaderBytes + element * elementBytes + 8, true));
   }

@@ -21,7 +21,7 @@ export interface Pair {
 
 export interface Bucket {
   readonly name: string;
-  /** In the order of their keys. Can be read once. Errors: SnapshotError. */
+  /** The pairs in key order. They can be read once. Errors: SnapshotError. */
   readonly pairs: Iterable<Pair>;
   /** The last key, without the others. Instead of `pairs`. Undefined for an empty bucket. Errors: SnapshotError. */
   lastKey(): Uint8Array | undefined;
@@ -68,7 +68,7 @@ export class DatabaseReader {
     return this.meta.pageCount * this.meta.pageBytes;
   }
 
-  /** In the order of their names. Errors: SnapshotError. */
+  /** Yields the buckets in the order of their names. Errors: SnapshotError. */
   *buckets(): Generator<Bucket> {
     for (const page of this.leavesBelow(this.meta.rootPage, unbounded)) {
       for (let element = 0; element < page.count; element++) {

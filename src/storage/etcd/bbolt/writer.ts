@@ -32,7 +32,7 @@ class Branch {
 
 export class BucketWriter {
   private readonly leaf: PageBuilder;
-  /** From the one above the leaves up to the root. */
+  /** The open branches, from the one above the leaves up to the root. */
   private readonly branches: Branch[] = [];
 
   /** `isWritten` false: pages are only counted. */

@@ -85,7 +85,7 @@ export class BlockTable {
     return true;
   }
 
-  /** From the cache, or from disk, which blocks. It is then verified and cached. */
+  /** Returns the block from the cache, or else from disk, synchronously. It is then verified and cached. */
   private blockOf(indexed: IndexedBlock): Block {
     indexed.wasRead = true;
     if (indexed.cached !== undefined) return indexed.cached;

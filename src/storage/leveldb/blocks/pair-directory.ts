@@ -14,7 +14,7 @@ import { type Block, blockHeaderBytes, directoryEntryBytes } from "./block-codec
 export type PairDirectory = string;
 
 export interface PairExtent extends RevisionId {
-  /** From the start of the block. */
+  /** The offset from the start of the block. */
   readonly offset: number;
   readonly sizeBytes: number;
   readonly checksum: number;

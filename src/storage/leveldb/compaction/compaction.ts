@@ -27,7 +27,7 @@ export interface CompactionOptions {
   readonly isOnlyNoted?: true;
 }
 
-/** About the size of the head of a pair. */
+/** The approximate size of the head of a pair. */
 const pairHeadBytes = 256;
 /** A pass over LevelDB ends before so many blocks that are skipped. To begin another one costs as much as their keys. */
 const gapBlocksMax = 32;
@@ -129,7 +129,7 @@ export class Compaction {
   }
 }
 
-/** About what is read to decide on a block. */
+/** Estimates the bytes that are read to decide on a block. */
 function headBytesOf({ sizeBytes, location, directory }: IndexedBlock): number {
   return location === undefined || directory === undefined ? sizeBytes : pairCount(directory) * pairHeadBytes;
 }

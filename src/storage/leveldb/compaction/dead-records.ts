@@ -19,7 +19,7 @@ import { type Block, blockHeaderBytes, directoryEntryBytes } from "../blocks/blo
 export interface DeadRecords {
   /** One bit for each position. A latin1 string takes less memory than a typed array. */
   readonly bits: string;
-  /** With their entries in the block's directory, and with its header if all are dead. */
+  /** The size of the dead records, with their entries in the block's directory, and with its header if all are dead. */
   readonly bytes: number;
   readonly tombstoneBytes: number;
   /** −1 without a dead tombstone. */

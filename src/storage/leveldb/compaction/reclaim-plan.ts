@@ -22,7 +22,7 @@ export interface Rewrite {
   /** The file that it empties; undefined for blocks in LevelDB. */
   readonly file: number | undefined;
   readonly isChosen: BlockChoice;
-  /** At most. */
+  /** The most bytes that it copies. */
   readonly copyBytes: number;
 }
 

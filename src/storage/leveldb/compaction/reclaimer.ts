@@ -206,7 +206,7 @@ export class Reclaimer {
     return false;
   }
 
-  /** Under the writer lock, because the blocks of a running batch would look like garbage. */
+  /** Runs under the writer lock, because the blocks of a running batch would look like garbage. */
   private chooseFiles(livePart: number): Promise<readonly Rewrite[]> {
     const { content, writerLock } = this.store;
     return writerLock.run(async () => {

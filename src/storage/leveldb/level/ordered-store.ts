@@ -46,7 +46,7 @@ export interface OrderedStore {
    * entries to expect.
    */
   entries(range: KeyRange, view: OrderedView | undefined): AsyncIterable<readonly StoreEntry[]>;
-  /** Like `entries` without a view, but only the keys; values are not read. */
+  /** Iterates like `entries` without a view, but yields only the keys; values are not read. */
   keys(range: KeyRange): AsyncIterable<readonly Uint8Array[]>;
   /** Removes replaced and deleted records from the disk. The bounds of `range` must not be keys of records. */
   reclaim(range: KeyRange): Promise<void>;

@@ -22,7 +22,7 @@ export function readInPool(wanted: Read): void {
   else waiting.push(wanted);
 }
 
-/** For one read. False if the reads have all their threads. */
+/** Reserves a thread for one read. False if the reads have all their threads. */
 export function reservePoolThread(): boolean {
   if (reserved === poolReadsMax()) return false;
   reserved++;

@@ -32,7 +32,7 @@ import type { FilePart } from "./file-runs.js";
 interface WantedValue extends RevisionId {
   /** Only the whole block will do. */
   readonly needsBlock: boolean;
-  /** Of a scan, once it is read. */
+  /** The value that a scan has asked for, once it is read. */
   value: Uint8Array | undefined;
 }
 
@@ -42,7 +42,7 @@ interface WantedPair extends FilePart {
   readonly extent: PairExtent;
 }
 
-/** Of a pair, or without `extent` of its block. */
+/** A read of one pair, or without `extent` of its whole block. */
 interface CacheRead {
   readonly indexed: IndexedBlock;
   readonly extent: PairExtent | undefined;
