@@ -52,7 +52,7 @@ export class QuorateClient implements AsyncDisposable {
     private readonly connection: Connection,
     /** The endpoints that were passed to `connect`. */
     readonly endpoints: readonly string[] = [],
-    /** What the store has before each key of this client: the prefixes of all its namespaces. Empty for a client from `connect`. */
+    /** The prefix of each key of this client in the store: those of all its namespaces, joined. Empty for a client from `connect`. */
     readonly keyPrefix: Uint8Array = emptyBytes,
   ) {
     this.leases = new Leases(connection);

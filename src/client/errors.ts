@@ -89,7 +89,7 @@ export class TlsError extends QuorateClientError {
   }
 }
 
-/** What the server says about identities and rights, by its message. */
+/** The server's authentication and permission errors, by their messages. */
 const authProblems = {
   "etcdserver: authentication failed, invalid user ID or password": "wrong-password",
   "auth: authentication failed, password was given for no password user": "wrong-password",

@@ -63,7 +63,7 @@ export const clientLimits = {
   clientSmallStateBytesMax: 2_048,
   /** Bytes of a page when more keys are compared. Events share the connection with it, and a page that fails is read again. */
   clientComparePageBytes: mib / 2,
-  /** Such a comparison begins after a random delay of up to 1 ms for so many bytes, and at most the second value in ms. */
+  /** Such a comparison begins after a random delay of up to 1 ms for each `clientCompareBytesPerMs`, and at most `clientCompareDelayMsMax`. */
   clientCompareBytesPerMs: 1_000,
   clientCompareDelayMsMax: 5_000,
   /** Mean time in ms after a comparison that a lost connection has interrupted until all keys are compared once more. */

@@ -121,7 +121,7 @@ const authNames = namesOf<AuthOptions>({ user: true, password: true, token: true
 
 const reported = new Set<string>();
 
-/** It never shows the value, which may be a secret. */
+/** Warns once about an option. It never shows the value, which may be a secret. */
 function warn(name: string, text: string): void {
   if (reported.has(name) || reported.size >= clientLimits.clientUnknownOptionsMax) return;
   reported.add(name);

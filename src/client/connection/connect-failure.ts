@@ -13,7 +13,7 @@ export interface ConnectFailure {
   readonly isFinal: boolean;
 }
 
-/** Undefined if the client does not use TLS. `certificate` is the one that it shows. */
+/** The client's TLS state: the certificate that it presents, or undefined without TLS. */
 type OwnTls = { readonly certificate: X509Certificate | undefined } | undefined;
 
 /** `name`: the endpoint. */

@@ -41,7 +41,7 @@ class Activity {
   /** One function for each pending read, which also sends it to the current endpoint. */
   readonly repeats = new Set<() => void>();
   probing: ProbeRound | undefined;
-  /** When it last answered a probe first, as `performance.now()`. */
+  /** The last time (`performance.now()`) when this member was the first to answer a probe. */
   provenMs = Number.NEGATIVE_INFINITY;
 }
 

@@ -19,9 +19,7 @@ interface Renewal {
 
 type GrantedLease = Pick<KeptLease, "id" | "stop" | "revoke">;
 
-/**
- * It is renewed until `revoke` or `release`. Emits `lost` with the reason if it ends in another way, or cannot be granted.
- */
+/** A lease that is renewed until `revoke` or `release`. Emits `lost` with the reason if it ends in another way, or cannot be granted. */
 export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSucceeded: [renewal: Renewal] }> {
   private readonly granted: Promise<GrantedLease>;
   private hasEnded = false;

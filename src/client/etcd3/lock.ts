@@ -70,7 +70,7 @@ export class Lock {
     }
   }
 
-  /** If no server answers soon, the renewals decide. */
+  /** True if `lease` still holds the lock. If no server answers soon, the lease's renewals decide. */
   private async isHeldBy(lease: Lease): Promise<boolean> {
     if (lease.revoked()) return false;
     const options = { timeoutMs: clientLimits.clientDisposeMsMax };

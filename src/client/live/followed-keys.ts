@@ -44,7 +44,7 @@ export interface KeyReader {
   /** All keys were read for the first time. */
   opened(): void;
   changed(changes: readonly StoredChange[]): void;
-  /** Undefined: the copy is up to date again. */
+  /** Reports a lost connection, or undefined when the copy is up to date again. */
   connectionChanged(problem: QuorateClientError | undefined): void;
   /** Nothing follows. */
   failed(error: QuorateClientError): void;

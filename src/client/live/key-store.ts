@@ -6,7 +6,7 @@ import type { SourceEvent, SourcePair } from "./live-source.js";
 export interface StoredPair {
   readonly value: string;
   readonly revision: bigint;
-  /** Undefined: none. */
+  /** The key's lease; undefined if it has none. */
   readonly lease: bigint | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface StoredChange {
 
 /** Approximate memory of a pair without its key and value, in bytes. */
 const overheadBytes = 160;
-/** The same of a change. */
+/** Approximate memory of a change without its key and value, in bytes. */
 const changeBytes = 200;
 
 /** Approximate memory of changes, in bytes. */

@@ -15,7 +15,7 @@ const otherBytes = /[\x80-\xff]/g;
 const escaped = /[\udc80-\udcff]/g;
 const escapedKey = /^[\0-\x7f\udc80-\udcff]*$/;
 const escapeOffset = 0xdc00;
-/** It throws if the bytes are not UTF-8. */
+/** A decoder that throws if the bytes are not UTF-8. */
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The text of a key or value. In a value, bytes that are not UTF-8 become U+FFFD. */

@@ -19,7 +19,7 @@ export function timelineSource(timelines: Timelines): Pick<LiveSource, "timeline
 }
 
 export class KnownTimeline {
-  /** Empty: unknown. */
+  /** The timeline's id; empty if it is unknown. */
   id = "";
   /** `nameLate` does nothing before this time, as `performance.now()`. */
   private nextNamingMs = 0;
@@ -67,7 +67,7 @@ export class KnownTimeline {
     return answer?.sharedRevision === 0n && answer.header.memberId !== reader?.memberId ? undefined : answer;
   }
 
-  /** Undefined if the server cannot tell. */
+  /** Checks a position against the server's timeline; undefined if the server cannot tell. */
   private async ask(
     timeline: string,
     revision: bigint,

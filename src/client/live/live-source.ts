@@ -8,7 +8,7 @@ export interface SourcePair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly modRevision: bigint;
-  /** 0: none. */
+  /** The key's lease; 0 if it has none. */
   readonly lease: bigint;
 }
 
@@ -61,7 +61,7 @@ export function sizeOf({ events }: SourceBatch): number {
   return bytes;
 }
 
-/** It stays at one server, and its loop ends when the connection does. Errors: those of `Watcher`, and why the connection broke. */
+/** A watch that stays at one server. Its loop ends when the connection does. Errors: those of `Watcher`, and why the connection broke. */
 export interface SourceWatch extends AsyncIterable<SourceBatch> {
   /** Resolves when a server has accepted the watch, with its first revision if that is known. Errors: those of `Watcher`. */
   ready(): Promise<bigint | undefined>;

@@ -9,9 +9,9 @@ export interface LiveChange<Value> {
   readonly type: "put" | "delete";
   /** The key as the copy has it, without the prefix. */
   readonly key: string;
-  /** Undefined: there was none. */
+  /** The previous value; undefined if there was none. */
   readonly oldValue: Value | undefined;
-  /** Undefined: there is none now. */
+  /** The new value; undefined if there is none now. */
   readonly newValue: Value | undefined;
   /**
    * The revision of the transaction, which all its changes share. For a key that was missing after the copy had to read everything again: the
@@ -39,7 +39,6 @@ export class LiveDecodeError extends Error {
   }
 }
 
-/** What became of a stored value. */
 type DecodeResult<Value> = { readonly value: Value } | { readonly error: LiveDecodeError };
 
 export class LiveValues<Value> {

@@ -37,9 +37,9 @@ function keepsOrder(version: string): boolean {
 
 export class Progress {
   confirmedMs = Number.NEGATIVE_INFINITY;
-  /** Where the monotonic clock began by the wall clock, at the time of `confirmedMs`. */
+  /** The origin of the monotonic clock on the wall clock, at the time of `confirmedMs`. */
   private originMs = Number.POSITIVE_INFINITY;
-  /** The same now, and since when. */
+  /** The current origin of the monotonic clock, and the time since which it holds. */
   private newOrigin = { ms: Number.NaN, sinceMs: 0 };
   private shared: Promise<void> | undefined;
   /** Records, by member id, whether a member keeps progress notifications in order with events. */
@@ -66,7 +66,7 @@ export class Progress {
     return Math.max(clientLimits.clientLiveCheckMs, this.hasCompared ? checkMsPerKey * this.copy.size() : 0);
   }
 
-  /** There is a new watch. Its member may have another release. */
+  /** Resets the state for a new watch, whose member may run another release. */
   restarted(): void {
     this.ordered.clear();
     this.member = undefined;

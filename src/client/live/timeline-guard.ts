@@ -177,7 +177,7 @@ export class TimelineGuard {
     return "open";
   }
 
-  /** Undefined if the follower's revision is compacted, or the server does not have it. */
+  /** Reads at the follower's revision; undefined if that is compacted, or the server does not have it. */
   private async readAtRevision(read: SourceRead): Promise<SourceAnswer | undefined> {
     const { key, rangeEnd } = this.range;
     try {

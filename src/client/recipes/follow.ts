@@ -28,7 +28,7 @@ export interface State {
 
 export interface FollowOptions extends ConnectionListener {
   readonly prefix?: boolean;
-  /** What the caller has read itself. It saves the first read, and is not yielded. */
+  /** A state that the caller has read itself. It saves the first read, and is not yielded. */
   readonly from?: State | undefined;
   /** True: the loop throws if no server answers the first read. Default: it waits for a server. */
   readonly needsServer?: boolean;
@@ -46,7 +46,7 @@ export type Update =
 /** Longest pause in ms before the next attempt. It is random, so that the clients of a member do not all come at once. */
 const retryPauseMsMax = 200;
 
-/** Never ends by itself. Errors: `QuorateClientError` that another attempt does not solve. */
+/** Follows a key or a prefix, and never ends by itself. Errors: `QuorateClientError` that another attempt does not solve. */
 export async function* follow(
   client: QuorateClient,
   key: BytesLike,

@@ -83,7 +83,7 @@ export abstract class HeldEntry implements AsyncDisposable {
     this.guard = guardOf(session, entry);
   }
 
-  /** It exists while the session holds the lock or leads. */
+  /** The key, which exists while the session holds the lock or leads. */
   get key(): Uint8Array {
     return this.entry.key;
   }

@@ -181,7 +181,7 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-/** Undefined: it is about something else than an address. */
+/** A decoded entry; undefined if it holds something other than an address. */
 type LiveEntry = FoundEntry | "unreadable" | undefined;
 
 function tryRead(format: ServiceFormat, text: string): LiveEntry {

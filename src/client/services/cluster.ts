@@ -47,7 +47,7 @@ const promoteMethod = clientMethod(
   decoderWithNames(MemberPromoteResponse, namedMembers),
 );
 
-/** These are not in etcd. */
+/** The service with the methods that etcd lacks. */
 const ownService = "/quorate.v1.Cluster";
 const addPlannedMethod = clientMethod(`${ownService}/MemberAddPlanned`, "write", MemberAddRequest, addition);
 const replaceMethod = clientMethod(`${ownService}/MemberReplace`, "write", MemberUpdateRequest, addition);

@@ -96,7 +96,7 @@ export class KeptLease implements AsyncDisposable {
   private nextAskMs: number;
   /** Time when the unanswered renewal was sent. Undefined if there is none. */
   private askedAtMs: number | undefined;
-  /** The same by the number of the stream, also for streams that were given up, whose answers may still come. */
+  /** The send times of unanswered renewals by stream number. It includes abandoned streams, whose answers may still come. */
   private readonly askedOnMs = new Map<number, number>();
   private timer: Timer | undefined;
   private lastError: QuorateClientError | undefined;

@@ -29,7 +29,7 @@ interface Page {
 interface PageRead {
   readonly rangeEnd: Uint8Array;
   readonly limit: number;
-  /** Undefined: the newest. */
+  /** The revision to read; undefined for the newest. */
   readonly revision: bigint | undefined;
 }
 

@@ -45,7 +45,7 @@ export class KeyLists {
 
 export type LimitSubject = { readonly user: string } | { readonly prefix: BytesLike };
 
-/** Undefined: no limit. */
+/** The maxima of a limit. An undefined field means no limit. */
 export interface UsageMaxima {
   /** Number of keys. A user uses all keys that it may write. */
   readonly keys?: IntegerLike | undefined;
@@ -100,7 +100,7 @@ export interface MemberLoadResponse extends Omit<MemberLoad, "fallbacks"> {
 export class Load {
   constructor(private readonly connection: Connection) {}
 
-  /** Its counts only grow: subtract those of an earlier answer. Works without a leader. */
+  /** Reads a member's load counters. They only grow, so subtract those of an earlier answer. Works without a leader. */
   member(options: EndpointCallOptions = {}): Promise<MemberLoad> {
     return this.connection.unary(methods.load, {}, options);
   }

@@ -155,7 +155,7 @@ export class StandbyCalls {
     return this.connection.serverStream(methods.follow, request, options);
   }
 
-  /** What a store lacks. */
+  /** Streams the data that a standby's store lacks. */
   take(request: StandbyTakeRequest, options: EndpointCallOptions = {}): AsyncIterable<StandbyTakeResponse> {
     return this.connection.serverStream(methods.take, request, options);
   }

@@ -110,7 +110,7 @@ export class SeenHistory {
     );
   }
 
-  /** Undefined if that is unknown, as after a compaction. */
+  /** True if the store lacks a write that was seen; undefined if that is unknown, as after a compaction. */
   private async isMissing(
     { key, revision, state }: SeenWrite,
     signal: AbortSignal,
@@ -120,7 +120,7 @@ export class SeenHistory {
   }
 }
 
-/** Undefined if another attempt would fail too. A watch that the server allows must not wait for ever, as at a standby. */
+/** Returns undefined for an error that another attempt would repeat. A watch that the server allows must not wait for ever, as at a standby. */
 function unlessRefused<Answer>(call: Promise<Answer>): Promise<Answer | undefined> {
   return call.catch((error: unknown) => {
     if (!(error instanceof QuorateClientError)) throw error;

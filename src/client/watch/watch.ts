@@ -158,7 +158,7 @@ export class Watches implements WatcherOwner {
     if (sent) this.progressRequests++;
   }
 
-  /** The same for one watch. The others do not notice it, unless somebody else has requested progress too. */
+  /** Requests a progress notification for one watch. The others do not notice it, unless somebody else has requested progress too. */
   requestProgressOf(watcher: Watcher): void {
     this.wantProgress.add(watcher);
     this.stream.send({ requestUnion: { $case: "progressRequest", value: {} } });

@@ -53,7 +53,7 @@ export interface WatcherOptions extends ConnectionListener {
   /** 0: only events after the server has accepted the watch. */
   readonly startRevision: bigint;
   readonly wantsProgress: boolean;
-  /** It ends when it loses the server that has accepted it. Others continue at the next one. */
+  /** True if the watch ends when it loses the server that has accepted it. Other watches continue at the next server. */
   readonly isForOneServer: boolean;
   readonly signal: AbortSignal | undefined;
 }
