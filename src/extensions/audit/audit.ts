@@ -29,7 +29,7 @@ export interface AuditOptions {
 }
 
 interface AuditDeps {
-  /** Never waits for a disk. */
+  /** Receives the lines, and never waits for a disk. */
   readonly sink: { write(line: string): void };
   readonly timestamp: () => string;
 }
@@ -194,7 +194,7 @@ export class AuditedCall implements ObservedCaller, CallToLog {
   readonly way: Caller["way"];
   readonly trace: Caller["trace"];
   readonly oneStepCall: Caller["oneStepCall"];
-  /** No call changes keys in more than one revision. */
+  /** The keys that the call changed. No call changes keys in more than one revision. */
   change: ChangedKeys | undefined;
   leaseGranted: LeaseId | undefined;
   error: unknown;

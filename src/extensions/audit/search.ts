@@ -5,7 +5,7 @@ import { type KeyInterval, keyAlone, overlap, prefixRange } from "../../base/col
 import type { AuditLine, BytesText, GapLine, KeysText, KeyText } from "./line.js";
 
 export interface AuditQuery {
-  /** Undefined: any. */
+  /** The keys to search for; undefined matches all. */
   readonly keys: KeyInterval | undefined;
   readonly user: string | undefined;
   /** A time as in the log, which may end early: "2026-01-02T15:04". Empty: any time. */

@@ -30,7 +30,7 @@ import { hasSnapshot, type Identity } from "./series.js";
 import { SnapshotAttempts } from "./snapshot-attempts.js";
 import { isDatedAhead, nameResolutionMs } from "./storage/backup-files.js";
 
-/** Another member takes over once the saver has been silent at such a look, and again `answerMsMax` later. */
+/** The interval between two polls of the other members. Another member takes over if the saver is silent at a poll, and again `answerMsMax` later. */
 const lookMs = 5_000;
 /** A member that has failed leaves the backups to others for this long. */
 const retryMs = 600_000;

@@ -18,7 +18,7 @@ import { isUnfinished, isUnreadable } from "./storage/segment-reader.js";
 /** How the log of one backup leads to a later one. "gap": it ends no later in index, term and time. An empty restart begins at index 1. */
 type Link = "unbroken" | "gap" | "none";
 
-/** What was read of a backup, and cannot change. */
+/** Data that was read from a backup and cannot change. */
 interface BackupCache {
   /** The heads of its segments, by path. */
   readonly heads: Map<string, SegmentHead>;

@@ -163,7 +163,7 @@ export function timelinesOf(series: Series): Timeline[] {
   return [...timelines.slice(0, -1), { ...(timelines.at(-1) ?? newTimeline("")), id: namesOf(series)[0]! }];
 }
 
-/** Where the timeline of `series` is among `timelines`; -1 if nothing shows that it is. */
+/** The position of the timeline of `series` among `timelines`; -1 if nothing shows that it is there. */
 export function depthIn(timelines: readonly Timeline[], series: Series): number {
   const own = timelinesOf(series);
   const depth = own.length - 1;
@@ -240,7 +240,7 @@ function underSourceId(timeline: Timeline): Timeline {
   return { ...timeline, id: timeline.sourceId ?? timeline.id };
 }
 
-/** What an operator may call it. A series without an id is known by any of its backups. */
+/** The names by which an operator may choose a series. A series without an id is known by any of its backups. */
 export function namesOf({ ids, backups }: Series): string[] {
   const digests = backups.map(({ name }) => createHash("sha256").update(name).digest("hex").slice(0, 16));
   return [...ids, ...digests.reverse()];

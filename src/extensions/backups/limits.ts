@@ -10,7 +10,10 @@ export const archiveLimits = {
   answerMsMax: 2_000,
   /** Bytes of entries that are encoded in one step: below a millisecond. */
   chunkBytes: 256 * kib,
-  /** The same while the archive is behind. A step takes a turn or a write, and an import brings entries faster than the smaller step takes them. */
+  /**
+   * The size of a step while the archive is behind. A step takes a turn or a write, and an import brings entries faster than the smaller step takes
+   * them.
+   */
   catchUpChunkBytes: 1_024 * kib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */
   timePointsMax: 30_000,

@@ -60,7 +60,7 @@ const tickMs = 100;
 const compactionDelayMsMax = 5_000;
 
 export class LogArchiver {
-  /** This member has archived everything that was written until then; 0 before its first write. */
+  /** The time up to which this member has archived all writes; 0 before its first write. */
   archivedUntilMs: EpochMs = 0;
   /** Undefined while this member does not archive. */
   private position: Position | undefined;

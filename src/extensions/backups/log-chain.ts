@@ -51,7 +51,7 @@ export class LogChain {
     return this.read({ opensObjects: true });
   }
 
-  /** The same without a key or a download: an object counts as one batch, as its name describes it. */
+  /** Works like `batches`, but without a key or a download: an object counts as one batch, as its name describes it. */
   outline(): AsyncGenerator<Pick<Batch, "revision" | "timeMs" | "earliestMs">> {
     return this.read({ opensObjects: false });
   }

@@ -17,7 +17,7 @@ interface LogCheckDeps {
 const idleMs = 3_600_000;
 
 export class LogCheck {
-  /** What is lost. It counts until there is another snapshot. */
+  /** Describes the lost part of the log. It stays set until there is another snapshot. */
   problem: string | undefined;
   private last = { backup: "", index: 0, atMs: Number.NEGATIVE_INFINITY, paths: [] as string[] };
 

@@ -87,7 +87,7 @@ interface SegmentEnd {
   damage?: string;
 }
 
-/** Undefined if the file has neither its head nor an entry. */
+/** Finds the end of a segment; undefined if the file has neither its head nor an entry. */
 async function endOfSegment(
   stored: ArchiveSegment,
   archive: Archive,

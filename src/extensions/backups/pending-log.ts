@@ -14,7 +14,7 @@ export interface TimePoint {
   readonly index: Index;
   readonly revision: Revision;
   readonly timeMs: EpochMs;
-  /** The same time on the monotonic clock. */
+  /** `timeMs` on the monotonic clock. */
   readonly notedMs: number;
   /** The entries after `previousIndex` were committed at `earliestMs` or later. */
   readonly previousIndex: Index;
@@ -31,7 +31,7 @@ export interface AppliedEntries {
 }
 
 export class PendingLog {
-  /** What is encoded; undefined if nothing is. */
+  /** The chunk that is encoded already, if any. */
   chunk: LogChunk | undefined;
   private readonly timePoints: TimePoint[] = [];
   /** The first of them, which `chunk` covers. */

@@ -90,7 +90,7 @@ export async function replayLog(
   };
 }
 
-/** False if they cannot be compared, because a compaction came in between. Errors: SnapshotError if they differ. */
+/** Compares the store's hash with a recorded one. Returns false if a compaction in between prevents that. Errors: SnapshotError if they differ. */
 async function compareHash(
   recorded: HashResult,
   { mvcc }: ReplicatedState,

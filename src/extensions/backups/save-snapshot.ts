@@ -24,7 +24,7 @@ interface Saver {
   isStopped(): boolean;
 }
 
-/** Undefined if the member is no longer responsible, or the name is taken. Errors: those of the store and the archive. */
+/** Saves a snapshot. Returns undefined if the member is no longer responsible, or the name is taken. Errors: those of the store and the archive. */
 export async function saveSnapshot(
   series: OwnSeries,
   saver: Saver,

@@ -14,7 +14,7 @@ export class SnapshotAttempts {
     private readonly clock: Pick<Clock, "monotonicMs">,
   ) {}
 
-  /** False if it is too early. `isScheduled`: false for a snapshot that only a gap in the log asks for. */
+  /** Begins an attempt, or returns false if it is too early. `isScheduled`: false for a snapshot that only a gap in the log asks for. */
   tryToBegin({ isScheduled }: { readonly isScheduled: boolean }): boolean {
     const nowMs = this.clock.monotonicMs();
     const isRetry = (this.hasFailed || !isScheduled) && nowMs - this.startedMs < 2 * waitMsMax;

@@ -35,7 +35,7 @@ interface LoadSample {
 
 interface RequestStats {
   readonly perSecond: number;
-  /** Undefined if there were none. */
+  /** The median latency; undefined if there were no requests. */
   readonly p50Ms: number | undefined;
   readonly p99Ms: number | undefined;
 }

@@ -15,7 +15,7 @@ export interface LeaseTimesDeps {
 /** CoreDNS's bounds for the time that a record with a lease may be used. */
 const secondsMin = 30;
 const secondsMax = 86_400;
-/** What the leader said is used for this time. Clients renew leases meanwhile, so the true time left is longer. */
+/** How long the leader's answer about a lease is cached. Clients renew leases meanwhile, so the true time left is longer. */
 const freshMs = 10_000;
 const leasePauseMs = 100;
 

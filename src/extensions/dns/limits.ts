@@ -22,11 +22,11 @@ export const dnsLimits = {
   leasesAskedMax: 20,
   /** Bytes of changes on their way to the thread that answers: 10,000 usual records. Above this, the watch and the first read wait. */
   waitingBytesMax: 2 * mib,
-  /** What a change counts beside its key and value. */
+  /** The overhead of a change, besides its key and value. */
   changeBytes: 100,
   /** JavaScript heap of the thread that answers DNS, in MiB: more than a container of 1 GiB admits, or at least 1.7 million records. */
   heapMibMax: 768,
-  /** Its young generation: 8 MiB in use, 16 with Node.js 24. A flood of queries takes that at once, however full the container is. */
+  /** The young generation of that heap: 8 MiB in use, 16 with Node.js 24. A flood of queries takes that at once, however full the container is. */
   youngMibMax: 12,
   /** Log lines about damaged DNS records in one minute. Then one line says how many more there were. */
   problemsLoggedMax: 20,

@@ -13,7 +13,7 @@ export interface Search {
   readonly prefix: string;
 }
 
-/** What one query may still cost. It can lead from alias to alias, each with many records. */
+/** The remaining work that one query may cause. A query can lead from alias to alias, each with many records. */
 export class SearchBudget {
   /** True once a search has left records out. */
   isExceeded = false;
@@ -29,7 +29,7 @@ export class SearchBudget {
 
 /** One search takes as long as an answer with this many records. */
 const searchCost = 10;
-/** The same for a key that a wildcard does not match. */
+/** The cost, in records, of a key that a wildcard does not match. */
 const mismatchCost = 0.1;
 
 /** "none": the name does not exist. "damaged": it exists, but its records are not valid. */

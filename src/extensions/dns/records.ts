@@ -11,7 +11,7 @@ export interface RecordChange {
   readonly key: string;
   /** Undefined if the key was deleted. */
   readonly value: string | undefined;
-  /** 0: none. */
+  /** The key's lease; 0 if it has none. */
   readonly lease: LeaseId;
 }
 

@@ -23,7 +23,7 @@ export interface KeyListRequest {
   /** All keys with the prefix, or a part of them. */
   readonly keys: KeyInterval;
   readonly prefixLength: number;
-  /** Empty: no folders. */
+  /** The separator of folders; empty for a flat list. */
   readonly delimiter: string;
   /** Lists only keys whose names contain this text. ASCII letters match in either case. Empty: all keys. */
   readonly contains: string;

@@ -109,7 +109,7 @@ class FrequentNames {
 }
 
 const slash = 0x2f;
-/** These end the first part of a key that has no slash. */
+/** The characters that end the first part of a key that has no slash. */
 const dividers = new Set(Buffer.from(":.-_|#"));
 const [zero, nine] = [0x30, 0x39];
 

@@ -50,7 +50,7 @@ export class ProcessProfiler {
   }
 }
 
-/** What Node.js has in place of goroutines: sockets, files, timers and other things that are waited for. */
+/** The profile that stands in for goroutines: sockets, files, timers and other resources that Node.js waits for. */
 export function activeResourcesProfile(): Profile {
   const counts = new Map<string, number>();
   for (const name of process.getActiveResourcesInfo()) counts.set(name, (counts.get(name) ?? 0) + 1);

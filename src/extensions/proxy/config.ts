@@ -123,7 +123,7 @@ export function checkNameless(certificate: X509Certificate, certFile: string): v
   if (name) throw new ConfigError(`cert has non empty Common Name (${name}): ${certFile}`);
 }
 
-/** Undefined: the proxy does not register. */
+/** Reads the flags of the proxy's registration; undefined if it does not register. */
 function buildRegister(flags: FlagValues) {
   const prefix = flags.string("resolver-prefix");
   const ttlSeconds = Number(flags.int("resolver-ttl"));

@@ -13,7 +13,7 @@ export interface EndpointConfig {
     | {
         readonly domain: string;
         readonly name: string;
-        /** True: also those of members without TLS. */
+        /** True if the records of members without TLS are used too. */
         readonly allowsPlain: boolean;
       }
     | undefined;

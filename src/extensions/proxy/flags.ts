@@ -115,7 +115,7 @@ const missingFlags: readonly FlagSpec[] = [
 interface StartCommand {
   readonly program: string;
   readonly flags: readonly FlagSpec[];
-  /** They may only have their default. */
+  /** Flags that are not implemented. They may only have their default. */
   readonly missing: readonly FlagSpec[];
 }
 

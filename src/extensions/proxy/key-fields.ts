@@ -9,7 +9,7 @@ import type { DescMessage } from "@bufbuild/protobuf";
 export type KeyFieldKind =
   /** A key; if it is empty, there is none. */
   | "key"
-  /** The same, but an empty key stands for the first of all. */
+  /** A key; if it is empty, it stands for the first of all keys. */
   | "first key"
   /** The end of a range, like `KeySpan.rangeEnd`. */
   | "end"

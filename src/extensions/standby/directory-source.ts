@@ -180,7 +180,7 @@ export class DirectorySource implements Source {
     }
   }
 
-  /** Undefined if its log is missing, or the operator has chosen another series. */
+  /** The series that a store follows; undefined if its log is missing, or the operator has chosen another series. */
   private seriesOf(store: StandbyStore, all: readonly RestorableSeries[]): Series | undefined {
     const { location } = this;
     const followed = followedSeries(store, all, location);

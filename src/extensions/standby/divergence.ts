@@ -41,7 +41,7 @@ export function objectionTo(theirs: History, urls: readonly string[], member: Me
   return atStake({ lack, lose: "to lose them, except for a copy in a file" }, urls, member);
 }
 
-/** The same for the writes that take no revision, where `isUnchosenTimeline` holds. Errors: DamageError. */
+/** Works like `objectionTo` for the writes that take no revision, where `isUnchosenTimeline` holds. Errors: DamageError. */
 export async function objectionToRecords(
   theirs: StoreState,
   urls: readonly string[],

@@ -25,7 +25,7 @@ export interface Progress {
 
 export interface FullResyncDeps extends Pick<StandbyPorts, "openLog"> {
   readonly source: Pick<Source, "follow" | "take">;
-  /** What the standby has now. */
+  /** Opens the standby's current store. */
   readonly openOld: () => Promise<StoreView>;
   readonly endpoints: readonly string[];
   readonly progress: Progress;
@@ -81,7 +81,7 @@ export class FullResync {
     return this.head;
   }
 
-  /** What the log had meanwhile, from the position of the store on. */
+  /** Yields the log entries that arrived meanwhile, from the position of the store on. */
   async *later(): AsyncGenerator<FollowedBatch> {
     for await (const part of this.log?.parts() ?? []) {
       const { entries, revision } = StandbyFollowResponse.decode(part);
@@ -130,7 +130,7 @@ export class FullResync {
     };
   }
 
-  /** Never rejects: without this log, the standby looks for its position in that of the primary. */
+  /** Saves the primary's log during the resync. Never rejects: without this log, the standby looks for its position in the primary's. */
   private async keepLog(log: KeptLog, head: StandbyTakeHead, signal: AbortSignal): Promise<void> {
     const { source, endpoints } = this.deps;
     const history = head.histories.at(-1)!.id;

@@ -19,7 +19,7 @@ export const standbyLimits = {
   primarySilentMsMax: 7_000,
   /** A primary without a leader for longer is fenced. An election takes less, and an operator who decides on a failover more. */
   leaderlessMsMax: 2_000,
-  /** The same for a primary whose process has not run for longer. */
+  /** A primary whose process has not run for longer is fenced too. */
   frozenMsMax: 2_000,
   /** A primary notes this often that it runs. So a freeze may count as longer than it was by this much, but never as shorter. */
   pulseMs: 250,
@@ -45,7 +45,7 @@ export const standbyLimits = {
   breakerMs: 5_300,
   /** A call waits so long at a fenced primary, ms: the usual request timeout. */
   fencedHoldMs: 7_000,
-  /** The same for each attempt of clientv3. Its 100 attempts then last as long. */
+  /** Each attempt of clientv3 waits this long at a fenced primary, so that its 100 attempts last about as long as `fencedHoldMs`. */
   fencedAttemptMs: 50,
   /** Forwarded calls wait so long while the other site refuses them too, ms. A switchover takes less. */
   forwardPatienceMs: 3_000,

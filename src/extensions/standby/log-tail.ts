@@ -56,8 +56,8 @@ export class LogTail {
   }
 
   /**
-   * What is new. Errors: LogGone if the files do not continue after the last entry, but have another log or a later part. Copies may come in any
-   * order, so the next call may find what is missing.
+   * Yields the new batches. Errors: LogGone if the files do not continue after the last entry, but have another log or a later part. Copies may
+   * come in any order, so the next call may find what is missing.
    */
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
     if (this.hasEnded) throw this.gone();

@@ -32,7 +32,10 @@ export async function promoteWithGap(
   await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 
-/** The same at a cluster that may accept writes, and then continues to. Errors: also FailedPrecondition if it has become a standby. */
+/**
+ * Records a promotion at a cluster that may accept writes, and then continues to. Errors: those of a promotion, and FailedPrecondition if it has
+ * become a standby.
+ */
 export async function promoteByForce(
   deps: TimelineDeps,
   history: string,

@@ -46,7 +46,7 @@ async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readon
   return (await Promise.all(outcomes)).filter((one) => "status" in one);
 }
 
-/** The same for the other members of the own cluster. Another cluster may answer at one of their URLs. */
+/** Surveys the other members of the own cluster. Another cluster may answer at one of their URLs. */
 export async function surveyMembers(member: Member, deps: SurveyDeps): Promise<readonly SiteAnswer[]> {
   const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
   const answers = await survey(

@@ -23,7 +23,7 @@ interface PrimaryAuthDeps {
   readonly conditions: Pick<Conditions, "until">;
 }
 
-/** Why a standby that `Risks.isLockedOut` refuses its clients. */
+/** The error text for clients of a standby that is locked out (`Risks.isLockedOut`). */
 export const lockedOutText =
   "the primary refuses the login of this standby, which has not received its users as they are now; restart the standby's members with a valid --standby-user. To fail over without them, first stop all members of the primary";
 

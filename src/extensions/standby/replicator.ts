@@ -68,7 +68,7 @@ export class Replicator {
   private readonly failures = new LoggedReasons();
   /** The id of the next store. An attempt that failed gets the same id, so that its remains are replaced. */
   private nextId: string;
-  /** This member could not replicate, and has transferred its leadership. */
+  /** True if this member could not replicate, and has transferred its leadership. */
   private hasPassedOn = false;
   /** The primary's timeline, from a `WritesAtStake` until its data may replace the store. */
   private refused: { readonly timeline: string; readonly objection: Error } | undefined;
@@ -107,7 +107,7 @@ export class Replicator {
     while (error instanceof NoSpaceError && !signal.aborted && member.upkeep.diskShortage(0) !== undefined);
   }
 
-  /** Another object after the store was replaced. */
+  /** Not cached, because replacing the store replaces this object. */
   private get standby(): ReplicationState {
     return this.deps.member.access.standby;
   }
@@ -344,7 +344,7 @@ export class Replicator {
       void this.passLeadOn();
   }
 
-  /** This member lacks a flag, a user or a certificate that another one may have. */
+  /** Transfers the leadership, because this member lacks a flag, a user or a certificate that another one may have. */
   private async passLeadOn(): Promise<void> {
     const { member, logger } = this.deps;
     const { cluster, memberId } = member;
@@ -372,7 +372,7 @@ export class Replicator {
   }
 }
 
-/** What the log has answered to an entry is an outcome, also if it came too late. */
+/** Ignores a StoreError: the log's answer to an entry is an outcome, even if it came too late. */
 function ignoreAnswer(error: unknown): void {
   if (!(error instanceof StoreError)) throw error;
 }

@@ -171,7 +171,7 @@ export class RoleMachine {
     return this.current;
   }
 
-  /** Another object after a snapshot or a full resync. */
+  /** Not cached, because a snapshot or a full resync replaces this object. */
   private get standby(): ReplicationState {
     return this.deps.member.access.standby;
   }

@@ -197,7 +197,7 @@ export class StandbyPolicy implements RoutingPolicy {
     this.former = primary;
   }
 
-  /** Its client URLs; empty if none is known or heard. */
+  /** The primary's client URLs; empty if it is unknown or silent. */
   private primary(): readonly string[] {
     return this.isPrimarySilent ? [] : this.site!.roles.primaryEndpoints.filter(isUrl);
   }

@@ -29,7 +29,7 @@ export interface FollowedBatch {
 
 /** The primary as the store of the standby remembers it (core/timelines/state.ts). */
 export interface RememberedPrimary {
-  /** Where it was. */
+  /** Its last known URLs. */
   readonly urls: readonly string[];
   /** The timelines of its data; empty if this cluster has none of that data. */
   readonly timelines: readonly StoreHistory[];
@@ -78,7 +78,7 @@ export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
   readonly clock: Clock;
 }
 
-/** It sends something twice a second. */
+/** The silence after which a standby leaves a member of the primary, which sends something twice a second. */
 const silentMsMax = 5_000;
 /** A member flushes its store before it sends it. One with a stalled disk never does, although it still serves its log. */
 const firstAnswerMsMax = 30_000;

@@ -17,12 +17,12 @@ export async function writeStep(member: Member, step: StandbyStep, caller: Calle
   await member.requests.propose(RequestField.Standby, StandbyEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries of feature version 3. */
+/** Works like `writeStep`, for entries of feature version 3. */
 export async function writeRoleStep(member: Member, step: RoleStep, caller: Caller): Promise<void> {
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries of feature version 4. Errors: also FailedPrecondition while a member is not known to have that version. */
+/** Works like `writeStep`, for entries of feature version 4. Errors: also FailedPrecondition while a member is not known to have that version. */
 export async function writeSite(
   member: Member,
   step: NonNullable<SiteEntry["step"]>,

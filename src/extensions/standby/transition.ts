@@ -11,10 +11,10 @@
 import { assert, unreachable } from "../../base/assert.js";
 import { acceptsWrites, type Role } from "../../core/timelines/role.js";
 
-/** What the store says. */
+/** The role and related facts, as the store has them. */
 export interface StoredRole {
   readonly role: Role;
-  /** It had a standby, or was one, or was restored and has --standby-of. */
+  /** True if the cluster had a standby, or was one, or was restored and has --standby-of. */
   readonly hasOtherSite: boolean;
   /** Nothing was ever written. */
   readonly isEmpty: boolean;
@@ -208,7 +208,7 @@ function verificationOf({ role, flag }: State): Task {
   return role.kind === "demoted" && flag !== "nothing" ? "rejoin" : "catchUp";
 }
 
-/** What restarts although its state continues. */
+/** The tasks and timers that an event restarts although the state stays the same. */
 function restartedBy({ role }: State, event: Event): readonly (Task | Timer)[] {
   if (event.type === "primaryHeard") return ["silence"];
   // The answers from before the freeze are outdated.

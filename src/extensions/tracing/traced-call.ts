@@ -28,7 +28,7 @@ export function statusOf(error: unknown): number {
   return error instanceof RpcStatus ? error.code : GrpcCode.Unknown;
 }
 
-/** Undefined if it is no error of the server. */
+/** The text of a server error; undefined for any other error. */
 export function errorText(error: unknown): string | undefined {
   if (!serverErrors.has(statusOf(error))) return undefined;
   return error instanceof Error ? error.message : String(error);
@@ -36,7 +36,7 @@ export function errorText(error: unknown): string | undefined {
 
 export class TracedCall implements CallTrace, SpanContext {
   readonly spanId = newSpanId();
-  /** The same for all spans of the call: a correction of the clock must not move them apart. */
+  /** The clock's origin, shared by all spans of the call, so that a correction of the clock does not move them apart. */
   private readonly originMs = wallTime.originMs();
   private readonly proposals: RequestId[] = [];
 

@@ -109,7 +109,7 @@ export class Archive implements Disposable {
     return SegmentReader.open(path, memoryFile(concatBytes(chunks)));
   }
 
-  /** Undefined if `error` comes from a torn end. It reads the rest of a plain file. */
+  /** Describes the damage in a truncated segment; undefined for a torn end. It reads the rest of a plain file. */
   async damageOf(
     { path, summary }: ArchiveSegment,
     { rest }: TruncatedSegment,

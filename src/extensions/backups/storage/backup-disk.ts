@@ -48,7 +48,7 @@ export interface BackupDisk {
   createExclusively(path: string): Promise<void>;
   /** Atomic and durable. */
   replace(path: string, content: AsyncIterable<Uint8Array>): Promise<void>;
-  /** It is no error if the file is missing. */
+  /** Removes a file. A missing one is no error. */
   remove(path: string): Promise<void>;
   open(path: string): Promise<ReadableFile>;
   openSnapshot(path: string): FileBytes & { close(): void };

@@ -6,7 +6,7 @@
  * link that takes 100 ms for each MB gains 600 ms, so it stays.
  */
 
-/** What one object has cost. */
+/** The sizes and times of storing one object. */
 export interface ObjectCost {
   readonly isCompressed: boolean;
   readonly contentBytes: number;

@@ -51,7 +51,7 @@ export function logPrefix(backup: string): string {
   return `log.${backup}.`;
 }
 
-/** This and the next name lack the ending of their codec. */
+/** Names a snapshot object. Like `segmentObjectName`, it leaves out the codec's extension. */
 export function snapshotObjectName(backup: string, summary: SnapshotSummary): string {
   const { applied, revision, sizeBytes, fingerprint } = summary;
   const fields = [applied.index, applied.term, revision, sizeBytes, fingerprint || "plain"];
@@ -87,7 +87,7 @@ const patterns = {
   snapshot: /^backup\.(.+)\.(\d+)-(\d+)-(\d+)-(\d+)-(?:plain|([0-9a-f]+))\.db\.gz(?:\.age)?$/,
 };
 
-/** Undefined for any other name. */
+/** Parses the name of a backup's object; undefined for any other name. */
 export function parseObjectName(name: string): ParsedName | undefined {
   for (const kind of ["segment", "head"] as const) {
     const [, backup, text] = patterns[kind].exec(name) ?? [];

@@ -53,7 +53,7 @@ function isCut(record: Uint8Array): boolean {
   return recordHeadBytes + length > record.length && crc32c(record, 0, recordHeadBytes) !== checksum;
 }
 
-/** Undefined if no valid batch begins between `from` and `end`. */
+/** Scans for valid records; undefined if no valid batch begins between `from` and `end`. */
 function* recordsIn(bytes: Uint8Array, from: number, end: number): Steps<SegmentDamage | undefined> {
   let found: SegmentDamage | undefined;
   let seenBytes = 0;

@@ -18,9 +18,9 @@ export interface EventSource {
 /** The call of a client, with all its watches (watch-call.ts). */
 export interface WatchClient {
   readonly metadata: CallMetadata;
-  /** It must learn that its member is lost, because the next one may have a restored store. */
+  /** True if the client must learn that its member is lost, because the next one may have a restored store. */
   readonly checksTimeline: boolean;
-  /** It takes the progress notification that a member sends unasked before it ends a stream. */
+  /** True if the client accepts the progress notification that a member sends unasked before it ends a stream. */
   readonly acceptsAnyProgress: boolean;
   /** Returns false if the client is behind. */
   send(response: Uint8Array | readonly Uint8Array[]): boolean;
@@ -30,7 +30,7 @@ export interface WatchClient {
   created(watch: ClientWatch): void;
   /** The member has ended the watch, or refused it. */
   ended(watch: ClientWatch): void;
-  /** Its user has lost the right to it. */
+  /** Called when the client's user has lost the permission for a watch. */
   denied(watch: ClientWatch, status: RpcStatus): void;
   /** The client must log in, and resume its watches. */
   loginEnded(watch: ClientWatch, status: RpcStatus): void;

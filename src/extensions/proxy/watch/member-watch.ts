@@ -27,7 +27,7 @@ export interface WatchOwner {
   /** One of several clients of a watch is behind, and gets nothing more from there. */
   fellBehind(watch: ClientWatch): void;
   shared(events: number, clients: number): void;
-  /** It needs no stream any more. */
+  /** Called when a watch needs no stream any more. */
   closed(source: MemberWatch): void;
   /** A stream has ended. `watches` continue at another member, or fail. */
   lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void;
@@ -37,7 +37,7 @@ export class MemberWatch implements EventSource {
   readonly watches = new Set<ClientWatch>();
   /** All events from this revision on are still to come. 0 until the member has answered the request. */
   next = 0n;
-  /** Its only client is behind, and the member has to wait. */
+  /** True while its only client is behind, and the member has to wait. */
   paused = false;
   latestHeader: ResponseHeader | undefined;
   /** The last response had only a part of a revision; the rest follows. */

@@ -28,7 +28,7 @@ export interface Pair {
 }
 
 export interface GroupSettings {
-  /** Undefined: as the semaphore says. */
+  /** The number of slots; undefined to use the semaphore's. */
   readonly slots: number | undefined;
   /** Time after a machine came back, in which no other one gets a slot. */
   readonly pauseMs: number;
@@ -75,7 +75,7 @@ const emptyRecord: GroupRecord = { heldSinceMs: {}, returnedMs: 0, events: [] };
 export interface Waiter {
   readonly id: string;
   readonly sinceMs: number;
-  /** Its last request that was recorded (see `recordedMs` in slots.ts). */
+  /** The time of its last recorded request (see `recordedMs` in slots.ts). */
   readonly askedMs: number;
 }
 
@@ -89,7 +89,7 @@ export interface Group {
   readonly record: GroupRecord;
   /** The waiting machines, the longest wait first. */
   readonly waiters: readonly Waiter[];
-  /** When airlock's key and the record changed last; 0 for a key that does not exist. */
+  /** The revisions at which airlock's key and the record last changed; 0 for a key that does not exist. */
   readonly semaphoreRevision: number;
   readonly recordRevision: number;
 }
@@ -106,7 +106,7 @@ export const waitingKey = (group: string, id: string): string => waitingPrefix(g
 const keysLike = (inGroup: string): RegExp =>
   new RegExp(`^com\\.coreos\\.airlock/(?:quorate/|groups/[^/]*/(?:v1/semaphore${inGroup})$)`, "s");
 
-/** What a reader needs. Each has the keys of quorum.ts. */
+/** Patterns for the keys that a reader needs. Each includes the keys of quorum.ts. */
 export const keysOf = {
   semaphores: keysLike(""),
   withoutWaiters: keysLike("|quorate/(?:settings|record)"),

@@ -175,7 +175,7 @@ function fullText(group: Group, id: string, nowMs: number): string {
   return `all ${slots} semaphore slots currently locked, by ${shown.join(", ")}${more}${waiting}`;
 }
 
-/** What a refused request leaves behind: the machine's wait, and corrections of what is out of date. */
+/** The writes after a refused request: the machine's wait, and corrections of outdated data. */
 function refused(group: Group, id: string, nowMs: number): Change | undefined {
   const { semaphore, storedSlots, record } = group;
   const own = group.waiters.find((waiter) => waiter.id === id);

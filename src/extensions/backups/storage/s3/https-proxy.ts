@@ -37,7 +37,7 @@ export function proxyAgent(env: NodeJS.ProcessEnv, options: Options): HttpsProxy
   return new ProxyAgent(url, env.NO_PROXY || env.no_proxy || "", options);
 }
 
-/** It decides for each connection, because the bucket and the source of the credentials are different hosts. */
+/** An agent that decides for each connection whether to use the proxy, because the bucket and the source of the credentials are different hosts. */
 class ProxyAgent extends HttpsProxyAgent<string> {
   constructor(
     url: string,

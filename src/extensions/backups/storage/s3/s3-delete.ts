@@ -59,7 +59,10 @@ function deleteOne(object: ObjectId, abortSignal: AbortSignal): Promise<string[]
   );
 }
 
-/** This request must have a checksum. The SDK sends a CRC32 whatever its settings are, and other providers require Content-MD5. */
+/**
+ * Builds a DeleteObjects request, which must have a checksum. The SDK sends a CRC32 whatever its settings are, and other providers require
+ * Content-MD5.
+ */
 function deleteCommand(Bucket: string, keys: readonly string[]): DeleteObjectsCommand {
   const command = new DeleteObjectsCommand({
     Bucket,

@@ -20,7 +20,7 @@ interface UploadId extends ObjectId {
   readonly UploadId: string;
 }
 
-/** These two are S3's. */
+/** S3's limits on the parts of an upload. */
 const partBytesMin = 5 * 1024 * 1024;
 const partsMax = 10_000;
 

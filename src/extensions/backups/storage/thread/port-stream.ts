@@ -56,7 +56,7 @@ class Inbox<Message> {
   }
 }
 
-/** Never rejects: the receiver gets the error. The source may reuse its memory when the next item is taken. */
+/** Sends a stream through a port. Never rejects: the receiver gets the error. The source may reuse its memory when the next item is taken. */
 export async function sendStream(port: MessagePort, items: AsyncIterable<unknown>): Promise<void> {
   const acknowledgements = new Inbox<true>(port);
   const post = (frame: Frame<unknown>, moved: ArrayBuffer[] = []): void => port.postMessage(frame, moved);
