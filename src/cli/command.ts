@@ -36,7 +36,7 @@ export interface CommandSpec {
   readonly hasNoDeadline?: boolean;
   /** True: the command writes escape sequences itself, so it must escape users' text itself too. */
   readonly drawsScreen?: boolean;
-  /** Its defaults for --max-request-bytes and --max-recv-bytes. */
+  /** The command's defaults for --max-request-bytes and --max-recv-bytes. */
   readonly messageBytes?: MessageBytes;
   /** Undefined for a command that only has subcommands. Errors: CliFailure, CliExit, QuorateClientError. */
   run?(context: CommandContext): Promise<void>;

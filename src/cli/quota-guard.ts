@@ -7,7 +7,7 @@ import { CliFailure, ExitCode } from "./failure.js";
 const reserveShare = 0.02;
 
 export class QuotaGuard {
-  /** What may be written before the next look. */
+  /** The bytes that may be written before the next check. */
   private creditBytes = 0;
   /** A member reports a write only after it has flushed it, so its figure can be lower than this. */
   private usedBytesMin = 0;

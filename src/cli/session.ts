@@ -14,7 +14,7 @@ import type { Printer } from "./printers/printer.js";
 export interface Session {
   readonly endpoints: readonly string[];
   readonly printer: Printer;
-  /** What the flags say about certificates. */
+  /** The TLS options from the flags. */
   readonly tls: TlsOptions | undefined;
   /**
    * Returns the client for these endpoints, by default those of the command line. It is the same at each call, and is closed

@@ -21,7 +21,7 @@ export class StandardInput implements AsyncIterable<Uint8Array> {
     return this.read((part) => part);
   }
 
-  /** The same as UTF-8 without a byte-order mark, for commands and passwords. Errors: CliFailure for invalid UTF-16. */
+  /** The input as UTF-8 without a byte-order mark, for commands and passwords. Errors: CliFailure for invalid UTF-16. */
   async *text(): AsyncGenerator<Uint8Array, void, undefined> {
     try {
       yield* this.read((part) => this.converter.convert(part));

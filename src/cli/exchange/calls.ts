@@ -1,4 +1,4 @@
-/** What export and import share in their calls: they outlast an election, and keep their messages small. */
+/** Helpers for the calls of export and import, which outlast an election and keep their messages small. */
 import { backoffMs } from "../../base/backoff.js";
 import { pause } from "../../base/timers.js";
 import { toKeyRange } from "../../client/bytes.js";
@@ -14,7 +14,7 @@ import { isTemporary, isTooLarge } from "../failure.js";
  */
 export const messageBytes = { sendBytesMax: 2 ** 31 - 1, receiveBytesMax: 32 * 1024 * 1024 } as const;
 
-/** What an answer should have. */
+/** The target size of an answer. */
 export const answerBytes = 4 * 1024 * 1024;
 
 /** etcd counts all remaining keys for each page, so smaller pages cost it more. It also loads a whole page that the client then refuses. */

@@ -18,7 +18,7 @@ const readBytes = 1024 * 1024;
 export interface Selection {
   /** Imports only the file's keys that begin with this prefix. */
   readonly prefix: string;
-  /** What they begin with in the cluster. */
+  /** The prefix that the keys get in the cluster. */
   readonly destination: string;
   /** How to read the values of a file that is not an export. Undefined: as text, unless that is ambiguous. */
   readonly reading: Reading | undefined;

@@ -81,7 +81,7 @@ export interface SpooledPair {
   readonly value?: Uint8Array | undefined;
 }
 
-/** What an item takes in memory, with an estimate for its objects. */
+/** The memory of an item, with an estimate for its objects. */
 export function heldBytes({ key, value }: SpooledPair): number {
   return key.length + (value?.length ?? 0) + 200;
 }

@@ -5,11 +5,11 @@ import { GrpcCode, get, isClientError, type KeyValue, type QuorateClient } from 
 import { isTooLarge, isTooManyOperations } from "../failure.js";
 import { answerBytes, boundedPages, callWithRetries, fewerKeys, firstKeys, isCompacted } from "./calls.js";
 
-/** What a key should be. */
+/** The wanted state of a key. */
 export interface WantedPair {
   /** The key's bytes as latin1. */
   readonly key: string;
-  /** Undefined: it should not exist. */
+  /** The wanted value; undefined if the key should not exist. */
   readonly value?: Uint8Array | undefined;
 }
 
@@ -78,7 +78,7 @@ export class Target {
     return true;
   }
 
-  /** If the start was compacted, the states are those of now. Errors: QuorateClientError. */
+  /** Reads the keys' states at the start revision, or their current states if that was compacted. Errors: QuorateClientError. */
   statesAtStart(items: readonly WantedPair[]): Promise<readonly KeyState[]> {
     return this.atStart((revision) => this.states(items, revision));
   }

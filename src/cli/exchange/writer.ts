@@ -40,7 +40,7 @@ export class Writer {
     return this.written.create + this.written.change + this.written.delete;
   }
 
-  /** False if the changes do not fit into one transaction. Nothing is written then. Errors: QuorateClientError. */
+  /** Writes all changes in one transaction. Returns false, and writes nothing, if they do not fit. Errors: QuorateClientError. */
   async writeAtOnce({ isDryRun }: { readonly isDryRun: boolean }): Promise<boolean> {
     if (this.plan.size > singleChangesMax || this.plan.requestBytes > singleBytesMax) return false;
     const changes: Change[] = [];

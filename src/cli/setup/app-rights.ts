@@ -32,7 +32,7 @@ export interface App {
   readonly name: string;
   readonly user: string;
   readonly keys: readonly KeySelector[];
-  /** False if its certificate is about to be issued. */
+  /** True if the app has a certificate already; false if one is about to be issued. */
   readonly isKnown: boolean;
 }
 

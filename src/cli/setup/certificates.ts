@@ -33,7 +33,7 @@ export interface Leaf {
   readonly holder: "member" | "root" | "app";
   /** The addresses of a member. */
   readonly hosts: readonly string[];
-  /** It logs JSON calls in. */
+  /** True if the certificate authenticates calls of the JSON API. */
   readonly isForJson: boolean;
 }
 
@@ -86,12 +86,12 @@ export function signLeaf(draft: Draft, leaf: Leaf, publicKey: KeyObject, signer:
   draft.set(`${path}.crt`, certificate.toString());
 }
 
-/** False for a certificate of the last day. */
+/** False for a certificate that was issued within the last day. */
 export function isOld(certificate: X509Certificate): boolean {
   return Date.parse(certificate.validTo) <= Date.now() + leafMs - dayMs || isEarly(certificate);
 }
 
-/** It was issued while the clock was ahead. */
+/** True if the certificate was issued while the clock was ahead. */
 function isEarly({ validFrom }: X509Certificate): boolean {
   return Date.parse(validFrom) > Date.now();
 }

@@ -160,7 +160,7 @@ function keepOwnSettings(draft: Draft, oldPath: string, newPath: string): void {
   );
 }
 
-/** It calls no cluster: `apply` stops the members, and then removes them. */
+/** Removes hosts from the plan without calling the cluster. `apply` later stops their members, and then removes them. */
 export async function removeHosts(
   context: CommandContext,
   draft: Draft,

@@ -125,7 +125,10 @@ export class Draft {
     await this.staged(folder, parent, basename(target), (stage) => renameDurably(stage, target));
   }
 
-  /** It may be the current directory or a mount point, which a rename must not replace. The last change then comes last. */
+  /**
+   * Fills an existing empty directory. It may be the current directory or a mount point, which a rename must not replace. The last change is
+   * written last.
+   */
   private fillEmpty(root: string): Promise<void> {
     const entries = new Set(this.changed.map((path) => path.split("/")[0]!));
     chmodSync(root, directoryMode);
@@ -191,7 +194,7 @@ function writeFile(path: string, bytes: Buffer): void {
   giveAway(path, undefined);
 }
 
-/** What root writes into the folder of another user must stay readable for that user. */
+/** Changes a file's owner when run as root: a file in another user's folder must stay readable for that user. */
 function giveAway(path: string, owner: Owner | undefined): void {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = owner ?? statSync(dirname(path));

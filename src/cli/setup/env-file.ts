@@ -4,11 +4,11 @@
  */
 
 export interface EnvFile {
-  /** What a service gets. */
+  /** The variables that a service gets from the file. */
   readonly variables: ReadonlyMap<string, string>;
-  /** Such as "line 3 …". They quote no value. */
+  /** The file's faults, such as "line 3 …". They quote no value. */
   readonly faults: readonly string[];
-  /** The same for a file that a shell sources too. */
+  /** The faults that count if a shell sources the file too. */
   readonly shellFaults: readonly string[];
 }
 

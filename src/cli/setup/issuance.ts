@@ -55,7 +55,7 @@ function actionFor(
   return renewal === "all" || (renewal === "old" && isOld(old)) ? "renew" : "keep";
 }
 
-/** It needs no private key, which the operator may have moved to its user. */
+/** Renews a certificate without its private key, which the operator may have moved to its user. */
 function renew(draft: Draft, leaf: Leaf, old: X509Certificate): void {
   const signer = signerOf(draft, leaf.ca);
   // The folder may belong to an application, which could otherwise choose its user.

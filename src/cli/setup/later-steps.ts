@@ -1,4 +1,4 @@
-/** What the commands for the later days print: what to run next, and what to hand out. */
+/** The output of the commands that change an existing cluster: what to run next, and what to hand out. */
 import { shell } from "../../base/text/printed-text.js";
 import type { Draft } from "./draft.js";
 import { appsIn, rootPair } from "./layout.js";

@@ -24,7 +24,7 @@ export function oldPath({ number }: Rotation, name: string): string {
   return `${rotationsFolder}/${number}/${name}`;
 }
 
-/** It needs only the certificates of the old CAs. */
+/** Begins a rotation, which needs only the certificates of the old CAs. */
 export function beginRotation(draft: Draft, plan: Plan, { lacksApps }: Pick<Rotation, "lacksApps">): Plan {
   assert(plan.rotation === undefined, "a second rotation would drop a CA that members still use");
   for (const ca of cas) ownCaName(draft, ca);

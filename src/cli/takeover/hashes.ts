@@ -8,8 +8,8 @@ import type { SurveyedMember } from "./survey.js";
 const hashMsMax = 600_000;
 
 /**
- * Undefined if the members have the same keys with their history. Otherwise why that can not be said yet: a member lags, or has
- * not compacted as much as the others. Errors: CliFailure if the data differs.
+ * Compares the members' hashes. Returns undefined if they have the same keys and history, or else the reason why that is not known yet: a member
+ * lags, or has not compacted as much as the others. Errors: CliFailure if the data differs.
  */
 export async function differingHash(
   members: readonly SurveyedMember[],

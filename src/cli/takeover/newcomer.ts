@@ -12,7 +12,7 @@ import type { Session } from "../session.js";
 import type { JoiningMember } from "./next-step.js";
 
 export interface JoinProgress {
-  /** What it has received, or stores. Undefined from etcd, which does not say it. */
+  /** The bytes that the member has received or stores; undefined for etcd, which does not report them. */
   readonly bytes: number | undefined;
 }
 

@@ -11,7 +11,7 @@ export interface Column {
   readonly rank: number;
   readonly isText?: boolean;
   readonly text: (member: TopMember, view: TopView) => string;
-  /** Undefined comes last. Numbers begin with the largest. */
+  /** The sort key. Undefined sorts last, and numbers sort in descending order. */
   readonly order: (member: TopMember, view: TopView) => string | number | undefined;
 }
 

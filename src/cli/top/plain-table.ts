@@ -21,7 +21,7 @@ export function plainTable(view: TopView): string {
   return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(problemsOf(view))}`;
 }
 
-/** What is wrong and what to do, for people. */
+/** Formats the problems and their advice for people. */
 export function problemText(problems: readonly Problem[]): string {
   const lines = problems.map(
     ({ text, advice }) => `! ${escapeControls(text)}\n  ${escapeControls(advice)}\n`,

@@ -15,7 +15,7 @@ import { memberTable } from "./table.js";
 
 export interface TopState {
   readonly view: TopView | undefined;
-  /** Why the last look failed. */
+  /** The reason why the last poll failed. */
   readonly failure: string | undefined;
   readonly page: "members" | "member" | "help";
   readonly sortedBy: Column;

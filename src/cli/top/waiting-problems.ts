@@ -1,4 +1,4 @@
-/** What processes say that are no members yet (--initial-cluster-state=auto). */
+/** The problems reported by processes that are not members yet (--initial-cluster-state=auto). */
 import { readWaiting, type WaitingReason } from "../../base/etcd/waiting-status.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Session } from "../session.js";

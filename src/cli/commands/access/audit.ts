@@ -78,7 +78,7 @@ async function* found(texts: AsyncIterable<string>, search: AuditSearch): AsyncG
   }
 }
 
-/** What a reader should know about a search that has ended. */
+/** The caveats to print after a search. */
 function notesOf({ unreadable, missing, unclear }: AuditSearch): readonly string[] {
   const notes: readonly (readonly [count: number, what: string])[] = [
     [unreadable, "lines of the log are damaged and were skipped"],

@@ -17,7 +17,7 @@ const privateFileMode = 0o600;
 const readBytes = 1024 * 1024;
 
 export class PartFile {
-  /** The same for the next command that saves to this file. */
+  /** The file's name, which is the same for the next command that saves to this path. */
   readonly name: string;
   /** True if the member can send the rest after a break. */
   canGoOn = false;

@@ -133,7 +133,7 @@ export function judgeLoad(
   };
 }
 
-/** What `check perf` and `check datascale` have in common: both write keys below a prefix and remove them. */
+/** The flags shared by `check perf` and `check datascale`, which both write keys below a prefix and remove them. */
 export function checkFlags(prefix: string, loadUsage: string): readonly FlagSpec[] {
   return [
     { name: "load", kind: "string", default: "s", usage: loadUsage, values: loadNames },
@@ -191,7 +191,7 @@ export const scales: Record<string, Scale> = {
 
 /** The size of each key, and of each value. */
 const halfBytes = 512;
-/** Then the rest would fail too. */
+/** The check stops after this many failed writes, because the rest would fail too. */
 const errorsMax = 100;
 
 const checkDatascaleCommand: Subcommand = {

@@ -177,7 +177,7 @@ class Takeover {
     }
   }
 
-  /** False if the new member has not started, as far as this command can see. */
+  /** Prints the progress of the data transfer. Returns false if the new member has not started, as far as this command can see. */
   private async showTransfer(comer: JoiningMember, { members }: Survey): Promise<boolean> {
     const found = await fetchJoinProgress(comer, this.deps.session);
     if (found === undefined) return false;

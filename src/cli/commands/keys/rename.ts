@@ -30,7 +30,7 @@ const firstKeys = 8;
 const stepBytesMax = 1024 * 1024;
 /** The most oversized keys that one message names. */
 const largestKeysMax = 10;
-/** What the store needs for a move beside names and value: the records of a put and of a deletion. */
+/** The store's overhead for moving one key, besides its names and value: the records of a put and of a deletion. */
 const moveOverheadBytes = 64;
 /** A key that was changed so many times while it should move belongs to a program that does not stop. */
 const changesMax = 10;
@@ -239,7 +239,7 @@ class Rename {
     return txn;
   }
 
-  /** False if a condition does not hold, or if fewer keys may still succeed. */
+  /** Commits a batch. Returns false if a condition does not hold, or if a smaller batch may still succeed. */
   private async commit(txn: TxnBuilder, kvs: readonly KeyValue[]): Promise<boolean> {
     try {
       return (await txn.commit()).succeeded;

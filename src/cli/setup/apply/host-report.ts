@@ -11,7 +11,7 @@ const printedLengthMax = 400;
 
 export interface HostReport {
   readonly state: Omit<ObservedHost, "leavesData" | "objection" | "notes" | "ownBackups">;
-  /** Where its present settings keep them. */
+  /** True if the host has data where its present settings keep them. */
   readonly hasPresentData: boolean;
   /** The revision of the host's running member, or 0. */
   readonly revision: number;

@@ -50,7 +50,7 @@ function isAhead(wanted: WantedState, state: ObservedHost): boolean {
   return !history.includes(state.history!.version);
 }
 
-/** What looks like other data is then a healthy member, under a wrong SSH name. */
+/** Detects a wrong SSH name that leads to another host of the cluster. What looks like foreign data is then a healthy member. */
 function otherMachine({ wanted, hosts }: View): string | undefined {
   for (const one of hosts.filter((each) => isOfCluster(wanted, each.state) && !hasOwnFiles(wanted, each))) {
     const other = wanted.hosts.find(({ name }) => name === one.state.name);

@@ -19,7 +19,7 @@ export class RemoteHost {
   /** Both are those of the last look. */
   report: HostReport | undefined;
   private settings: HostSettings | undefined;
-  /** It holds until the directory or the host's settings change. */
+  /** The cached forecast, valid until the directory or the host's settings change. */
   private forecast: (Forecast & { readonly key: string }) | undefined;
   private hasPackage = false;
 

@@ -28,7 +28,7 @@ export function readRestoreReport(log: string, nowMs: number): RestoreReport {
   return { revision, time: new Date(timeMs).toISOString(), ageMs: nowMs - timeMs, warnings };
 }
 
-/** What the admin sees before any member stops. `runningRevision`: 0 if no member runs. */
+/** The summary to print before any member stops. `runningRevision`: 0 if no member runs. */
 export function restoredText({ revision, time, warnings }: RestoreReport, runningRevision: number): string {
   const later =
     runningRevision > revision ? `; it lacks the running members' revisions up to ${runningRevision}` : "";

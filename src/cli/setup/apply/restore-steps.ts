@@ -8,7 +8,7 @@ export function awaitsRestore({ wanted, hosts }: View): boolean {
   return wanted.origin === "restore" && !hosts.some((one) => hasOwnData(wanted, one));
 }
 
-/** Undefined if the members may stop, or if no restore is due. */
+/** The next step of proving a restore; undefined if the members may stop, or if no restore is due. */
 export function proveRestore(view: View): Step | undefined {
   if (!awaitsRestore(view)) return undefined;
   const { wanted, hosts, prepared, earlierRevision } = view;

@@ -16,7 +16,7 @@ const errorBytesMax = 2_000;
 
 export type Inputs = Readonly<Record<string, string | Buffer>>;
 
-/** Its message may quote the host, without control characters. */
+/** A failure on a host. Its message may quote the host, without control characters. */
 export class HostError extends Error {
   constructor(
     message: string,

@@ -45,18 +45,18 @@ export interface ObservedHost extends Folder {
   readonly history: { readonly cluster: string; readonly version: string } | undefined;
   /** The user who last applied a directory there, and the time; may be empty. */
   readonly appliedBy: string;
-  /** It was told that the directory's cluster has had data, and remembers that without them. */
+  /** True if the host was told that the directory's cluster has had data. It remembers that even without the data. */
   readonly knowsCluster: boolean;
   /** The member name in the host's settings; "" if it has no settings. */
   readonly name: string;
   readonly generation: string;
   /** The digest of the package that `apply` has installed. */
   readonly package: "none" | "by hand" | { readonly digest: string };
-  /** Where its present settings keep them, or where the new ones do. */
+  /** True if the host has data where its present settings keep them, or where the new ones do. */
   readonly hasData: boolean;
-  /** It has data, and the new settings name another place for them. */
+  /** True if the host has data, and the new settings name another directory for them. */
   readonly leavesData: boolean;
-  /** Its data come from a restore, and no member has started on them. */
+  /** True if its data come from a restore, and no member has started on them. */
   readonly isUnserved: boolean;
   /** The generations whose data a restore has set aside there. */
   readonly setAside: readonly string[];
@@ -64,7 +64,7 @@ export interface ObservedHost extends Folder {
   readonly ownBackups: string | undefined;
   /** Why its member could not work with the new files and package; "" if it could. */
   readonly objection: string;
-  /** What the admin should know of the new settings there. */
+  /** Notes for the admin about the new settings on this host. */
   readonly notes: readonly string[];
   readonly trial: Trial | undefined;
   readonly isEnabled: boolean;
@@ -74,9 +74,9 @@ export interface ObservedHost extends Folder {
   readonly isRestartDue: boolean;
   /** The peer URLs in the --initial-cluster with which its member has started; undefined while none runs. */
   readonly initialUrls: readonly string[] | undefined;
-  /** Its port for probes answers. */
+  /** True if its probe port answers. */
   readonly isListening: boolean;
-  /** It votes, has a quorum, and has caught up. */
+  /** True if its member votes, has a quorum, and has caught up. */
   readonly isReady: boolean;
   readonly isLeader: boolean;
   /** Why it is not ready. */
@@ -99,7 +99,7 @@ export interface ObservedCluster {
     readonly peerURLs: readonly string[];
     readonly isLearner: boolean;
   }[];
-  /** Undefined unless it is self-managed. */
+  /** The wanted number of members; undefined unless the cluster is self-managed. */
   readonly size: number | undefined;
   /** Read only if the directory has revoked one. A standby has none of its own. */
   readonly users: readonly string[];

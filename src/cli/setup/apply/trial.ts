@@ -62,7 +62,7 @@ function change(view: View, one: ReachedHost, step: Extract<HostStep, { trial: u
     : step;
 }
 
-/** Undefined if no host has a trial. */
+/** The next step for a host that has a trial; undefined if none has. */
 export function judgeTrial(view: View): Step | undefined {
   const one = view.hosts.find(({ state }) => state.trial !== undefined);
   if (one === undefined) return undefined;
