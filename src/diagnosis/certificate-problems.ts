@@ -24,12 +24,12 @@ interface MemberCertificate extends OwnCertificate {
   readonly isDue: boolean;
 }
 
-/** These explain broken connections, so they come first. */
+/** Reports expired certificates. They explain broken connections, so they come first. */
 export function expiredProblems(members: readonly ReportingMember[]): readonly Problem[] {
   return dueProblems(ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs < 0));
 }
 
-/** What works now, but will not continue to. */
+/** Reports certificates that work now, but will stop working. */
 export function expiringProblems(members: readonly ReportingMember[]): readonly Problem[] {
   const due = ownOf(members).filter(({ isDue, leftMs }) => isDue && leftMs >= 0);
   return [

@@ -13,11 +13,11 @@ export interface MemberView {
   readonly joining?: JoiningMember | undefined;
   /** Undefined: it does not answer. */
   readonly status: MemberStatus | undefined;
-  /** It was asked once, and may only be slow. */
+  /** True if the member has missed only one request, and may only be slow. */
   readonly isAwaited?: boolean;
   /** True if a member of another cluster answers at its address. */
   readonly isStranger?: boolean;
-  /** It does not answer, because this program takes its certificate or the CA for expired. */
+  /** True if the member cannot be asked because this program takes its certificate or the CA for expired. */
   readonly showsExpiredCertificate?: boolean;
   /** Absent without TLS, and for etcd and earlier releases. */
   readonly certificates?: CertificateReport | undefined;
@@ -47,7 +47,7 @@ export interface BrokenLink {
   readonly relay?: bigint | undefined;
 }
 
-/** What a member did in the last seconds. */
+/** A member's load in the last seconds. */
 export interface MemberPace {
   /** The share of one core that the member uses. It works in one thread. */
   readonly cpuShare: number;
@@ -73,7 +73,7 @@ export interface BusyCaller {
 export interface MemberStatus {
   readonly version: string;
   readonly isLeader: boolean;
-  /** It knows one. */
+  /** True if the member knows a leader. */
   readonly hasLeader: boolean;
   /** The Raft term. Only the dashboard reads it. */
   readonly term?: number;
@@ -83,7 +83,7 @@ export interface MemberStatus {
   readonly usedBytes: number;
   readonly quotaBytes: number;
   readonly errors: readonly string[];
-  /** What the last of `errors` mean. */
+  /** The structured form of the last entries of `errors`. */
   readonly troubles: readonly Trouble[];
   /** The membership report of a self-managed cluster. The JSON API leaves out empty lists. */
   readonly membership?: Partial<MembershipReport> | undefined;

@@ -48,7 +48,7 @@ interface MemberAnswer {
   /** The newest log index that was known when the request was sent. */
   readonly indexBefore: number;
   readonly status: StatusResponse;
-  /** Undefined: refused, as by a member of etcd. */
+  /** The member's load; undefined if it refused the call, as etcd does. */
   readonly load: MemberLoadResponse | undefined;
   readonly members: MemberList | RefusedList;
 }
@@ -223,7 +223,7 @@ function showsExpiredCertificate({ request: { last } }: PendingAnswer): boolean 
   return last?.status === "rejected" && last.reason instanceof TlsError && last.reason.problem === "expired";
 }
 
-/** Why nobody has given a list of the members. */
+/** The reason why no member has returned a member list. */
 function failureOf(asked: readonly PendingAnswer[]): unknown {
   const failed = asked.map(({ request }) => request.last).find((last) => last?.status === "rejected");
   const lists = answersOf(asked).map(({ members }) => members);

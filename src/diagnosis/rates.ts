@@ -1,4 +1,4 @@
-/** What members did between two looks. Pure: see MemberLoadResponse for the numbers. */
+/** Computes the load of members between two polls. Pure: see MemberLoadResponse for the numbers. */
 import { countOf, countsSince, percentileMs } from "../base/collections/duration-counts.js";
 import type { MemberLoadResponse } from "../client/index.js";
 import type { MemberPace } from "./cluster-view.js";
@@ -16,13 +16,13 @@ export interface LoadInterval {
   readonly syncingMs: number;
 }
 
-/** What one answer of a member has for this. */
+/** The counters of one answer that rates are computed from. */
 export type LoadCounts = Pick<
   MemberLoadResponse,
   "uptimeMs" | "processorMs" | "processorWaitMs" | "syncingMs" | "reads" | "writes" | "syncs"
 >;
 
-/** Undefined if the member has started again between the two. */
+/** The load between two answers; undefined if the member has restarted between them. */
 export function loadBetween(now: LoadCounts, before: LoadCounts): LoadInterval | undefined {
   if (now.uptimeMs <= before.uptimeMs) return undefined;
   const since = (field: "reads" | "writes" | "syncs"): readonly number[] =>

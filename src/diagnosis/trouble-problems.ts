@@ -25,7 +25,7 @@ function backupAdvice(problem: string): string {
   return "Look at --backup-dir and its disk or bucket. A new environment needs a restart";
 }
 
-/** What several members say of another cluster is one problem. */
+/** The problems from the members' statuses. Several reports about the same other cluster become one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
   const own = members.flatMap(({ urls }) => urls).join(",");
   const isLed = members.some(({ status }) => status?.hasLeader && !isApart(status));

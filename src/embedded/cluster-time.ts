@@ -109,7 +109,7 @@ export class VirtualClock implements Clock {
 /** The clock of one member of a test cluster. While the member is paused, none of its timers fires. */
 export class MemberClock implements Clock {
   private paused = false;
-  /** What became due during the pause. */
+  /** The timers that became due during the pause. */
   private readonly late = new Set<() => void>();
 
   constructor(private readonly clock: Clock) {}

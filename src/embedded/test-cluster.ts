@@ -286,7 +286,7 @@ async function openProbe(): Promise<Server> {
 }
 
 const lowestPort = 10_240;
-/** Where Linux begins with the ports of outgoing connections. Other systems begin higher. */
+/** The first ephemeral port of Linux. Other systems begin higher. */
 const outgoingPort = 32_768;
 
 function listenOn(port: number): Promise<Server> {

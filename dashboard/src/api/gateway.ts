@@ -93,7 +93,7 @@ function asksForUser(error: unknown): boolean {
 }
 
 export interface CallOptions {
-  /** Another member. Default: the one that served the page, which alone can answer `stream`. */
+  /** The URL of another member. Default: the one that served the page, which alone can answer `stream`. */
   readonly endpoint?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }

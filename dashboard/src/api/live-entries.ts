@@ -15,7 +15,7 @@ export type LiveEntry = readonly [key: string, pair: StoredPair];
 export interface LiveEntries {
   /** The entries in key order, without the prefix. Undefined until they were read. */
   readonly value: readonly LiveEntry[] | undefined;
-  /** Why they may be old, or are not there. */
+  /** The reason why the entries may be stale, or are missing. */
   readonly error: Error | undefined;
 }
 

@@ -24,7 +24,7 @@ export interface Service {
   readonly name: string;
   readonly format: string;
   readonly instances: readonly Instance[];
-  /** What has disappeared, the last one first: the program has ended, or its check failed. Only while the history has it. */
+  /** The instances that have disappeared, the latest first: the program has exited, or its check failed. Known only while the history has them. */
   readonly gone: readonly GoneInstance[];
 }
 
@@ -32,7 +32,7 @@ export interface GoneInstance {
   readonly key: string;
   /** The address, as far as the key's name reveals it. */
   readonly address: string;
-  /** Undefined: longer ago than this member knows. */
+  /** The time when it disappeared; undefined if that is longer ago than this member knows. */
   readonly sinceMs: number | undefined;
 }
 

@@ -22,7 +22,7 @@ const leasesMax = 100;
 const shownMax = 50;
 const goneShownMax = 3;
 
-/** What the entries do not say. */
+/** Facts about services that are not in their entries. */
 interface ServiceExtras {
   /** The instances that are gone, one list for each format. */
   readonly gone: readonly (readonly GoneInstance[])[];
@@ -114,7 +114,7 @@ export function Services() {
   );
 }
 
-/** When programs have renewed what they registered. */
+/** Loads the leases, which show when programs last renewed their entries. */
 async function leasesOf(ids: readonly string[], signal: AbortSignal): Promise<readonly LeaseView[]> {
   try {
     return await loadEachLease(ids, signal);

@@ -1,6 +1,6 @@
 import { diffLines } from "diff";
 
-/** What a new text changes, line by line. */
+/** Shows the difference between two texts, line by line. */
 export function Changes({ before, after }: { readonly before: string; readonly after: string }) {
   return (
     <pre class="changes">

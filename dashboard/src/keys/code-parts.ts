@@ -13,7 +13,7 @@ const yamlParts =
   /(?<lead>(?<![^\n])[ \t]*(?:- +)*)(?<name>(?:"[^"\n]*"|'[^'\n]*'|[\w./][^:#\n]*)(?=:(?:\s|$)))|(?<comment>(?<=^|\s)#.*$)|(?<string>"[^"\n]*"|'[^'\n]*')|(?<number>(?<=[:-] )(?:-?\d[\d.]*|true|false|null)(?=\s*$))/gm;
 const yamlBegin = /^(?:[^\S\n]*(?:#.*)?\n)*(?:---|- |[\w./"'-]+:(?:\s|$))/;
 
-/** Undefined if the text is neither JSON nor YAML. */
+/** Splits a text for syntax highlighting; undefined if it is neither JSON nor YAML. */
 export function codeParts(text: string, isJson: boolean): readonly CodePart[] | undefined {
   if (text.length > charactersMax || !(isJson || yamlBegin.test(text))) return undefined;
   const parts: CodePart[] = [];

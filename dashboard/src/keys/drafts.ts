@@ -1,7 +1,4 @@
-/**
- * What somebody has typed and not saved. It stays while other keys and pages are looked at, and the browser asks before it closes the
- * page.
- */
+/** Unsaved edits. They survive a visit to other keys and pages, and the browser asks before it closes the page. */
 import { useEffect, useState } from "preact/hooks";
 import { shownKey } from "../api/bytes.js";
 import { session } from "../api/session.js";
@@ -12,7 +9,7 @@ import type { Form } from "./value-forms.js";
 export interface Draft {
   readonly text: string;
   readonly form: Form;
-  /** What it changes. A newer pair must not replace it: saving would overwrite that unseen. */
+  /** The pair that the draft changes. A newer pair must not replace it, or saving would overwrite that one unseen. */
   readonly of: Pair;
 }
 
@@ -61,7 +58,7 @@ export function setDraft(key: Uint8Array, draft: Draft | undefined): void {
   changed();
 }
 
-/** Undefined: nobody adds a key. */
+/** Sets the draft of a new key; undefined discards it. */
 export function setNewKey(draft: NewKeyDraft | undefined): void {
   own().newKey = draft;
   changed();

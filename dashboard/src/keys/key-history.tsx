@@ -60,7 +60,7 @@ export function KeyHistory({ pair, readOnly, onRestored }: KeyHistoryProps) {
 
 interface OldValueProps {
   readonly old: Pair;
-  /** Undefined for the oldest one. */
+  /** The previous value; undefined for the oldest one. */
   readonly before: Pair | undefined;
 }
 

@@ -79,7 +79,7 @@ export async function listKeys(options: KeyListOptions, signal?: AbortSignal): P
   };
 }
 
-/** Where a list in the order of names continues after this entry. */
+/** The key at which a list sorted by name continues after this entry. */
 export function afterEntry({ key, isFolder }: KeyEntry): Uint8Array {
   return isFolder ? prefixEnd(key) : joinBytes(key, Uint8Array.of(0));
 }

@@ -21,7 +21,7 @@ export interface FolderProps {
   readonly above?: Uint8Array;
   /** Stands below the error for a user without permission. */
   readonly denied?: ComponentChildren;
-  /** Undefined: it has failed. */
+  /** Receives the loaded list, or undefined if loading failed. */
   readonly onLoaded?: ((list: KeyList | undefined) => void) | undefined;
 }
 

@@ -21,7 +21,7 @@ const orders = { name: "Name", size: "Size", change: "Last change" } as const;
 /** The pause after a keystroke that counts as the end of typing. */
 const typingPauseMs = 150;
 
-/** What is searched stays while other pages are looked at. */
+/** The search survives a visit to other pages. */
 let lastSearch: Search = { kind: "prefix", text: "" };
 let lastOrder: keyof typeof orders = "name";
 
@@ -138,7 +138,7 @@ function Unsaved({ onSelect }: Pick<FolderProps, "onSelect">) {
   );
 }
 
-/** Where a new key probably belongs. */
+/** The folder of a key, where a new key probably belongs too. */
 function folderOf(key: Uint8Array | undefined): string {
   const name = key === undefined ? "" : shownKey(key);
   return name.slice(0, name.lastIndexOf("/") + 1);

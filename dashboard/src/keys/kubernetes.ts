@@ -17,7 +17,7 @@ export interface ObjectField {
   readonly value: string | readonly ObjectField[];
 }
 
-/** What every list shows of an object, in protobuf or in JSON. */
+/** The fields that every list shows of a Kubernetes object, whether it is stored as protobuf or as JSON. */
 export interface ObjectHead {
   readonly kind: string;
   readonly apiVersion: string;
@@ -151,7 +151,7 @@ function textIn(message: readonly WireField[], wanted: number): string {
   return readableText(bytesIn(message, wanted)) ?? "";
 }
 
-/** Undefined if the bytes are no message. */
+/** Splits a protobuf message into its fields; undefined if the bytes are not a message. */
 function messageOf(bytes: Uint8Array): readonly WireField[] | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const fields: WireField[] = [];

@@ -95,7 +95,7 @@ const columns: readonly Column<Event>[] = [
 interface Follower {
   readonly signal: AbortSignal;
   readonly onEvents: (events: readonly Event[]) => void;
-  /** Undefined: the watch continues. */
+  /** Receives the text of a problem, or undefined when the watch continues. */
   readonly onProblem: (text: string | undefined) => void;
 }
 

@@ -30,7 +30,7 @@ export function ReadableKeys({ onChoose }: ReadableKeysProps) {
   );
 }
 
-/** Undefined for ranges that are no prefix. */
+/** The search that shows a permission's keys; undefined for a range that is not a prefix. */
 function searchFor({ key, end }: Permission): Search | undefined {
   const text = readableText(key);
   if (text === undefined) return undefined;

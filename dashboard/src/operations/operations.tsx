@@ -11,7 +11,7 @@ import { Notice } from "../parts/states.js";
 import type { PanelProps } from "../shell/panel-props";
 import { Compact } from "./compact.js";
 
-/** What operators do now and then, each with what it will do. */
+/** The page of occasional maintenance tasks, each with a description of its effect. */
 export function Operations({ readOnly }: PanelProps) {
   return (
     <Page title="Operations">

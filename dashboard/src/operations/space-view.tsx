@@ -15,7 +15,7 @@ const rowsMax = 100;
 
 const sizeOf = ({ bytes, historyBytes }: KeyEntry): number => bytes + historyBytes;
 
-/** What takes space, folder by folder: the address has the folder that is open. */
+/** Shows the space used, folder by folder. The page's address names the open folder. */
 export function SpaceView() {
   const prefix = useKeyInAddress("space") ?? new Uint8Array();
   const space = usePolled((signal) => loadSpace(prefix, signal), intervalMs, [shownKey(prefix)]);

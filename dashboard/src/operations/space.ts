@@ -14,7 +14,7 @@ export interface Space {
   readonly before: EarlierSize | undefined;
 }
 
-/** What a member knew of itself at an earlier time. */
+/** A member's store size and revision at an earlier time. */
 export interface EarlierSize {
   readonly atMs: number;
   readonly storeBytes: number;

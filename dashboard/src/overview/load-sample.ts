@@ -1,9 +1,9 @@
-/** What a member says of ten seconds. */
+/** A member's load in one interval of ten seconds. */
 
 /** The rate and latency of one kind of request since the previous sample. */
 export interface RequestStats {
   readonly perSecond: number;
-  /** Undefined if there were none. */
+  /** The median latency; undefined if there were no requests. */
   readonly p50Ms?: number;
   readonly p99Ms?: number;
 }

@@ -16,9 +16,9 @@ type Percentile = keyof typeof shares;
 type RangeMinutes = keyof typeof ranges;
 
 interface Chart extends Pick<PlotProps, "title" | "text" | "unit"> {
-  /** It shows the chosen percentile. */
+  /** True if the chart shows the chosen percentile. */
   readonly hasShares?: boolean;
-  /** Why it can be without values. */
+  /** The explanation to show if the chart has no values. */
   readonly empty?: string;
   readonly of: (sample: Sample, share: Percentile) => number | undefined;
 }

@@ -1,4 +1,4 @@
-/** What each member did in the last hour. */
+/** The load history of each member over the last hour. */
 import type { MemberView } from "../../../src/diagnosis/cluster-view.js";
 import { fetchFromMember, withAnswerTimeout } from "../api/other-members.js";
 import type { History, Sample } from "./load-sample.js";

@@ -71,7 +71,7 @@ interface JsonCertificates {
 }
 
 export interface MemberWork {
-  /** Undefined for the first answer. */
+  /** The load since the previous answer; undefined for the first one. */
   readonly pace: MemberPace | undefined;
   /** Prefixes, users and addresses. */
   readonly callers: readonly (readonly BusyCaller[])[];
@@ -79,7 +79,7 @@ export interface MemberWork {
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
   readonly peerExposure: string | undefined;
-  /** What it says of the learners, by their ids. */
+  /** The learners that it reports, by id. */
   readonly learners: ReadonlyMap<string, JoiningMember>;
   readonly certificates: CertificateReport | undefined;
 }
@@ -87,7 +87,7 @@ export interface MemberWork {
 /** The counters of the previous answer, by member id. */
 const known = new Map<string, LoadCounts>();
 
-/** Undefined for a member of etcd, or if it does not answer. */
+/** Fetches a member's load; undefined for a member of etcd, or if it does not answer. */
 export async function workOf(id: string, options: CallOptions): Promise<MemberWork | undefined> {
   const load = await call<JsonLoad>("member/load", {}, options).catch(() => undefined);
   if (load === undefined) return undefined;

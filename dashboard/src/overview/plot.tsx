@@ -7,12 +7,12 @@ import { minutesBetween, type Point, pathOf, pointAt, ticksUpTo, type Unit } fro
 
 export interface Line {
   readonly name: string;
-  /** Which colour of the members it has. */
+  /** The index of its colour among those of the members. */
   readonly colour: number;
   readonly points: readonly Point[];
 }
 
-/** What all charts of a page show. */
+/** The time span that all charts of a page show. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;

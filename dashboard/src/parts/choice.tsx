@@ -1,7 +1,7 @@
 import { useId } from "preact/hooks";
 
 export interface ChoiceProps<Value extends string> {
-  /** What is chosen, for screen readers. */
+  /** The name of the choice, for screen readers. */
   readonly label: string;
   readonly options: Readonly<Record<Value, string>>;
   readonly value: Value;

@@ -30,11 +30,11 @@ export function Dialog({ title, onClose, children }: DialogProps) {
 export interface QuestionProps {
   /** A question, such as "Remove the history?" */
   readonly title: string;
-  /** What is lost, how much, and for whom. */
+  /** The consequences: what is lost, how much, and for whom. */
   readonly children: ComponentChildren;
-  /** What the button that does it says, such as "Remove 12,340 versions". */
+  /** The text of the confirming button, such as "Remove 12,340 versions". */
   readonly action: string;
-  /** What the safe button says. It comes first and has the focus. Default: "Cancel". */
+  /** The text of the safe button, which comes first and has the focus. Default: "Cancel". */
   readonly safe?: string;
   /** Nothing is lost: the button is a normal one. */
   readonly isHarmless?: boolean;
@@ -82,7 +82,7 @@ export function Question(props: QuestionProps) {
 }
 
 export interface AskFirstProps extends Omit<QuestionProps, "onClose"> {
-  /** What the button on the page says, with "…" at its end. */
+  /** The text of the button on the page, ending in "…". */
   readonly label: string;
 }
 

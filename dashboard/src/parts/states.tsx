@@ -1,4 +1,4 @@
-/** What a place shows while it has no data, and short marks beside data. */
+/** Placeholders for missing data, and small indicators beside data. */
 import type { ComponentChildren } from "preact";
 import type { PolledValue } from "../api/polled.js";
 

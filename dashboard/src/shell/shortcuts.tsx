@@ -1,7 +1,7 @@
 import { Dialog } from "../parts/dialog.js";
 import { groups } from "./panels.js";
 
-/** What the keys of the keyboard do. */
+/** The dialog that lists the keyboard shortcuts. */
 export function Shortcuts({ onClose }: { readonly onClose: () => void }) {
   const keys = [
     ["/", "Search"],

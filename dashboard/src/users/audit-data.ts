@@ -6,9 +6,9 @@ import { Code, call, GatewayError } from "../api/gateway.js";
 import { nameOf } from "../members/member-text.js";
 
 export interface AuditQuery {
-  /** Undefined: calls about any keys, or none. */
+  /** The keys to search for. Undefined matches all calls, with or without keys. */
   readonly keys: { readonly key: Uint8Array; readonly end: Uint8Array } | undefined;
-  /** Empty: any. */
+  /** The user to search for; empty matches all. */
   readonly user: string;
   /** Includes refused calls, and reads if they are logged. */
   readonly all: boolean;
@@ -22,9 +22,9 @@ export interface FoundCall extends AuditLine {
 export interface AuditResults {
   /** The newest first. */
   readonly calls: readonly FoundCall[];
-  /** Where each member continues; those that have searched their whole log are missing. */
+  /** The position at which each member continues. Members that have searched their whole log are left out. */
   readonly next: Readonly<Record<string, string>>;
-  /** What a reader should know. */
+  /** Caveats to show with the results. */
   readonly notes: readonly string[];
   /** False: no member that answers has an audit log. */
   readonly hasLog: boolean;
@@ -123,7 +123,7 @@ export function callText({ call: path }: AuditLine): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
-/** What it was about. */
+/** Describes the subject of an audited call. */
 export function aboutText({ about = {}, keys = [], reads = [], moreKeys }: AuditLine): string {
   const subject = Object.entries(about).map(([name, value]) => `${name} ${keysText(value)}`);
   const named = [...keys, ...reads].map(keysText);

@@ -14,7 +14,7 @@ export type Access = "READ" | "WRITE" | "READWRITE";
 export interface Permission {
   readonly access: Access;
   readonly key: Uint8Array;
-  /** Empty: the key alone. */
+  /** The end of the range; empty for a single key. */
   readonly end: Uint8Array;
 }
 
@@ -24,7 +24,7 @@ export interface Role {
 }
 
 export interface Users {
-  /** False: everybody may do everything. */
+  /** True if authentication is on. Otherwise everybody may do everything. */
   readonly isEnabled: boolean;
   readonly users: readonly User[];
   readonly roles: readonly Role[];
@@ -125,7 +125,7 @@ function numberOf(text: string | undefined): number | undefined {
   return text === undefined ? undefined : Number(text);
 }
 
-/** Undefined: no limit. */
+/** The maxima of a limit. An undefined field means no limit. */
 export interface Maxima {
   readonly keys?: number | undefined;
   readonly bytes?: number | undefined;
