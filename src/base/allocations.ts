@@ -12,7 +12,7 @@ export function setAllocationListener(hear: (bytes: number) => void): void {
 }
 
 /**
- * So many bytes are about to be allocated outside the heap, where V8 lets tens of megabytes pile up. One call with a key of a megabyte
+ * Reports that `bytes` are about to be allocated outside the heap, where V8 lets tens of megabytes pile up. One call with a key of a megabyte
  * copies it twenty times.
  */
 export function noteAllocation(bytes: number): void {

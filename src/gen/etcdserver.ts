@@ -316,7 +316,7 @@ export interface MemberAddResponse {
   header: ResponseHeader | undefined;
   member: Member | undefined;
   members: Member[];
-  /** Not in etcd. Set if the new member shall start with --initial-cluster-state=auto. */
+  /** etcd lacks this field. Set if the new member shall start with --initial-cluster-state=auto. */
   sharedFlags?: SharedFlags | undefined;
 }
 
@@ -429,7 +429,7 @@ export interface StatusResponse {
   downgradeInfo:
     | DowngradeInfo
     | undefined;
-  /** Not in etcd, whose clients skip it. */
+  /** etcd lacks this field, and its clients skip it. */
   backup:
     | BackupInfo
     | undefined;

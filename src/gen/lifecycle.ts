@@ -38,7 +38,7 @@ export interface AutomaticChange {
   peerUrls: string[];
   /** The member that is removed; 0: none. */
   member: bigint;
-  /** Only for RESIZE. */
+  /** The new size, only for RESIZE. */
   size: number;
 }
 

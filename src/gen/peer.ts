@@ -163,7 +163,7 @@ export interface Chunk {
     /** First: the snapshot message. */
     { $case: "message"; value: Message }
     | //
-    /** Then the snapshot, in chunks. */
+    /** The snapshot follows, in chunks. */
     { $case: "image"; value: Uint8Array }
     | undefined;
 }
@@ -347,7 +347,7 @@ export interface MembersResponse {
   clusterVersion: string;
   members: Member[];
   release: string;
-  /** Only of a member with --backup-dir. */
+  /** Only a member with --backup-dir sets it. */
   backups?:
     | BackupReport
     | undefined;

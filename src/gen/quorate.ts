@@ -49,16 +49,16 @@ export interface KeyListRequest {
   from: Uint8Array;
   /** Keys are one folder if their names are the same up to the next delimiter after the prefix. Empty: no folders. */
   delimiter: Uint8Array;
-  /** Only keys with this in their names. Letters of ASCII match in upper and lower case. */
+  /** Lists only keys with this in their names. Letters of ASCII match in upper and lower case. */
   contains: Uint8Array;
   order: KeyListOrder;
   /** The most entries to return, from 1 to 1,000. Other numbers stand for 1,000. */
   limit: bigint;
-  /** Also keys that are deleted and still have a history. */
+  /** Also lists keys that are deleted and still have a history. */
   deleted: boolean;
   /** The revision after which writes count as `new_bytes`. */
   sinceRevision: bigint;
-  /** Only the key that is named as the prefix. It needs no permission for others. */
+  /** Lists only the key that is named as the prefix. It needs no permission for others. */
   exact: boolean;
 }
 
@@ -130,11 +130,11 @@ export interface AuditSearchRequest {
   /** The keys, as in a RangeRequest. Without a key, the search finds calls about any keys, or none. */
   key: Uint8Array;
   rangeEnd: Uint8Array;
-  /** Only calls of this user. */
+  /** Finds only calls of this user. */
   user: string;
-  /** Only calls since this time, as in the log; empty: any time. */
+  /** Finds only calls since this time, as in the log; empty: any time. */
   since: string;
-  /** Also refused calls, and reads if they are logged. */
+  /** Also finds refused calls, and reads if they are logged. */
   all: boolean;
   /** `next` of the answer before this one. */
   from: string;
@@ -253,7 +253,7 @@ export interface JoiningMembers {
 
 export interface JoiningMember {
   member: bigint;
-  /** Also before the member has published it; empty if it is unknown. */
+  /** The name, also before the member has published it; empty if it is unknown. */
   name: string;
   /** True if it takes the place of a voter that was removed for that, so that the cluster has one voter fewer meanwhile. */
   isRebuilt: boolean;
@@ -380,7 +380,7 @@ export interface BusyName {
 
 /** Revisions of two clusters are the same only as far as both share a timeline, which this message describes. A restored backup has a new one. */
 export interface StoreHistory {
-  /** Random. After a promotion, a hyphen and its Unix time in ms follow. */
+  /** A random id. After a promotion, a hyphen and its Unix time in ms follow. */
   id: string;
   /** The last revision of this timeline, and its Unix time in ms, if another one came after it. */
   lastRevision: bigint;
@@ -465,7 +465,7 @@ export interface StandbyTakeHead {
   compactRevision: bigint;
   /** The answers have the revisions after this one. 0: all, for an empty store. */
   fromRevision: bigint;
-  /** Random, so that parts of two attempts are never mixed. Only in the log of the standby. */
+  /** A random number, so that parts of two attempts are never mixed. It is set only in the log of the standby. */
   firstPart: bigint;
   /** True: the primary refuses writes, because it has handed over. */
   isClosed: boolean;
@@ -493,7 +493,7 @@ export interface StoreRevision {
 export interface StandbyHandOverRequest {
   /** Where the clients find the next cluster. Empty: this cluster accepts writes again. */
   successors: string[];
-  /** Random, for one switchover. A demotion with an id ends by itself, unless the same one comes again as final. Empty: it stays. */
+  /** A random id for one switchover. A demotion with an id ends by itself, unless the same one comes again as final. Empty: it stays. */
   id: string;
   isFinal: boolean;
   /** Resume writes although the other cluster says that it is a primary. */
@@ -600,7 +600,7 @@ export interface StandbyPromoteRequest {
   afterLastWrite: boolean;
   /** Marks a drill: afterwards the cluster is a stranger to all clusters, which neither miss it nor report a split brain. */
   isPractice: boolean;
-  /** Also at a cluster that is no standby: it records a promotion, for which the sites that know it stop. */
+  /** Also promotes a cluster that is no standby. That records a promotion, for which the sites that know it stop. */
   force?: boolean | undefined;
 }
 
@@ -627,7 +627,7 @@ export interface StandbyBeginResponse {
 export interface StandbyConfirmRequest {
   history: string;
   revision: bigint;
-  /** Not empty: the standby that had these client URLs follows this cluster no more, and nobody misses it. */
+  /** If it is not empty, the standby that had these client URLs follows this cluster no more, and nobody misses it. */
   left: string[];
   /** The standby that confirms. */
   standby?:
@@ -713,7 +713,7 @@ export interface TakenRevisions {
 }
 
 export interface Promotion {
-  /** Random: the id of the timeline that begins. */
+  /** The random id of the timeline that begins. */
   history: string;
   /** The first revision of that timeline, if it leaves out numbers (see StoreHistory). */
   firstRevision: bigint;
@@ -728,7 +728,7 @@ export interface HandOver {
   isFinal: boolean;
   /** Unix time. */
   atMs: bigint;
-  /** Not empty: only as long as this is the newest timeline of the cluster. */
+  /** If it is not empty, the entry applies only while this is the newest timeline of the cluster. */
   ofHistory: string;
 }
 

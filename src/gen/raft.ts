@@ -99,7 +99,7 @@ export interface Message {
   rejectHint?: bigint | undefined;
   context?: Uint8Array | undefined;
   responses: Message[];
-  /** Not in etcd. Members of quorate send these to each other (src/core/raft/message-codec.ts). */
+  /** etcd lacks these fields. Members of quorate send these to each other (src/core/raft/message-codec.ts). */
   decided?: bigint | undefined;
   isNotice?: boolean | undefined;
   received?: bigint | undefined;

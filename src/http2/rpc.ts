@@ -52,7 +52,7 @@ export interface CallContext {
   readonly certificateCommonName: string | undefined;
   /** Set instead of that name, if it does not count for a JSON call. */
   readonly ignoredName?: IgnoredName | undefined;
-  /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded. */
+  /** The client's certificate, the same object for all calls of a connection. Absent for a call that was forwarded. */
   readonly certificate?: X509Certificate | undefined;
   /** Milliseconds that were left when the call arrived; undefined if the client set no deadline. */
   readonly timeoutMs: number | undefined;
@@ -150,7 +150,7 @@ export interface RequestStream<Request> {
   readonly counts?: { readonly taken: number; readonly arrived: number } | undefined;
 }
 
-/** Also for client-streaming methods: they write one response and return. */
+/** Client-streaming methods have this type too: they write one response and return. */
 export interface BidiMethod<Request, Response> extends MethodBase<Request, Response> {
   readonly kind: "bidi";
   /**

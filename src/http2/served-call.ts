@@ -67,7 +67,7 @@ export abstract class ServedCall {
     this.reservedAccount?.endReservation(this);
   }
 
-  /** Also for a call whose client has gone. */
+  /** This also ends a call whose client has gone. */
   protected cancel(): void {
     if (!this.over) this.end(StatusCode.Canceled);
     if (this.cancelled) return;

@@ -197,7 +197,7 @@ export interface Leases {
   /** The number of leases in the local state. `countKeys` reads the same state. */
   readonly count: number;
   countKeys(lease: LeaseId): number;
-  /** Latin1, sorted, from the local state: the leader would have to send them in one message. */
+  /** The lease's keys, sorted and in latin1. They come from the local state: the leader would have to send them in one message. */
   keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;
   /** Call it before `keys`. Compactions then wait for the list as for a range, until the result is called. */
   holdKeys(): () => void;

@@ -7,7 +7,7 @@ export const News = {
   Turn: 1,
   Messages: 2,
   Notices: 4,
-  /** Also a new commit index. */
+  /** A new commit index counts too. */
   Appends: 8,
   /** See `Effects.isApplying`. */
   State: 16,

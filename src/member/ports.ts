@@ -74,7 +74,7 @@ export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Sh
   /** Asked if the log and the store are empty. Undefined: the member joins a cluster that exists. */
   readonly initialMembers: (identity: MemberIdentity) => Promise<readonly InitialMember[] | undefined>;
   readonly peers: (identity: MemberIdentity, deps: PeerDeps) => Peers;
-  /** Only with --initial-cluster-state=auto. */
+  /** Present only with --initial-cluster-state=auto. */
   readonly selfManaged?: SelfManagedPort | undefined;
   /** See AppliedFlags. */
   readonly hashPassword: (password: string) => string;

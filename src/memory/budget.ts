@@ -109,7 +109,7 @@ export class MemoryBudget {
     return this.bytesByUse[MemoryUse.Requests]! >= this.spareBytes;
   }
 
-  /** That of the gauge, as far as clients are to answer for it. */
+  /** The gauge's pressure, as far as clients cause it. */
   get pressure(): Pressure {
     const { pressure } = this.gauge;
     return pressure <= Pressure.Tight || this.areClientsTheCause ? pressure : Pressure.Tight;

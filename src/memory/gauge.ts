@@ -91,7 +91,7 @@ export class MemoryGauge {
     this.resident = new Figure(() => source.containerBytes, pressureParts.container, usableContainerPart);
   }
 
-  /** So many bytes were received, or wait to be sent. Returns true if it has measured. */
+  /** Reports that `bytes` were received, or wait to be sent. Returns true if it has measured. */
   note(bytes: number): boolean {
     this.bytesToMeasurement -= bytes;
     if (this.bytesToMeasurement >= 0) return false;

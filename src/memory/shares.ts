@@ -7,7 +7,7 @@
  */
 const mib = 1024 * 1024;
 
-/** Not divided: Node.js, the code, the young generation, and room for garbage. */
+/** The memory that is not divided into shares: Node.js, the code, the young generation, and room for garbage. */
 const undividedBytes = 96 * mib;
 /** With less to divide, the shares would be smaller than one batch. */
 const dividedBytesMin = 64 * mib;

@@ -59,7 +59,7 @@ interface ClientDeps
   readonly router: Router;
   readonly instances: readonly ExtensionInstance[];
   readonly allHooks: readonly ExtensionHooks[];
-  /** Those of the extensions. */
+  /** The methods of the extensions. */
   readonly methods: readonly ServiceMethod[];
 }
 

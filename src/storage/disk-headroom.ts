@@ -32,7 +32,7 @@ const recordBytes = mib;
 const slackBytes = 2 * limits.walFillBytes;
 /** The margin is this part of the disk, within limits. */
 const marginPart = 1 / 16;
-/** More than a reserve and a margin can need together. */
+/** This much free space is more than a reserve and a margin can need together. */
 const plentyBytes = limits.diskReserveBytesMin + limits.diskMergeBytesMax + 2 * limits.diskMarginBytesMax;
 /** Between two flushes, a check looks at the files only if the free space has changed by this part of what is left. */
 const changedPart = 1 / 8;

@@ -53,7 +53,7 @@ function keyOf(directory: string, { type, bsize }: FileSystemStats): string {
   return `${type} ${bsize} ${directory}`;
 }
 
-/** Also understood by BusyBox. */
+/** The arguments for `stat`. BusyBox understands them too. */
 function questionFor(directory: string): string[] {
   return ["-f", "-c", "%S", "--", directory];
 }

@@ -107,7 +107,7 @@ function isOpenEnd(rangeEnd: Uint8Array): boolean {
 
 /** The union of ranges: [a, b) and [b, c) together hold [a, c). */
 export class KeySet {
-  /** Ascending, with a gap between each two. */
+  /** The ranges in ascending order, with a gap between each two. */
   readonly ranges: readonly KeyInterval[];
 
   constructor(private readonly parts: readonly KeyInterval[]) {

@@ -1,6 +1,6 @@
 /** Makes messages of proto/ for callers that set few fields. The generated code reads and writes complete messages alone. */
 
-/** Not that of bytes.ts, which needs Node.js: the dashboard makes messages too. */
+/** Repeats `emptyBytes` of bytes.ts, which needs Node.js: the dashboard makes messages too. */
 const nothing = new Uint8Array(0);
 
 interface MessageType<Message> {

@@ -26,7 +26,7 @@ export type Concern = "store" | "members" | "nothing";
 
 /** How to read the keys of a request, and nothing else of it: the audit log and the log of slow requests never show a value. */
 interface RequestKeys {
-  /** Those in the request; the first one of each range. */
+  /** The keys in the request; the first one of each range. */
   readonly named: (body: Uint8Array) => readonly Uint8Array[];
   /** `result`: of this request. */
   readonly changed: (body: Uint8Array, result: ApplyResult) => readonly KeySpan[];

@@ -16,7 +16,7 @@ export interface Grants {
   mayWrite(range: KeyInterval): boolean;
   /** True if a whole permission lies in `gap`. */
   hasPartIn(gap: KeyInterval): boolean;
-  /** Ascending, with a gap between each two. */
+  /** The ranges in ascending order, with a gap between each two. */
   readonly writable: readonly KeyInterval[];
 }
 

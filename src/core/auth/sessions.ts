@@ -125,7 +125,7 @@ export class SessionTable implements Sessions {
     return this.holds.has(token);
   }
 
-  /** Those that are held come first, and then the others, from the last use backwards. */
+  /** Yields the held sessions first, and then the others, from the last use backwards. */
   *list(which: "held" | "all"): Generator<SharedSession> {
     for (const token of this.holds.keys()) {
       const session = this.sessions.get(token);

@@ -42,7 +42,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     return this.rows.get(name)?.item;
   }
 
-  /** Sorted. Each listing is a log entry that all members apply, so the list is kept until a name is added or removed. */
+  /** The sorted names. Each listing is a log entry that all members apply, so the list is kept until a name is added or removed. */
   names(): readonly string[] {
     this.sorted ??= sortedNames([...this.rows.keys()]);
     return this.sorted;

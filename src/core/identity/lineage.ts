@@ -23,7 +23,7 @@ import type { StoredWatermarks, Watermark } from "./watermarks.js";
 
 /** Where the data of a member come from. */
 export interface Lineage {
-  /** Random: of this data directory. */
+  /** The random id of this data directory. */
   readonly dataId: string;
   /**
    * The id of the backup with which the cluster began; the same for all members that were restored from it. "" if it began without one.

@@ -30,6 +30,6 @@ export interface CoreDeps {
   readonly carriesEntries: (peer: MemberId) => boolean;
   /** The part of an append for which the disk has space; undefined for none. */
   readonly admitAppend: (message: AppendMessage) => AppendMessage | undefined;
-  /** Those of these requests that are cancelled or past their deadline. Their clients may have written newer values since. */
+  /** Returns the requests among `ids` that are cancelled or past their deadline. Their clients may have written newer values since. */
   readonly givenUp: (ids: readonly RequestId[]) => readonly RequestId[];
 }

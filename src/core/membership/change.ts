@@ -10,7 +10,7 @@ export type MemberChange =
       readonly kind: "add";
       readonly peerUrls: readonly string[];
       readonly isLearner: boolean;
-      /** Only for a learner; undefined: it waits for an operator. */
+      /** The plan of a learner; undefined: it waits for an operator. */
       readonly plan: LearnerPlan | undefined;
     }
   /** `mayReturn`: the leader removes it by itself, or for a repair. Any other member stays out until it is added again. */

@@ -30,7 +30,7 @@ export function decodeMember(bytes: Uint8Array): MemberRecord {
   return fromStoredMember(StoredMember.decode(bytes));
 }
 
-/** Not in etcd's message. Releases that do not know it pass over it. */
+/** The number of a field that etcd's message lacks. Releases that do not know it ignore it. */
 const etcdField = 20_000;
 
 /** Adds to a message the index of the log from which on the member that it describes runs etcd. */
@@ -74,7 +74,7 @@ export interface ChangeContext {
   readonly name: string;
   readonly isPromote: boolean;
   readonly plan: LearnerPlan | undefined;
-  /** Only in an operator's removal (removed-members.ts). */
+  /** Set only in an operator's removal (removed-members.ts). */
   readonly isExcluded?: boolean;
 }
 

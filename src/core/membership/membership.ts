@@ -100,7 +100,7 @@ export class Membership {
     return this.removed.has(id);
   }
 
-  /** Those that an operator has removed or replaced, and has not added again. */
+  /** The members that an operator has removed or replaced, and has not added again. */
   get excluded(): readonly ExcludedMember[] {
     return this.removed.excluded;
   }

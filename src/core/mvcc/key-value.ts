@@ -36,7 +36,7 @@ const modTag = 0x18;
 const versionTag = 0x20;
 const valueTag = 0x2a;
 const leaseTag = 0x30;
-/** Only in the head of a pair. */
+/** This tag occurs only in the head of a pair. */
 const valueBytesTag = 0x38;
 const checksumTag = 0x40;
 

@@ -5,7 +5,7 @@ export class OperationCounts {
   ranges = 0;
   puts = 0;
   deletes = 0;
-  /** Only transactions with more than one operation. */
+  /** Counts only transactions with more than one operation. */
   transactions = 0;
   /** Keys that transactions have looked at: a measure of the time that they took. */
   keysTouched = 0;

@@ -205,7 +205,7 @@ export class Transaction {
     return prevKv ? this.lateIfLong({ ...wholeRange, key, rangeEnd: emptyBytes })?.late : undefined;
   }
 
-  /** More would not stay in the cache until the watches get it. */
+  /** More values would not stay in the cache until the watches get it. */
   private get fetchesForWatches(): boolean {
     return this.source.watches.wantAny && this.fetchedBytes < this.source.log.cacheBytesMax / 2;
   }

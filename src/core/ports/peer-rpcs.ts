@@ -161,7 +161,7 @@ export interface ClusterDirectory {
 export interface MemberOrigin extends Origin {
   /** The id of its own data directory. */
   readonly dataId: string;
-  /** Random at each start, so it tells a member from a copy of its data directory. Absent before release 0.5.1. */
+  /** A new random id at each start, so it tells a member from a copy of its data directory. Absent before release 0.5.1. */
   readonly processId?: string | undefined;
   /** When the cluster was bootstrapped; 0 if it was restored, or an earlier release did that. */
   readonly sinceMs: EpochMs;

@@ -19,7 +19,7 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
 export interface StoreView {
-  /** That of its store. */
+  /** The memory of its store. */
   readonly memory: MemoryPort;
   readonly nextStep: NextStep;
   readonly applied: AppliedPosition;

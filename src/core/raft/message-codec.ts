@@ -14,7 +14,7 @@ type SentType = keyof typeof typeNumbers;
 const typesByNumber = new Map(
   Object.entries(typeNumbers).map(([type, number]) => [number, type as SentType]),
 );
-/** These are not in etcd, whose numbers are far below. */
+/** These field numbers are not in etcd, whose numbers are far below. */
 const decidedField = 100;
 const noticeField = 101;
 const receivedField = 102;

@@ -58,8 +58,8 @@ export interface Timer {
   /** Ticks since the last message from a leader; on the leader itself, since the last check of the quorum. */
   electionElapsed: number;
   /**
-   * Random, from `electionTicks` to twice that. Each change of role or term draws a new value, so that members do not
-   * start competing elections again and again.
+   * A random number of ticks, from `electionTicks` to twice that. Each change of role or term draws a new value, so that members do not start
+   * competing elections again and again.
    */
   electionTimeout: number;
 }

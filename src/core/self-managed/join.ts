@@ -14,7 +14,7 @@ export interface JoinRequest {
   readonly disk: (typeof joinerDisks)[number];
   /** The member that its data belong to; 0 if it has none, or cannot read that. */
   readonly formerId: MemberId;
-  /** Random for each process. The leader calls back with it, to see that the peer URLs lead to this process. */
+  /** A random value for each process. The leader calls back with it, to see that the peer URLs lead to this process. */
   readonly nonce: string;
 }
 

@@ -24,7 +24,7 @@ export function isAutomatic(member: MemberRecord, cluster: ManagedCluster): bool
   return cluster.plans.get(member.id)?.replaces === 0n && joinedAs(member, cluster) !== undefined;
 }
 
-/** Also for a member that has not published its name yet. */
+/** Returns the name of a member, also if it has not published that yet. */
 export function nameOf(member: MemberRecord, cluster: ManagedCluster): string {
   const grant = cluster.record.grants.find((one) => one.member === member.id);
   return (

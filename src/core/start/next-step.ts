@@ -40,7 +40,7 @@ export interface Policy {
   readonly peerUrls: readonly string[];
   /** True for one of `peerUrls`, or of those that --initial-cluster lists under `name`, in any spelling. */
   readonly isOwnUrl: (url: string) => boolean;
-  /** Only with the state auto; sorted. */
+  /** The sorted initial members, only with the state auto. */
   readonly initialMembers: readonly { readonly name: string }[];
   readonly forceNewCluster: boolean;
   /** Read only for that flag. Undefined if the data do not name their own member yet. */

@@ -28,7 +28,7 @@ export interface WaitingProcess {
   readonly token: string;
   /** Its --initial-cluster, sorted. */
   readonly initialCluster: string;
-  /** Random: of the data directory that it is going to create. */
+  /** The random id of the data directory that it is going to create. */
   readonly dataId: string;
   readonly hasData: boolean;
   /** It has found its data damaged or rolled back. */

@@ -27,7 +27,7 @@ export type Relation = "same" | "ancestor" | "descendant" | "branch" | "unrelate
 export interface Origin {
   /** The data ids, by the hexadecimal id of the member, removed ones included. */
   readonly dataIds: Readonly<Record<string, string>>;
-  /** Random: of the last `--force-new-cluster`. "" without one. */
+  /** The random id of the last `--force-new-cluster`. "" without one. */
   readonly forcedId: string;
   /** Absent for backups. */
   readonly terms?: readonly TermSpan[];

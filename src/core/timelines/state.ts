@@ -187,7 +187,7 @@ export class ReplicationState implements Replication, KeptRecord {
     });
   }
 
-  /** Only for the log entries of this folder: all members must make the same changes. */
+  /** Only the log entries of this folder may call it: all members must make the same changes. */
   update(changes: Partial<ReplicationRecord>): void {
     this.record = { ...this.record, ...changes };
     this.deps.records.setState(replicationKey, encodeReplicationRecord(this.record));

@@ -16,7 +16,7 @@ export class HandshakeError extends RpcStatus {
     message: string,
     /** "silent": the server ended the connection without a word of HTTP/2. */
     readonly stage: "tls" | "silent" | "http2",
-    /** That of the TLS socket. */
+    /** The error of the TLS socket. */
     readonly tlsError?: TlsSocketError,
   ) {
     super(StatusCode.Unavailable, message);

@@ -123,7 +123,7 @@ class WebSocketRequest extends Readable implements HttpRequest {
     if (!this.isHeld) this.webSocket.resume();
   }
 
-  /** So many bytes of a message have arrived. */
+  /** Reports that `bytes` of an incomplete message have arrived. */
   incomplete(bytes: number): void {
     const held = this.holdMessage?.(bytes);
     if (held === undefined) return;

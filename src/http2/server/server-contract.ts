@@ -40,7 +40,7 @@ export interface HttpResponse extends Writable {
   readonly socket?: Writable | null;
   readonly headersSent: boolean;
   setHeader(name: string, value: number | string): unknown;
-  /** Only of a response over HTTP/1.1. */
+  /** Only a response over HTTP/1.1 has it. */
   removeHeader?(name: string): void;
 }
 

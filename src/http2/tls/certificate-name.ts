@@ -72,7 +72,7 @@ function addressOf(host: string): string {
 /** Go compares anything else only for equality. */
 const hostName = /^\w[\w-]*(\.\w[\w-]*)*$/;
 
-/** Only ASCII letters: the lower case of the Kelvin sign is "k". */
+/** Changes only ASCII letters: the lower case of the Kelvin sign is "k". */
 function lowerCase(text: string): string {
   return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }

@@ -36,7 +36,7 @@ export function requesterName(
   return certificate !== undefined && (origin === undefined || isOwnPage?.(origin)) ? commonName : undefined;
 }
 
-/** Only for server-tls.ts, before anything is read from `socket`. */
+/** Only server-tls.ts calls this, before anything is read from `socket`. */
 export function recordVerifiedCertificate(socket: TLSSocket, certificate: X509Certificate): void {
   assert(!identities.has(socket), "a connection is identified once");
   const commonName = commonNameOf(certificate);

@@ -171,7 +171,7 @@ function refusalFields(
   };
 }
 
-/** Only for the log: anybody may have made it. */
+/** The unverified certificate, only for the log: anybody may have made it. */
 function shownCertificate(secure: TLSSocket): X509Certificate | undefined {
   try {
     return new X509Certificate(secure.getPeerCertificate().raw);

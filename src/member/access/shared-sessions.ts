@@ -29,7 +29,7 @@ import type { Driver } from "../driver.js";
 import { News } from "../news.js";
 import type { Settings } from "../settings.js";
 
-/** So a token outlasts one RPC that gets no answer. */
+/** With so many renewals, a token outlasts one RPC that gets no answer. */
 const renewalsPerTtl = 3;
 const caller = "member/sessions";
 

@@ -179,7 +179,7 @@ export class ChangeDecisions {
     return this.options.strictChanges || kind === "repair" || kind === "replace";
   }
 
-  /** Only within `serialized`. Errors: those that `changeRefusals` names, and those of `decide`. */
+  /** Call it only within `serialized`. Errors: those that `changeRefusals` names, and those of `decide`. */
   decideNext(
     { change, isRepeated, steadyMembers = [] }: ChangeRequest,
     caller: Caller,

@@ -15,7 +15,7 @@ import type { OverloadReport } from "./overload-report.js";
 type ListsDeps = PartContext<"clock" | "loop"> & { readonly overload: OverloadReport };
 
 export class RunningLists {
-  /** Only those with a list that runs. */
+  /** Holds only the clients with a list that runs. */
   private readonly clients = new Map<unknown, ClientLists>();
 
   constructor(

@@ -55,7 +55,7 @@ export class WritesInFlight implements Capacity<Proposal> {
     return proposal.bytes + admissionFigures.writeCost;
   }
 
-  /** Not by `Driver.push`, which can run a tick, and with it the queue that is calling. */
+  /** This avoids `Driver.push`, which can run a tick, and with it the queue that is calling. */
   propose({ id, data }: Proposal): void {
     this.deps.driver.take({ type: "propose", id, data: data! });
     this.deps.driver.schedule();

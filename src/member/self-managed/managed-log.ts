@@ -97,7 +97,7 @@ export class ManagedLog {
     });
   }
 
-  /** Only within `asLeader`. Errors: NotLeader, and those of `decideNext`. */
+  /** Call it only within `asLeader`. Errors: NotLeader, and those of `decideNext`. */
   async carryOut(automatic: AutomaticChange, caller: Caller): Promise<void> {
     const { decisions, logger } = this.deps;
     const change = memberChangeOf(automatic);

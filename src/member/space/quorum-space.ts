@@ -30,7 +30,7 @@ interface ReportedSpace {
 }
 
 export class QuorumSpace {
-  /** Only of the members that have little space, also of this one. */
+  /** The reports of the members that have little space, including this one. */
   private readonly rooms = new Map<MemberId, ReportedSpace>();
   /** The last own report, if it was of little space. */
   private sent: (SpaceReport & { ticksLeft: number }) | undefined;

@@ -79,7 +79,7 @@ export class PeerLinks<Other extends Link = Link>
 {
   readonly relayedStreams = new OpenCalls();
   private readonly links = new Map<MemberId, PeerLink<Other>>();
-  /** Those in the list of members. The others are visitors. */
+  /** The peers in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();
   /** The feature version that each peer has reported. */
   private readonly featureVersions = new Map<MemberId, number>();

@@ -34,12 +34,12 @@ export class PeerProcess {
     return this.id !== undefined && this.id !== id && this.deps.isConnected();
   }
 
-  /** That process has called, and was admitted. */
+  /** Notes that the process `id` has called, and was admitted. */
   noteCaller(id: string): void {
     this.id = id;
   }
 
-  /** That process has accepted a call. If it is a second one, its own call leads to the check. */
+  /** Notes that a process has accepted a call. If it is a second one, its own call leads to the check. */
   noteCalled({ processId = "" }: MemberOrigin): void {
     if (!this.isOtherThan(processId)) this.id = processId;
   }

@@ -30,7 +30,10 @@ export const relayPath = pathOf(PeersDefinition, "relay");
 /** Calls of one member at a time: for each of six peers, two streams, two probes and a dozen RPCs. */
 const callsMax = 96;
 
-/** Not `Relay`, so there is one hop. Nor calls of clients, which rely on the certificate of their connection. */
+/**
+ * The paths that may be relayed. `Relay` is not among them, so there is one hop. Nor are calls of clients, which rely on the certificate of
+ * their connection.
+ */
 const relayedPaths: ReadonlySet<string> = new Set([
   ...[raftPath, snapshotPath, echoPath],
   ...(Object.keys(rpcCodecs) as PeerRpc[]).map((rpc) => pathOf(PeersDefinition, rpc)),

@@ -14,7 +14,7 @@ import type { RelayChannels } from "./relay-service.js";
 import { RelayedLink, throughRelay } from "./relayed-link.js";
 
 const caller = "transport/peer";
-/** More than a jumbo frame of 9,000 bytes. */
+/** A large probe exceeds a jumbo frame of 9,000 bytes. */
 const largeProbeBytes = 10_000;
 const paddings = {
   small: new Uint8Array(0),

@@ -2,7 +2,7 @@
 import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 
-/** Both reject if the backups cannot be read. */
+/** Both methods reject if the backups cannot be read. */
 export interface StoredBackups {
   /** True if --backup-dir has any. */
   exist(): Promise<boolean>;
@@ -37,7 +37,7 @@ export interface RestoreFlags {
   /** Added to the revision. 0: the revision stays, with its history. */
   readonly revisionBump: number;
   readonly skipHashCheck: boolean;
-  /** Both for members that have agreed on their ids. */
+  /** Both ids are given for members that have agreed on their ids. */
   readonly clusterId?: ClusterId;
   readonly dataId?: string;
   /** Gets the standbys and primaries that the restored state names. It throws to abandon the restore. */

@@ -37,7 +37,7 @@ const freePortAttemptsMax = 10;
 
 export class Listeners {
   private readonly servers: GrpcServer[] = [];
-  /** Those of `servers` that other members do not use. */
+  /** The `servers` that other members do not use. */
   private readonly clientServers: GrpcServer[] = [];
 
   constructor(

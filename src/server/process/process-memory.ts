@@ -6,7 +6,7 @@ import { returnFreePages } from "./free-pages.js";
 
 let built: Memory | undefined;
 
-/** Always the same, because the members that a program embeds share one container. The first caller names the owner. */
+/** Always returns the same object, because the members that a program embeds share one container. The first caller names the owner. */
 export function memoryOfProcess(owner: ProcessOwner = "program"): Memory {
   if (built !== undefined) return built;
   const memory = new Memory(new ProcessReadings(owner), returnFreePages);

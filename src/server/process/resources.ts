@@ -20,7 +20,7 @@ interface NativeModule {
   readonly isUseless?: () => boolean;
 }
 
-/** Those without which a member can start. */
+/** The modules without which a member can start. */
 const nativeModules: readonly NativeModule[] = [
   {
     name: "@node-rs/crc32",

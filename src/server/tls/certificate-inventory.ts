@@ -57,7 +57,7 @@ interface InventoryScan extends Pick<CertificateReport, "own"> {
   readonly isChanging: boolean;
   readonly failures: readonly Failure[];
   readonly trials: readonly FailedTrial[];
-  /** Also those that do not count yet. */
+  /** All failed trials, also those that do not count yet. */
   readonly tried: readonly FailedTrial[];
 }
 

@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { type Name, writeCertificate } from "../../tls/write-certificate.js";
 
 export interface SelfSignedPair {
-  /** Both in PEM. */
+  /** The certificate and the key are both in PEM. */
   readonly certificate: string;
   readonly privateKey: string;
 }

@@ -21,7 +21,7 @@ export const etcdBuckets = [
 
 export type BucketName =
   | (typeof etcdBuckets)[number]
-  /** Not of etcd, which ignores it. */
+  /** This bucket is our own, and etcd ignores it. */
   | "quorateLimits"
   | "quorateStandby";
 

@@ -10,7 +10,7 @@ import type { RevisionStoreObserver } from "./store-observer.js";
 /** Revisions that a compaction has read since its start. */
 export interface CompactionProgress {
   readonly revisions: number;
-  /** Those at its last rest. */
+  /** The count at its last rest. */
   readonly before: number;
 }
 

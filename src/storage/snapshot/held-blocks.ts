@@ -30,7 +30,7 @@ export class HeldBlocks {
     return found;
   }
 
-  /** Those that were not taken. */
+  /** The blocks that were not taken. */
   rest(): Iterable<StoredBlockKey> {
     return this.keys.values();
   }

@@ -8,7 +8,7 @@ import { assert } from "../../../base/assert.js";
 import { allocateBytes } from "../../../base/bytes.js";
 
 const stepBytes = 256;
-/** So large that the C library returns it to the system when it is freed (bin/etcd). */
+/** A slab is so large that the C library returns it to the system when it is freed (bin/etcd). */
 const slabBytes = 256 * 1024;
 /** A larger extent has its own buffer: the rest of its slab would waste more than a 16th. */
 export const slabExtentBytesMax = slabBytes / 16;

@@ -24,7 +24,7 @@ export type KeyUseVisitor = (key: string, use: Readonly<KeyUse>) => void;
 
 /** So many bytes of a long key count as one more examined key. */
 const examinedKeyBytes = 1024;
-/** So do so many revisions that a compaction drops. */
+/** So many revisions that a compaction drops count as one more examined key. */
 const examinedKeyRevisions = 16;
 
 export class KeyIndex implements KeySource {

@@ -43,7 +43,7 @@ export interface PairSink {
   take(pair: Uint8Array): void;
   /** Replaces `take` for bytes that are valid only during the call. Without it, `take` gets a copy. */
   takeBorrowed?(pair: Uint8Array): void;
-  /** Only in a sink that needs nothing but the lengths of the pairs. It is called in place of `take`. */
+  /** Only a sink that needs nothing but the lengths of the pairs has this. It is called in place of `take`. */
   takeSize?(bytes: number): void;
 }
 

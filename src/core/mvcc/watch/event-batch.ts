@@ -13,7 +13,7 @@ import { WatchOption } from "./watch-options.js";
 
 export interface WatchedWrite {
   readonly kind: "put" | "delete";
-  /** Latin1. */
+  /** The key in latin1. */
   readonly key: string;
   /** Protobuf bytes of the event's pair. Shared. */
   readonly keyValue: Uint8Array;

@@ -8,7 +8,10 @@ import { storedKey } from "../key-value.js";
 import { revisionBefore, type WatchSource } from "./history-slice.js";
 import type { WatchIndex } from "./watch-index.js";
 
-/** Enough for the revisions of a slice, and for some megabytes of pairs before them. A larger revision blocks on the disk for the rest. */
+/**
+ * So many fetches are enough for the revisions of a slice, and for some megabytes of pairs before them. A larger revision blocks on the disk
+ * for the rest.
+ */
 const fetchesOfSliceMax = 8;
 
 /** Where a walk ends once it has seen enough. A slice needs whole revisions, which may have a million writes. */

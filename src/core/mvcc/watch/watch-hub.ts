@@ -176,7 +176,7 @@ export class WatchHub implements StreamHub {
     return this.behind.size > 0 || this.resumed.size > 0;
   }
 
-  /** Not all at once: the stream has room for some answers only, and then the others would be parked again. */
+  /** Unparks only some watches: the stream has room for some answers only, and then the others would be parked again. */
   private unparkSome(stream: WatchStream): void {
     let left = stream.behind ? 0 : limits.watchSendsPerStep;
     for (const watch of stream.parked) {

@@ -64,7 +64,7 @@ export function createMetricsHandler(
 
 type MonitoringOptions = Pick<HttpOptions, "log" | "prepareMetrics" | "refreshMetrics" | "refusal">;
 
-/** Those of a member without extensions, by path. */
+/** The endpoints of a member without extensions, by path. */
 export function clientEndpoints(
   member: Member,
   registry: MetricRegistry,

@@ -23,7 +23,7 @@ const caller = "api/health";
 type Check = (deps: HealthDeps) => Promise<string | undefined>;
 type CheckList = readonly (readonly [name: string, check: Check])[];
 
-/** Not in etcd, so scripts see it only where it fails. Without it, `/readyz` says whether a member of a standby is ready. */
+/** etcd lacks this check, so scripts see it only where it fails. Without it, `/readyz` says whether a member of a standby is ready. */
 const takesWrites = "takes_writes";
 /** The same. In `/readyz` it fails only if the member cannot serve, and at its own path for every degradation. */
 const notDegraded = "not_degraded";

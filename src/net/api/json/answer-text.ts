@@ -30,7 +30,7 @@ interface Field {
   /** Reads a number that is no varint. */
   readonly take: ((reader: PartReader) => number | bigint) | undefined;
   readonly isBytes: boolean;
-  /** Also a boolean or an enum. */
+  /** True also for a boolean or an enum. */
   readonly isNumber: boolean;
 }
 

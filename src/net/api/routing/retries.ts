@@ -20,7 +20,7 @@ export class Attempts {
   ageMs = 0;
   /** True if the newest one came without a backoff: it is a new call, or one of several concurrent ones. */
   isImmediate = false;
-  /** Those since the last immediate one. */
+  /** The attempts since the last immediate one. */
   inRow = 0;
   /** True if the one before the newest was reset, which gRPC repeats once. Whoever resets it sets this. */
   wasReset = false;

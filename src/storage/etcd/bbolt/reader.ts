@@ -13,7 +13,7 @@ export interface FileBytes {
   read(offset: number, length: number): Uint8Array;
 }
 
-/** Both share memory with their page. */
+/** Key and value share memory with their page. */
 export interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;

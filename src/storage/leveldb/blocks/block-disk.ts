@@ -22,7 +22,7 @@ export interface BlockDisk {
   list(): Promise<readonly BlockFileSize[]>;
   /** The bytes and the names of the files are on stable storage when it resolves. */
   append(writes: readonly BlockAppend[]): Promise<void>;
-  /** Fewer bytes if the file ends earlier, none if it is missing. The caller may keep them. */
+  /** Returns fewer bytes if the file ends earlier, none if it is missing. The caller may keep them. */
   readSync(file: number, offset: number, length: number): Uint8Array;
   /** Fills `target` while other work continues. Returns the part of it that the file had. */
   read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array>;

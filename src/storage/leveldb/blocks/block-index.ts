@@ -11,7 +11,7 @@ import type { PairDirectory } from "./pair-directory.js";
 /** What LevelDB's key says of a block, and the block itself while it is cached (block-cache.ts). */
 export interface IndexedBlock extends StoredBlockKey {
   cached: Block | undefined;
-  /** Those of its pairs that are cached without the block. They are few: a block that is much used is cached as a whole. */
+  /** Its pairs that are cached without the block. They are few: a block that is much used is cached as a whole. */
   cachedPairs: CachedPair[] | undefined;
   /** Known from the first time that the heads of the block are written or read. */
   directory: PairDirectory | undefined;

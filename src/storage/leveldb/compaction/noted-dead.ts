@@ -5,7 +5,7 @@
 import type { Revision } from "../../../base/brand.js";
 import type { IndexedBlock } from "../blocks/block-index.js";
 
-/** So many fit into a small integer of V8. */
+/** So many bits fit into a small integer of V8. */
 const wordBits = 30;
 /** The filter's size in words gives about one bit to each record: a block has at most 64 pairs with heads, or some hundred short ones. */
 const words = { longPairs: 2, shortPairs: 32 };

@@ -228,7 +228,7 @@ export class Reclaimer {
     }
   }
 
-  /** Oldest first, so that few tombstones are copied. Returns the number of rewrites that did not fit. */
+  /** Rewrites the oldest first, so that few tombstones are copied. Returns the number of rewrites that did not fit. */
   private async rewriteAllSparse(): Promise<number> {
     const { content } = this.store;
     await this.dropDeadBlocks();

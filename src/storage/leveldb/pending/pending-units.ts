@@ -54,7 +54,7 @@ export class PendingUnits {
   private readonly pages: ValuePages;
   /** What was added since the last `seal`. */
   private open = new PendingBatch();
-  /** Oldest first, without the one that is being written. */
+  /** The sealed batches, oldest first, without the one that is being written. */
   private readonly sealed: PendingBatch[] = [];
   private totalBytes = 0;
   private deletedBytes = 0;

@@ -237,7 +237,7 @@ export class ValueFetch implements Fetch {
     this.counted = undefined;
   }
 
-  /** Then a scan evicts nothing, and the next one finds the blocks in the cache. */
+  /** If so, a scan evicts nothing, and the next one finds the blocks in the cache. */
   private get fitsInCache(): boolean {
     const { index, cache } = this.shared.blocks;
     return index.sizeBytes <= cache.bytesMax;
@@ -324,7 +324,7 @@ export class ValueFetch implements Fetch {
   }
 }
 
-/** Those of the wanted revisions of a block that can be read without it. */
+/** The wanted revisions of a block that can be read without it. */
 function pairsOf(indexed: IndexedBlock, served: readonly WantedValue[]): WantedPair[] {
   const pairs: WantedPair[] = [];
   for (const wanted of served) {
