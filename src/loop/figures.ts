@@ -15,7 +15,7 @@ export const loopFigures = {
   writingMs: 100,
   /** Work that waited costs at least this, so that clients alternate also where the clock is too coarse for it. */
   costMsMin: 0.001,
-  /** Waiting clients get more time in a turn whose other work takes longer, up to the default interval of heartbeats. */
+  /** Waiting calls get more time in a turn whose other work takes longer, up to the default interval of heartbeats. */
   waitingMsMax: 100,
   /** The loop counts as overloaded for so long after a turn has left work waiting. */
   overloadedMs: 1_000,

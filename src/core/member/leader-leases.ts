@@ -193,7 +193,7 @@ export class LeaderLeases {
     this.table.countdowns.promote(this.table.all(), this.options.extendMs);
   }
 
-  /** Restarts the countdowns when a standby has been promoted, because this cluster then decides about the leases. */
+  /** Restarts the countdowns after this cluster's promotion, because it then decides about the leases. */
   private countAfterPromotion(): void {
     const isReadOnly = this.deps.isReadOnly();
     if (isReadOnly === this.wasReadOnly) return;

@@ -13,7 +13,7 @@ import type { MethodPath } from "../../gen/descriptors.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { formatId } from "../../member/cluster/ids.js";
-import type { RefusalListener } from "../../net/api/auth/caller-check.js";
+import type { OnRefusal } from "../../net/api/auth/caller-check.js";
 import type { CallRow } from "../../net/api/call-row.js";
 import { toRpcStatus } from "../../net/api/error-table.js";
 import { type ObservedCaller, withRequestListener } from "../../net/api/hear.js";
@@ -222,7 +222,7 @@ export class AuditedCall implements ObservedCaller, CallToLog {
 
 /** The services must use `AuditedRequests`. */
 export function auditedMethod(method: ServiceMethod, audit: Audit): ServiceMethod {
-  const refused: RefusalListener = (call, error) => audit.refused(call, error);
+  const refused: OnRefusal = (call, error) => audit.refused(call, error);
   // Each new watch gets a line. Renewals of leases get none: a cluster can have 100,000 of them in a second.
   if (method.kind === "bidi" && method.keys === undefined) return { ...method, refused };
   // Without `keep`, the bytes of a request stay valid until its line is written.

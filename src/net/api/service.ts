@@ -27,12 +27,7 @@ import type {
 } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import type { CallRight, CallRightDeps } from "./auth/call-right.js";
-import {
-  CallerCheck,
-  type CallerCheckDeps,
-  type RefusalListener,
-  type WaitRules,
-} from "./auth/caller-check.js";
+import { CallerCheck, type CallerCheckDeps, type OnRefusal, type WaitRules } from "./auth/caller-check.js";
 import { guardedSink, reviewedRights } from "./auth/right-reviews.js";
 import type { CallRequirements, CallRow } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
@@ -40,7 +35,7 @@ import { asUnknown } from "./error-table.js";
 import { type LeaderLoss, wantsLeader } from "./leader-loss.js";
 import { isLongLived, isRouted } from "./routing/needs.js";
 
-type MethodDeclaration<Method, Request> = Omit<Method, "handle" | "path"> &
+type MethodSpec<Method, Request> = Omit<Method, "handle" | "path"> &
   CallRow<Request> & {
     /**
      * In etcd, this service is a client of its own server, so its failures reach the caller with their original text and the
@@ -48,7 +43,7 @@ type MethodDeclaration<Method, Request> = Omit<Method, "handle" | "path"> &
      */
     readonly failsAsClient?: true;
     /** Called before a client gets the error that it may not make a call. */
-    readonly refused?: RefusalListener;
+    readonly refused?: OnRefusal;
   };
 
 interface SingleRequest<Request> {
@@ -68,7 +63,7 @@ interface SingleRequest<Request> {
 export type RecheckCaller<Request> = (request: Request, caller: Caller, call: CallContext) => Caller;
 
 export interface UnaryService<Request, Response>
-  extends Omit<MethodDeclaration<UnaryMethod<Request, Response>, Request>, "borrowsRequest">,
+  extends Omit<MethodSpec<UnaryMethod<Request, Response>, Request>, "borrowsRequest">,
     SingleRequest<Request> {
   readonly recheck: "never" | "request";
   /**
@@ -105,7 +100,7 @@ export function unary<Service extends GeneratedService, Name extends CallName<Se
 }
 
 export interface ServerStreamService<Request, Response>
-  extends MethodDeclaration<ServerStreamMethod<Request, Response>, Request>,
+  extends MethodSpec<ServerStreamMethod<Request, Response>, Request>,
     SingleRequest<Request> {
   readonly recheck: "never" | "request";
   /** As in etcd, a caller without permission gets an empty stream and no error. */
@@ -129,8 +124,7 @@ export interface ServerStreamService<Request, Response>
 export type AdmitCaller<Request> = (request: Request) => Caller | Promise<Caller>;
 
 /** `needs` is checked when the stream opens, before its first request. */
-export interface BidiService<Request, Response>
-  extends MethodDeclaration<BidiMethod<Request, Response>, Request> {
+export interface BidiService<Request, Response> extends MethodSpec<BidiMethod<Request, Response>, Request> {
   readonly needs: CallRequirements<Request> & { readonly voter: boolean };
   readonly recheck: "watches" | "login";
   /** The inverse of `decode`, to forward the stream (routing/router.ts). */

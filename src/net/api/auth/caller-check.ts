@@ -21,7 +21,7 @@ export interface Refusal {
   readonly identity: Identity;
 }
 
-export type RefusalListener = (refusal: Refusal, error: unknown) => void;
+export type OnRefusal = (refusal: Refusal, error: unknown) => void;
 
 export interface CallerCheckDeps {
   readonly member: Pick<Member, "access" | "gate">;
@@ -57,7 +57,7 @@ export class CallerCheck {
   private readonly isOneStep: boolean;
 
   constructor(
-    private readonly row: CallRow<unknown> & { readonly refused?: RefusalListener },
+    private readonly row: CallRow<unknown> & { readonly refused?: OnRefusal },
     private readonly deps: CallerCheckDeps,
   ) {
     this.isOneStep = oneStep.test(row.path);
@@ -199,12 +199,7 @@ export class CallerCheck {
     return { identity, untilMs, way: call.way, call, oneStepCall: this.isOneStep ? call : undefined };
   }
 
-  private identify(
-    request: unknown,
-    call: CallContext,
-    known?: Identity,
-    refused?: RefusalListener,
-  ): Identity {
+  private identify(request: unknown, call: CallContext, known?: Identity, refused?: OnRefusal): Identity {
     const { row } = this;
     const { member, identification } = this.deps;
     let identity: Identity = anonymous;

@@ -237,7 +237,7 @@ export class ValueFetch implements Fetch {
     this.counted = undefined;
   }
 
-  /** If so, a scan evicts nothing, and the next one finds the blocks in the cache. */
+  /** If the blocks fit, a scan evicts nothing, and the next one finds the blocks in the cache. */
   private get fitsInCache(): boolean {
     const { index, cache } = this.shared.blocks;
     return index.sizeBytes <= cache.bytesMax;
