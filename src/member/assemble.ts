@@ -121,7 +121,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const hub = openWatchHub({ ...context, keeper });
   const keys = new LocalKeys(own, { ...context, keeper, hub, lists: requests.lists });
   const access = new LocalAccess(core, sessions);
-  const timelines = new MemberTimelines({ ...context, requests });
+  const timelines = new MemberTimelines({ ...context, keeper, requests });
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...context, leaders, isPaused: (): boolean => intake.isPaused });

@@ -130,8 +130,8 @@ export interface Gate {
   readonly refusal: string | undefined;
   /** False while this member's state says nothing about its cluster's users: it may be empty, or half replaced. */
   readonly knowsPermissions: boolean;
-  /** Refuses clients while `reason` returns one. It is called for each request. */
-  closeWhile(reason: () => string | undefined): void;
+  /** Refuses clients while `reason` returns one. It is called for each request, until the returned function is called. */
+  closeWhile(reason: () => string | undefined): () => void;
   /** Calls `listener` after `admits("stored")` has changed. */
   onChange(listener: () => void): void;
   /** Rises with each change that may take a right from an open call, before any later event is sent. */
@@ -349,6 +349,8 @@ export interface Timelines {
    * Errors: those of `propose`.
    */
   name(): Promise<void>;
+  /** Calls `listener` after each change of the timelines, the cluster's replication role, or the leader. */
+  onChange(listener: () => void): void;
 }
 
 export interface Member {

@@ -26,7 +26,12 @@ import { withAdvice } from "./data-dir/damage-advice.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
-import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
+import {
+  type ExtensionContext,
+  type ExtensionHooks,
+  type ExtensionInstance,
+  requestsThrough,
+} from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { isLoggedOneOf, isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
@@ -182,10 +187,7 @@ async function openAll(
   await network.waitingPorts.close({ graceMs: 0 });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, ...asSuccessor(member) }) });
-  const requests = instances.reduce(
-    (inner, instance) => instance.wrapRequests?.(inner) ?? inner,
-    member.requests,
-  );
+  const requests = instances.reduce(requestsThrough, member.requests);
   const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
   const joined = { ...context, member: seen };
   const allHooks: ExtensionHooks[] = [];

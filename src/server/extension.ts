@@ -114,6 +114,8 @@ export interface TurnState {
 export interface ExtensionInstance {
   /** Archives the log of the member. One extension at most does. */
   readonly backups?: MemberPorts["backups"];
+  /** While the extension sets this, requests cost it nothing: `turned` and the result of `wrapRequests` are skipped. */
+  readonly isIdle?: boolean;
   /** Called after each turn of the member, with the entries that it applied. */
   turned?(effects: Effects, state: () => TurnState): void;
   /** Called for each request that is applied, with the time that this took. */
@@ -136,6 +138,16 @@ export interface ExtensionInstance {
   join?(context: MemberExtensionContext): ExtensionHooks | Promise<ExtensionHooks>;
   /** Called when the member has ended. */
   close?(): unknown;
+}
+
+/** Returns `inner` as the extension wraps it, whenever that is not idle. */
+export function requestsThrough(inner: Requests, instance: ExtensionInstance): Requests {
+  const outer = instance.wrapRequests?.(inner) ?? inner;
+  if (instance.isIdle === undefined) return outer;
+  return {
+    propose: (field, body, caller) => (instance.isIdle ? inner : outer).propose(field, body, caller),
+    linearize: (caller) => (instance.isIdle ? inner : outer).linearize(caller),
+  };
 }
 
 /** The hooks of an extension beside its RPCs. */

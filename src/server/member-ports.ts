@@ -123,7 +123,7 @@ function memberObserver({
     turned: (effects) => {
       host.turned();
       if (effects.isApplying) noteApplied();
-      for (const instance of listeners) instance.turned!(effects, state);
+      for (const instance of listeners) if (!instance.isIdle) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),
     promotionRefused: (code) =>

@@ -1,12 +1,24 @@
 /**
- * Prints what three members run for one put, and for one idle tick: their different functions, the calls of those, and the entries
- * into JavaScript. The first two are V8's precise coverage of the server's bundle. The entries include those of the client.
+ * Prints what three members run for one put, and for one idle tick: their different functions, those of the standby among them, the calls of those, and the entries
+ * into JavaScript. All but the last are V8's precise coverage of the server's bundle. The entries include those of the client.
  */
 import { createHook } from "node:async_hooks";
+import { readFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
+import { SourceMap } from "node:module";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 const repeats = 12;
+
+const bundle = new URL("../../dist/bundle/server/program.js", import.meta.url);
+const text = readFileSync(bundle, "utf8");
+const sourceMap = new SourceMap(JSON.parse(readFileSync(new URL(`${bundle}.map`), "utf8")));
+const lineStarts = [0, ...[...text.matchAll(/\n/g)].map(({ index }) => index + 1)];
+
+function extensionAt(offset) {
+  const line = lineStarts.findLastIndex((start) => start <= offset);
+  return /extensions\/([^/]+)/.exec(sourceMap.findEntry(line, offset - lineStarts[line]).originalSource)?.[1];
+}
 
 const session = new Session();
 session.connect();
@@ -37,11 +49,16 @@ async function counted(work) {
   await nextTurn();
   const made = entries;
   const { result } = await session.post("Profiler.takePreciseCoverage");
-  const counts = result
+  const ranges = result
     .filter(({ url }) => url.endsWith("program.js"))
-    .flatMap(({ functions }) => functions.map(({ ranges }) => ranges[0].count))
-    .filter((count) => count > 0);
-  return { functions: counts.length, calls: counts.reduce((sum, count) => sum + count, 0), entries: made };
+    .flatMap(({ functions }) => functions.map(({ ranges }) => ranges[0]))
+    .filter(({ count }) => count > 0);
+  return {
+    functions: ranges.length,
+    ofStandby: ranges.filter(({ startOffset }) => extensionAt(startOffset) === "standby").length,
+    calls: ranges.reduce((sum, { count }) => sum + count, 0),
+    entries: made,
+  };
 }
 
 /** Timers of real time, and upkeep that is due now and then, only add to a count. */

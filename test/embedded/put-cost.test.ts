@@ -16,9 +16,10 @@ test("a put and an idle tick run no more code than before", async () => {
     join(import.meta.dirname, "put-cost.mjs"),
   ]);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-  const found = JSON.parse(stdout) as typeof counts;
+  const found = JSON.parse(stdout) as Record<keyof typeof counts, Record<string, number>>;
   for (const work of ["put", "tick"] as const) {
     const { functions, calls, entries } = counts[work];
+    expect.soft(found[work].ofStandby, work).toBe(0);
     // The order in which messages and syncs end decides which of them share a turn.
     expect.soft(found[work].functions, work).toBeLessThan(1.03 * functions);
     expect.soft(found[work].functions, work).toBeGreaterThan(0.9 * functions);

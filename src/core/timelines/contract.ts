@@ -1,11 +1,11 @@
-/** All that the applier and a member know of replication. Roles, sites and switchovers are the business of src/replication. */
+/** All that the applier and a member know of replication. Roles, sites and switchovers are the business of extensions/standby. */
 
 import type { Steps } from "../../base/async/steps.js";
 import type { Index } from "../../base/brand.js";
 import type { StandbyTakeHead } from "../../gen/quorate.js";
 import type { RaftRequest } from "../apply/raft-request.js";
 import type { ApplyResult } from "../apply/result.js";
-import type { SavedWrites } from "./record.js";
+import type { ReplicationRecord, SavedWrites } from "./record.js";
 import type { Timeline } from "./timelines.js";
 
 /** A request of the primary that is to be applied now, and its index in the log there. */
@@ -18,6 +18,8 @@ export interface ReplicatedRequest {
 export type Replacement = { readonly id: string; readonly head: StandbyTakeHead } | "empty";
 
 export interface Replication {
+  /** Each change of the role or the timelines replaces this object. */
+  readonly record: ReplicationRecord;
   /** True if the writes belong to another cluster. That one also expires leases, compacts and raises alarms. */
   readonly isReadOnly: boolean;
   /** True while the revisions of an incremental resync come. If a member of release 0.7 leads, deleted users go only at its end. */

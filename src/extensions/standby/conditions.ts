@@ -15,7 +15,15 @@ export class Conditions {
   private readonly waiters = new Set<Waiter>();
   private isClosed = false;
 
-  constructor(private readonly clock: Clock) {}
+  /** `onWaiters` is called after `hasWaiters` may have changed. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onWaiters?: () => void,
+  ) {}
+
+  get hasWaiters(): boolean {
+    return this.waiters.size > 0;
+  }
 
   /** Resolves with true as soon as `test` holds; with false after `limitMs`, when `signal` aborts, and when the member stops. */
   until(test: () => boolean, { signal, limitMs = Number.POSITIVE_INFINITY }: WaitLimits): Promise<boolean> {
@@ -28,6 +36,7 @@ export class Conditions {
         test,
         end: (isMet) => {
           this.waiters.delete(waiter);
+          this.onWaiters?.();
           signal?.removeEventListener("abort", giveUp);
           stopTimer?.();
           resolve(isMet);
@@ -35,6 +44,7 @@ export class Conditions {
       };
       signal?.addEventListener("abort", giveUp);
       this.waiters.add(waiter);
+      this.onWaiters?.();
     });
   }
 

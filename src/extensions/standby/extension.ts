@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
-import type { Tokens } from "../../net/api/auth/tokens.js";
+import { type Tokens, withForeignTokens } from "../../net/api/auth/tokens.js";
 import { type TroubleKind, withTroubles } from "../../net/api/maintenance/troubles.js";
 import { type ServiceMethod, withCheck } from "../../net/api/service.js";
 import type {
@@ -83,12 +83,25 @@ export function standbyInstance(
 ): ExtensionInstance {
   let parts: Parts | undefined;
   const partsOn = (context: MemberExtensionContext): Parts => {
-    if (parts?.member !== context.member) parts = partsOf(settings, context, ports);
+    if (parts?.member !== context.member) parts = partsOf(settings, context, { ...ports, onWaiters: review });
     return parts;
   };
   const routingPolicy = new StandbyPolicy(ports.clock, primarySide?.forwarding);
   let ownTokens: Tokens | undefined;
-  return {
+  let reopenGate: (() => void) | undefined;
+  /** A cluster without another site needs nothing from here until its role changes. */
+  const review = (): void => {
+    const { member, conditions, risks } = parts!;
+    instance.isIdle = !routingPolicy.isActive && !conditions.hasWaiters;
+    reopenGate?.();
+    reopenGate = routingPolicy.isActive
+      ? member.gate.closeWhile(
+          () => routingPolicy.emptyReason ?? (risks.isLockedOut ? lockedOutText : undefined),
+        )
+      : undefined;
+  };
+  const instance: ExtensionInstance & { isIdle: boolean } = {
+    isIdle: false,
     routingPolicy,
     refusal: () => routingPolicy.refusal?.message,
     turned: ({ isApplying, leaderChanged }) => {
@@ -105,13 +118,13 @@ export function standbyInstance(
     wrapTokens: (own, member) => {
       ownTokens = own;
       if (primarySide === undefined) return own;
-      return new PrimaryTokens(primarySide, {
-        own,
+      const ofPrimary = new PrimaryTokens(primarySide, {
         member,
         issuer: () => routingPolicy.tokenIssuer(),
         clock: ports.clock,
         logger: primarySide.logger,
       });
+      return withForeignTokens(own, ofPrimary);
     },
     wrapMethod: (method) =>
       method.path === "/etcdserverpb.Maintenance/Status"
@@ -129,11 +142,11 @@ export function standbyInstance(
     },
     join: (context) => {
       const joined = partsOn(context);
-      const { roles, status, switchover, conditions, source, risks } = joined;
+      const { roles, status, switchover, conditions, source } = joined;
       routingPolicy.follow(context.member, roles);
+      roles.onChange(review);
       roles.start(tasksOf(joined));
-      context.member.gate.closeWhile(() => routingPolicy.emptyReason);
-      context.member.gate.closeWhile(() => (risks.isLockedOut ? lockedOutText : undefined));
+      context.member.timelines.onChange(() => roles.turned());
       return {
         refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
         close: async () => {
@@ -146,6 +159,7 @@ export function standbyInstance(
       };
     },
   };
+  return instance;
 }
 
 /** Adds the troubles of replication to etcd's status. */
@@ -162,9 +176,13 @@ function reporting(method: ServiceMethod, troubles: () => readonly TroubleKind[]
 
 type Parts = ReturnType<typeof partsOf>;
 
-function partsOf(settings: SourceSettings, context: MemberExtensionContext, ports: StandbyPorts) {
+function partsOf(
+  settings: SourceSettings,
+  context: MemberExtensionContext,
+  ports: StandbyPorts & { readonly onWaiters: () => void },
+) {
   const { urls } = settings;
-  const conditions = new Conditions(context.clock);
+  const conditions = new Conditions(context.clock, ports.onWaiters);
   const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...context, conditions });
   const source = sourceOf(settings, context, ports, roles);
   const common = { ...context, ...ports, conditions, source, roles };

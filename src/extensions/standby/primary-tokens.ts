@@ -11,7 +11,7 @@ import { pathOf } from "../../http2/grpc/generated-codec.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { expiryOf } from "../../net/api/auth/jwt.js";
-import type { AcceptedLogin, Tokens } from "../../net/api/auth/tokens.js";
+import type { ForeignTokens, Tokens } from "../../net/api/auth/tokens.js";
 import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import { handBackUnlessServing } from "../../net/api/routing/hand-back.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
@@ -29,15 +29,14 @@ interface Session {
 }
 
 export interface PrimaryTokensDeps {
-  readonly own: Tokens;
   readonly member: Pick<Member, "access">;
   readonly issuer: () => Forwarder | undefined;
   readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
   readonly logger: Logger;
 }
 
-/** The tokens of this cluster, and those of the primary that were used here. */
-export class PrimaryTokens implements Tokens {
+/** The tokens of the primary that were used here. */
+export class PrimaryTokens implements ForeignTokens {
   /** The one that was learned first comes first. */
   private readonly sessions = new Map<string, Session>();
   private readonly lookUps = new Map<string, Promise<void>>();
@@ -50,29 +49,11 @@ export class PrimaryTokens implements Tokens {
     private readonly deps: PrimaryTokensDeps,
   ) {}
 
-  draft(): string {
-    return this.deps.own.draft();
-  }
-
-  issue(user: AcceptedLogin): string | Promise<string> {
-    return this.deps.own.issue(user);
-  }
-
-  identify(token: string): Identity | undefined {
-    return this.deps.own.identify(token) ?? this.ofPrimary(token);
-  }
-
-  mayComeLater(token: string): boolean {
-    return !this.sessions.has(token) && this.deps.own.mayComeLater(token);
+  has(token: string): boolean {
+    return this.sessions.has(token);
   }
 
   lookUp(token: string): Promise<void> | undefined {
-    return (
-      this.deps.own.lookUp?.(token)?.then(() => this.lookUpAtPrimary(token)) ?? this.lookUpAtPrimary(token)
-    );
-  }
-
-  private lookUpAtPrimary(token: string): Promise<void> | undefined {
     const { member, issuer } = this.deps;
     if (!member.access.auth.enabled) return undefined;
     const primary = issuer();
@@ -83,7 +64,7 @@ export class PrimaryTokens implements Tokens {
     return running;
   }
 
-  private ofPrimary(token: string): Identity | undefined {
+  identify(token: string): Identity | undefined {
     const session = this.sessions.get(token);
     if (session === undefined) return undefined;
     const { auth, sessions } = this.deps.member.access;

@@ -40,7 +40,7 @@ export class ClientGate implements Gate {
   awaitsUsers = false;
   /** The auth store's epoch when `authEpoch` last rose. */
   private notedEpoch: symbol | undefined;
-  private readonly holds: (() => string | undefined)[] = [];
+  private holds: readonly (() => string | undefined)[] = [];
   private readonly changeListeners: (() => void)[] = [];
   private readonly authListeners: (() => void)[] = [];
 
@@ -91,8 +91,11 @@ export class ClientGate implements Gate {
     return this.known !== "none" && !this.deps.keeper.busy;
   }
 
-  closeWhile(reason: () => string | undefined): void {
-    this.holds.push(reason);
+  closeWhile(reason: () => string | undefined): () => void {
+    this.holds = [...this.holds, reason];
+    return () => {
+      this.holds = this.holds.filter((hold) => hold !== reason);
+    };
   }
 
   onChange(listener: () => void): void {

@@ -12,16 +12,36 @@ import { namingRequest } from "../../core/timelines/store-entries.js";
 import { type History, isNamed } from "../../core/timelines/timelines.js";
 import type { PartContext } from "../context.js";
 import type { Requests, Timelines } from "../contract.js";
+import { News } from "../news.js";
+import type { StoreKeeper } from "../store/store-keeper.js";
+
+interface TimelinesDeps extends PartContext<"core" | "driver" | "random"> {
+  readonly requests: Requests;
+  readonly keeper: Pick<StoreKeeper, "onBusyChange">;
+}
 
 export class MemberTimelines implements Timelines {
   /** The proposal under way. A hundred clients that ask at once cause one entry. */
   private naming: Promise<unknown> | undefined;
 
-  constructor(private readonly deps: PartContext<"core" | "random"> & { readonly requests: Requests }) {}
+  constructor(private readonly deps: TimelinesDeps) {}
 
   get history(): History {
     const { replication, mvcc } = this.deps.core.state;
     return { timelines: replication.timelines, revision: mvcc.revision };
+  }
+
+  onChange(listener: () => void): void {
+    const { core, driver, keeper } = this.deps;
+    let { record } = core.state.replication;
+    const compare = (leaderChanged: boolean): void => {
+      if (record === core.state.replication.record && !leaderChanged) return;
+      ({ record } = core.state.replication);
+      listener();
+    };
+    driver.on("behind", News.State | News.Leader, ({ leaderChanged }) => compare(leaderChanged));
+    // A snapshot replaces the state between two turns, and clients are admitted at once.
+    keeper.onBusyChange(() => compare(false));
   }
 
   /** Call it once after a start. Where it fails, the last member to start names the timeline, or the first call that needs it. */

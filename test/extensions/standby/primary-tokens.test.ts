@@ -8,7 +8,6 @@ import { StandbyTokenUserResponse } from "../../../src/gen/quorate.js";
 import { noConnection } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { JwtTokens, jwtMethods } from "../../../src/net/api/auth/jwt.js";
-import { noTokens } from "../../../src/net/api/auth/tokens.js";
 import type { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { freshAccess } from "../../support/fakes/access.js";
 
@@ -27,10 +26,7 @@ test("a signed token of the primary expires at the standby too, and a simple one
   const auth = { enabled: true, revision: 3, user: () => user };
   const sessions = new SessionTable({ ttlMs, nowMs });
   const member = { access: { auth, sessions } } as unknown as Member;
-  const tokens = new PrimaryTokens(
-    { ttlMs },
-    { own: noTokens, member, issuer: () => primary, clock, logger: silentLogger },
-  );
+  const tokens = new PrimaryTokens({ ttlMs }, { member, issuer: () => primary, clock, logger: silentLogger });
 
   const both = [
     await signer.issue({ name: "app", authRevision: 3, passwordHash: new Uint8Array(1) }),
@@ -59,7 +55,7 @@ function standbyWith(read: () => Promise<Uint8Array>) {
   const primary = { isReachable: () => true, read } as unknown as Forwarder;
   const clock = { nowMs: () => 0, monotonicMs: () => 0 };
   const logger = { ...silentLogger, warn: vi.fn() };
-  const deps = { own: noTokens, member: { access }, issuer: () => primary, clock, logger };
+  const deps = { member: { access }, issuer: () => primary, clock, logger };
   return { tokens: new PrimaryTokens({ ttlMs: 300_000 }, deps), auth: access.auth, warn: logger.warn };
 }
 

@@ -22,7 +22,7 @@ import { Router } from "../../../src/net/api/routing/router.js";
 import { withStandardChecks } from "../../../src/net/api/service.js";
 import { timelineMethods } from "../../../src/net/api/timelines.js";
 import { watchMethods } from "../../../src/net/api/watch/watch.js";
-import type { MemberExtensionContext } from "../../../src/server/extension.js";
+import { type MemberExtensionContext, requestsThrough } from "../../../src/server/extension.js";
 import { Dice } from "../../support/dice.js";
 import { testMemory } from "../../support/fakes/test-memory.js";
 import type { MemberProcess } from "../machine/member-process.js";
@@ -81,12 +81,12 @@ export class MemberServer {
       { urls: deps.standbyOf, connect, isPractice: false },
       { ...deps.ports, clock },
     );
-    const requests = instance.wrapRequests!(member.requests);
+    const requests = requestsThrough(member.requests, instance);
     const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
     const joined = { ...context, member: seen };
     const offer = instance.join!(joined);
     process.running!.driver.on("behind", News.Turn, (effects) =>
-      instance.turned!(effects, undefined as never),
+      instance.isIdle ? undefined : instance.turned!(effects, undefined as never),
     );
     this.leave = "close" in offer ? offer.close : undefined;
     this.metrics = () => {

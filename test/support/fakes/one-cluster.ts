@@ -15,7 +15,7 @@ export const openGate: Gate = {
   pass: async () => {},
   refusal: undefined,
   knowsPermissions: true,
-  closeWhile() {},
+  closeWhile: () => () => {},
   onChange() {},
   authEpoch: 0,
   awaitsUsers: false,

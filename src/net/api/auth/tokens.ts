@@ -29,6 +29,22 @@ export interface Tokens {
   lookUp?(token: string): Promise<void> | undefined;
 }
 
+/** Tokens that another cluster has issued. */
+export type ForeignTokens = Required<Pick<Tokens, "identify" | "lookUp">> & { has(token: string): boolean };
+
+/** Asks `foreign` only about a token that `own` does not know. */
+export function withForeignTokens(own: Tokens, foreign: ForeignTokens): Tokens {
+  const lookUpForeign = (token: string) =>
+    own.identify(token) === undefined ? foreign.lookUp(token) : undefined;
+  return {
+    draft: () => own.draft(),
+    issue: (user) => own.issue(user),
+    identify: (token) => own.identify(token) ?? foreign.identify(token),
+    mayComeLater: (token) => !foreign.has(token) && own.mayComeLater(token),
+    lookUp: (token) => own.lookUp?.(token)?.then(() => lookUpForeign(token)) ?? lookUpForeign(token),
+  };
+}
+
 const draftLetters = 16;
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const simpleToken = /^[a-zA-Z]{16}\.(\d{1,15})$/;
