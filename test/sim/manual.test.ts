@@ -3,8 +3,10 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { PlantedBug } from "../support/planted/planted-bugs.js";
 import { longTest } from "../support/vitest/long-test.js";
-import { runSeeds } from "./workers/run-seeds.js";
+import { clusterSimulator } from "./options.js";
+import { runnerOfFile } from "./runner/in-tests.js";
 
+const { run } = runnerOfFile(clusterSimulator);
 const page = readFileSync(new URL("../../docs/internals/simulation.md", import.meta.url), "utf8");
 const examples = [...page.matchAll(/^npm run sim -- --seed (\d+)(?: --bug (\S+))? +#/gm)];
 
@@ -17,17 +19,8 @@ for (const [command, seed, bug] of examples) {
   (bug === undefined ? longTest : test)(
     `${command.replace(/ +#/, "")} ${bug === undefined ? "passes" : "fails"}`,
     async () => {
-      const { runs, failures } = await runSeeds({
-        from: Number(seed),
-        to: Number(seed),
-        overrides: { bug: bug as PlantedBug | undefined },
-        limitMs: Number.POSITIVE_INFINITY,
-        stopAtFailure: true,
-      });
-      expect(runs).toBe(1);
-      expect(failures.map(({ failure }) => failure?.text)).toEqual(
-        bug === undefined ? [] : [expect.any(String)],
-      );
+      const { violations } = await run(Number(seed), { bug: bug as PlantedBug | undefined });
+      expect(violations).toEqual(bug === undefined ? [] : [expect.anything()]);
     },
   );
 }

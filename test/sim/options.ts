@@ -3,6 +3,13 @@
 import { Dice } from "../support/dice.js";
 import type { PlantedBug } from "../support/planted/planted-bugs.js";
 import type { CpuCosts } from "./machine/cpu.js";
+import {
+  faultFlags,
+  type Overrides,
+  overridden,
+  type RunOptions,
+  type Simulator,
+} from "./runner/simulator.js";
 
 /** Faults that follow a script. It needs three voters, and its checks apply only without other faults and other writers. */
 const scriptedFaults = ["catchUp", "firewall", "distance", "badLink", "fullQuorum"] as const;
@@ -56,8 +63,7 @@ export const degradedKinds = [
 
 export type DegradedKind = (typeof degradedKinds)[number];
 
-export interface SimOptions {
-  readonly seed: number;
+export interface SimOptions extends RunOptions {
   readonly members: number;
   /** Simulated time with load and faults. After it, all faults end. */
   readonly durationMs: number;
@@ -86,11 +92,16 @@ export interface SimOptions {
   /** Default: true. */
   readonly admissionControl?: boolean;
   readonly bug: PlantedBug | undefined;
-  /** Keep every line of the trace, including each message and request. */
-  readonly verbose: boolean;
 }
 
-export type Overrides = { readonly [Name in keyof SimOptions]?: SimOptions[Name] | undefined };
+export type SimOverrides = Overrides<SimOptions>;
+
+export const clusterSimulator: Simulator<SimOptions> = {
+  worker: "worker.ts",
+  twiceEvery: 100,
+  optionsOf,
+  describe,
+};
 
 /** Faults of a follower that lags by several membership changes (change-faults.ts). */
 export const changeFaults = ["tornChange", "applyBacklog"] as const;
@@ -98,8 +109,7 @@ export const changeFaults = ["tornChange", "applyBacklog"] as const;
 /** Chosen last, so that existing seeds keep their other options. */
 const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend", "degraded", ...changeFaults]);
 
-/** The options that `seed` chooses, replaced by those in `overrides`. */
-export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
+export function optionsOf(seed: number, overrides: SimOverrides = {}): SimOptions {
   const dice = Dice.of(seed, "options");
   // Each seed has only some kinds of faults, because some bugs appear only if other faults do not interfere.
   const chosen = new Set(
@@ -134,9 +144,8 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   for (const fault of changeFaults) if (Dice.of(seed, `option ${fault}`).chance(0.1)) chosen.add(fault);
   if (Dice.of(seed, "option distance").chance(0.05)) chosen.add("distance");
   const onlyDegraded = dice.chance(0.15) ? { faults: new Set<Fault>(["degraded"]) } : {};
-  const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
   const scripted = scriptedOptions(seed, overrides.faults);
-  const all = { ...options, ...alone, ...onlyDegraded, ...scripted, ...Object.fromEntries(given) };
+  const all = overridden({ ...options, ...alone, ...onlyDegraded, ...scripted }, overrides);
   // Without pre-vote, a member that was cut off deposes the leader when it comes back.
   return checksAvailability(all.faults) ? { ...all, preVote: true } : all;
 }
@@ -158,14 +167,12 @@ export function checksAvailability(chosen: ReadonlySet<Fault>): boolean {
   return chosen.size === 1 && chosen.has("degraded");
 }
 
-/** The options as text. Everything before the bracket can be passed to the command. */
-export function describeOptions(options: SimOptions): string {
+function describe(options: SimOptions): string {
   const { members, durationMs, clients, watchers, leaseClients, thinkMs, keys, faultEveryMs } = options;
   const { snapshotCount, segmentBytes } = options;
-  const chosen = faults.filter((fault) => options.faults.has(fault)).join(",") || "none";
-  const bug = options.bug === undefined ? "" : ` --bug ${options.bug}`;
+  const chosen = faults.filter((fault) => options.faults.has(fault));
   return (
-    `--seed ${options.seed} --members ${members} --seconds ${durationMs / 1_000} --faults ${chosen}${bug}` +
+    `--seed ${options.seed} --members ${members} --seconds ${durationMs / 1_000} ${faultFlags(chosen, options.bug)}` +
     ` (clients ${clients}, watchers ${watchers}, lease clients ${leaseClients}, pause ${thinkMs} ms, keys ${keys}, fault every ${faultEveryMs} ms,` +
     ` snapshot count ${snapshotCount}, segments of ${segmentBytes} bytes, pre-vote ${options.preVote})`
   );

@@ -1,14 +1,12 @@
 /** The simulator must find each planted bug within a given number of seeds. If not, it would miss real bugs too. */
-import { describe, expect, test } from "vitest";
+
+import { describe, test } from "vitest";
 import { type PlantedBug, plantedBugs } from "../support/planted/planted-bugs.js";
-import { type DegradedKind, type Overrides, optionsOf } from "./options.js";
-import { search, searchedBugs } from "./search.js";
-import { type SentJob, sentJob } from "./workers/job.js";
-import type { Outcome } from "./workers/worker.js";
-import { workerOfFile } from "./workers/worker-of-file.js";
+import { clusterSimulator, type DegradedKind, optionsOf, type SimOverrides } from "./options.js";
+import { runnerOfFile, type Search, searchedBugs } from "./runner/in-tests.js";
 
 /** Many leases, and leaders that are partitioned or paused. */
-const manyLeases: Overrides = {
+const manyLeases: SimOverrides = {
   members: 3,
   clients: 2,
   watchers: 0,
@@ -18,7 +16,7 @@ const manyLeases: Overrides = {
 };
 
 /** Many reads, also at leaders that are partitioned or paused. */
-const manyReads: Overrides = {
+const manyReads: SimOverrides = {
   members: 3,
   thinkMs: 20,
   watchers: 0,
@@ -28,7 +26,7 @@ const manyReads: Overrides = {
 };
 
 /** Many changes of the members, one by one and by joint configurations. */
-const manyChanges: Overrides = {
+const manyChanges: SimOverrides = {
   members: 3,
   watchers: 0,
   leaseClients: 0,
@@ -37,25 +35,19 @@ const manyChanges: Overrides = {
 };
 
 /** Runs with the availability check, and few other clients. */
-function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides {
+function degraded(members: number, ...degradedKinds: DegradedKind[]): SimOverrides {
   return { members, degradedKinds, clients: 1, watchers: 0, leaseClients: 0, faults: new Set(["degraded"]) };
 }
 
-const catchUp: Overrides = { faults: new Set(["catchUp"]) };
-const distance: Overrides = { faults: new Set(["distance"]), watchers: 0, durationMs: 14_000 };
-const badLink: Overrides = { faults: new Set(["badLink"]), watchers: 0 };
-const fullQuorum: Overrides = { faults: new Set(["fullQuorum"]), watchers: 0 };
-const firewall: Overrides = { faults: new Set(["firewall"]) };
+const catchUp: SimOverrides = { faults: new Set(["catchUp"]) };
+const distance: SimOverrides = { faults: new Set(["distance"]), watchers: 0, durationMs: 14_000 };
+const badLink: SimOverrides = { faults: new Set(["badLink"]), watchers: 0 };
+const fullQuorum: SimOverrides = { faults: new Set(["fullQuorum"]), watchers: 0 };
+const firewall: SimOverrides = { faults: new Set(["firewall"]) };
 
-interface Expectation {
-  /** One of the seeds from 1 to this number must find the bug. */
-  readonly seeds: number;
-  /** The seed that is tried first, because it finds the bug today. Default: 1. */
-  readonly first?: number;
-  /** Names of the checks that must report it. A seed does not count if another check comes first. */
-  readonly foundBy: readonly string[];
+interface Expectation extends Search {
   /** Options that make the bug appear earlier. */
-  readonly overrides?: Overrides;
+  readonly overrides?: SimOverrides;
 }
 
 const within: Readonly<Record<PlantedBug, Expectation>> = {
@@ -303,27 +295,21 @@ const searched = searchedBugs(plantedBugs, [
   "full-follower-takes-all", // full-quorum.ts
 ]);
 
-const runJob = workerOfFile<SentJob, Outcome>("workers/worker.ts");
-const run = (seed: number, overrides: Overrides) => runJob(sentJob({ seed, overrides, twice: false }));
+const { passing, search, expectPlantable } = runnerOfFile(clusterSimulator);
 
 describe("a planted bug is found", () => {
   for (const bug of searched) {
-    const { foundBy, overrides, ...range } = within[bug];
-    test(`${bug}, within ${range.seeds} seeds`, async () => {
-      const { seed, simulatedMs } = await search(
-        range,
-        (seed) => run(seed, { ...overrides, bug }),
-        ({ failure }) => failure !== undefined && foundBy.includes(failure.check),
-      );
+    const { overrides = {}, ...expected } = within[bug];
+    test(`${bug}, within ${expected.seeds} seeds`, async () => {
+      const { seed, simulatedMs } = await search(expected, { ...overrides, bug });
       // Without the planted bug, the same seed must succeed. Later faults had no part in the failure.
       const durationMs = Math.min(optionsOf(seed, overrides).durationMs, Math.ceil(simulatedMs));
-      expect((await run(seed, { ...overrides, durationMs })).failure).toBeUndefined();
+      await passing(seed, { ...overrides, durationMs });
     });
   }
 });
 
 test.each(plantedBugs)("%s can still be planted", async (bug) => {
   // Only this fault brings routers.
-  const { failure } = await run(1, { ...degraded(3, "slowDisk"), durationMs: 0, bug });
-  expect(failure?.text ?? "").not.toMatch(/cannot plant|TypeError/);
+  await expectPlantable({ ...degraded(3, "slowDisk"), durationMs: 0, bug });
 });

@@ -10,8 +10,8 @@ test("for a bug in the Raft log, all clients and faults are removed", async () =
     optionsOf(1, { bug: "skip-fsync", watchers: 3, leaseClients: 3, clients: 4, faults: new Set(["kill"]) }),
   );
   const shrunk = await shrink(failed);
-  expect(shrunk.violation?.check).toBe(failed.violation?.check);
-  expect(failed.violation).toBeDefined();
+  expect(shrunk.violations[0]?.check).toBe(failed.violations[0]?.check);
+  expect(failed.violations).toHaveLength(1);
   const { watchers, leaseClients, clients, faults } = shrunk.options;
   expect({ watchers, leaseClients, clients, faults: faults.size }).toEqual({
     watchers: 0,
@@ -33,9 +33,9 @@ longTest("for a bug in leases, only the necessary clients with leases remain", a
       faults,
     }),
   );
-  expect(failed.violation).toBeDefined();
-  const { options, violation } = await shrink(failed);
-  expect(violation?.check).toBe(failed.violation?.check);
+  expect(failed.violations).toHaveLength(1);
+  const { options, violations } = await shrink(failed);
+  expect(violations[0]?.check).toBe(failed.violations[0]?.check);
   expect(options.watchers).toBe(0);
   expect(options.leaseClients).toBeGreaterThan(0);
   expect(options.leaseClients).toBeLessThan(3);

@@ -13,7 +13,7 @@ export async function shrink(failed: SimResult): Promise<SimResult> {
   let smallest = failed;
   const attempt = async (change: Partial<SimOptions>): Promise<void> => {
     const result = await simulate({ ...smallest.options, ...change });
-    if (result.violation?.check === failed.violation?.check) smallest = result;
+    if (result.violations[0]?.check === failed.violations[0]?.check) smallest = result;
   };
   for (const fault of failed.options.faults) {
     const faults = new Set(smallest.options.faults);

@@ -3,30 +3,24 @@
  * return old data, or stop for good. `npm run sim` repeats a single seed, or runs many more.
  */
 import { describe, expect, test } from "vitest";
-import { describeOptions, optionsOf } from "./options.js";
-import { runSeeds } from "./workers/run-seeds.js";
+import { clusterSimulator } from "./options.js";
+import { runSeeds } from "./runner/run-seeds.js";
 
-/** Few, because they run on each change. Seed 100 runs twice, to compare the traces (run-seeds.ts). */
+/** Few, because they run on each change. Seed 100 runs twice, to compare the traces (`twiceEvery`). */
 const from = 93;
 const to = 100;
 const seeds = to - from + 1;
 
 describe("a cluster under faults", () => {
   test(`keeps its promises in ${seeds} runs of 30 simulated seconds`, async () => {
-    const summary = await runSeeds({
-      from,
-      to,
-      overrides: {},
-      limitMs: Number.POSITIVE_INFINITY,
-      stopAtFailure: true,
+    const sum = { writes: 0, reads: 0 };
+    await runSeeds(clusterSimulator, { from, to }, {}, ({ violations, answered }, options) => {
+      expect.soft(violations, clusterSimulator.describe(options)).toEqual([]);
+      sum.writes += answered.writes!;
+      sum.reads += answered["linearizable reads"]!;
     });
-    const failures = summary.failures.map(
-      ({ seed, failure }) =>
-        `npm run sim -- --seed ${seed}: ${failure?.text}\n${describeOptions(optionsOf(seed))}`,
-    );
-    expect(failures).toEqual([]);
     // Make sure that the clients really did something.
-    expect(summary.answeredWrites).toBeGreaterThan(seeds * 100);
-    expect(summary.linearizableReads).toBeGreaterThan(seeds * 20);
+    expect(sum.writes).toBeGreaterThan(seeds * 100);
+    expect(sum.reads).toBeGreaterThan(seeds * 20);
   });
 });

@@ -9,14 +9,12 @@ import { sabotageOf } from "../support/planted/planted-bugs.js";
 import { AvailabilityChecks } from "./checks/availability-checks.js";
 import { ClientChecks } from "./checks/client-checks.js";
 import { ConfigurationChecks } from "./checks/configuration-checks.js";
-import { Coverage } from "./checks/coverage.js";
 import { Ending } from "./checks/ending.js";
 import { History } from "./checks/history.js";
 import { LeaseChecks } from "./checks/lease-checks.js";
 import { RaftChecks } from "./checks/raft-checks.js";
 import { StateChecks } from "./checks/state-checks.js";
 import { UserChecks } from "./checks/user-checks.js";
-import { type Violation, violationOf } from "./checks/violation.js";
 import { Admin } from "./clients/admin.js";
 import { watchAnonymously } from "./clients/anonymous-watch.js";
 import { BalancedClient } from "./clients/balanced-client.js";
@@ -40,21 +38,12 @@ import { MemberProcess } from "./machine/member-process.js";
 import { Network } from "./machine/network.js";
 import { electionTimeoutMs } from "./machine/process.js";
 import type { SimOptions } from "./options.js";
-import { type Owner, outsidePromises, Scheduler } from "./scheduler.js";
-import { supervised } from "./supervised.js";
-import { Trace } from "./trace.js";
+import { Run } from "./runner/run.js";
+import type { Outcome } from "./runner/simulator.js";
+import { type Owner, outsidePromises } from "./scheduler.js";
 
-export interface SimResult {
+export interface SimResult extends Outcome {
   readonly options: SimOptions;
-  readonly violation: Violation | undefined;
-  /** Hash over everything that happened. Two runs with the same options have the same hash. */
-  readonly traceHash: number;
-  readonly lines: readonly string[];
-  readonly coverage: Coverage;
-  readonly simulatedMs: number;
-  readonly events: number;
-  readonly answeredWrites: number;
-  readonly linearizableReads: number;
 }
 
 /** Runs until the end or the first violation. Only one simulation may run at a time. */
@@ -62,10 +51,7 @@ export function simulate(options: SimOptions): Promise<SimResult> {
   return outsidePromises(() => new Simulation(options).run());
 }
 
-class Simulation {
-  private readonly scheduler: Scheduler;
-  private readonly coverage = new Coverage();
-  private readonly trace: Trace;
+class Simulation extends Run<SimOptions> {
   private readonly history = new History();
   private readonly raftChecks: RaftChecks;
   private readonly clientChecks: ClientChecks;
@@ -78,14 +64,10 @@ class Simulation {
   private readonly leaseClients: LeaseClient[];
   private readonly userChecks: UserChecks;
   private readonly userAdmin: UserAdmin;
-  private violation: Violation | undefined;
 
-  constructor(private readonly options: SimOptions) {
-    const { history, coverage } = this;
-    const scheduler = new Scheduler((owner) => this.afterEvent(owner));
-    this.scheduler = scheduler;
-    const trace = new Trace({ verbose: options.verbose, now: () => scheduler.nowUs });
-    this.trace = trace;
+  constructor(options: SimOptions) {
+    super(options);
+    const { scheduler, trace, history, coverage } = this;
     const books = new Map<MemberId, LogBook>();
     this.raftChecks = new RaftChecks({ history, books, coverage });
     this.clientChecks = new ClientChecks({ history, coverage });
@@ -118,7 +100,7 @@ class Simulation {
       initialMembers: initialMembersOf(options.members, 1n),
       started: (process) => watchAnonymously(process, { scheduler, trace, users: this.userChecks }),
       books,
-      violated: (error) => this.violated(error),
+      violated: this.violated,
     });
     this.machines = machines;
     const processOf = (id: MemberId): MemberProcess | undefined => machines.processOf(id);
@@ -158,23 +140,12 @@ class Simulation {
 
   run(): SimResult {
     const stopWatching = this.machines.watchFailpoints();
-    supervised(
-      this.options.seed,
-      (error) => this.violated(error),
-      () => this.act(),
-    );
+    this.supervise(() => this.act());
     stopWatching();
-    const { options, violation, coverage, scheduler, clientChecks, trace } = this;
+    const { answeredCount, readCount } = this.clientChecks;
     return {
-      options,
-      violation,
-      traceHash: trace.hash,
-      lines: trace.last(options.verbose ? 100_000 : 120),
-      coverage,
-      simulatedMs: scheduler.nowUs / 1_000,
-      events: scheduler.count,
-      answeredWrites: clientChecks.answeredCount,
-      linearizableReads: clientChecks.readCount,
+      ...this.outcome({ writes: answeredCount, "linearizable reads": readCount }),
+      options: this.options,
     };
   }
 
@@ -207,7 +178,7 @@ class Simulation {
     void new FullQuorum({ ...world, leases: this.leaseChecks }).run();
     admin.start();
     this.userAdmin.start();
-    const isOver = (): boolean => this.violation !== undefined;
+    const { isOver } = this;
     scheduler.run(options.durationMs * 1_000, isOver);
     if (isOver()) return;
     trace.event("all faults have ended");
@@ -241,23 +212,16 @@ class Simulation {
     this.scheduler.after(250_000, undefined, () => this.checkCountdowns());
   }
 
-  private afterEvent(owner: Owner | undefined): void {
-    const { trace, scheduler } = this;
+  protected override afterEvent(owner: Owner | undefined): void {
     if (!(owner instanceof MemberProcess)) {
-      trace.note(scheduler.nowUs, 0);
+      super.afterEvent(owner);
       return;
     }
-    trace.note(scheduler.nowUs, Number(owner.machine.id));
+    this.trace.note(this.scheduler.nowUs, Number(owner.machine.id));
     const { running } = owner;
     if (running === undefined) return;
     if (owner.role === "leader" && running.seen.role !== "leader")
       this.clientChecks.elected(running.core.raft);
     this.raftChecks.afterEvent(running.core.raft, running.seen);
-  }
-
-  private violated(error: unknown): void {
-    if (this.violation !== undefined) return;
-    this.violation = violationOf(error);
-    this.trace.event(`VIOLATION ${this.violation.message}`);
   }
 }

@@ -4,12 +4,11 @@
  */
 import { expect, test, vi } from "vitest";
 import { cases } from "../../support/vitest/runs.js";
-import { workerOfFile } from "../workers/worker-of-file.js";
-import { describeLibraryOptions, libraryOptionsOf } from "./options.js";
+import { runnerOfFile } from "../runner/in-tests.js";
+import { libraryOptionsOf, librarySimulator } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
-import type { LibraryJob, LibraryOutcome } from "./worker.js";
 
-const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");
+const { passing } = runnerOfFile(librarySimulator);
 
 /** Short, because they run on each change. */
 const durationMs = 10_000;
@@ -27,10 +26,8 @@ test.each(
     ],
   ),
 )("seed %i keeps the promises about %s", async (seed, subject) => {
-  const overrides = { durationMs, subject };
-  const { violation, answered } = await run({ seed, overrides, twice: false });
-  expect(violation, describeLibraryOptions(libraryOptionsOf(seed, overrides))).toBeUndefined();
-  expect(answered).toBeGreaterThan(20);
+  const { answered } = await passing(seed, { durationMs, subject });
+  expect(answered.writes).toBeGreaterThan(20);
 });
 
 test("a seed gives the same run again, also where clients choose among endpoints", async () => {

@@ -1,5 +1,13 @@
 /** The options of a run with the client library. The seed chooses all of them, unless the caller overrides some. */
+
 import { Dice } from "../../support/dice.js";
+import {
+  faultFlags,
+  type Overrides,
+  overridden,
+  type RunOptions,
+  type Simulator,
+} from "../runner/simulator.js";
 import { type SitesOptions, sitesOptionsOf } from "../sites/options.js";
 import type { PlantedLibraryBug } from "./planted-bugs.js";
 
@@ -16,8 +24,7 @@ export const subjects = ["copies", "locks", "writes"] as const;
 export type LibraryFault = (typeof libraryFaults)[number];
 export type TroubleKind = (typeof troubles)[number];
 
-export interface LibraryOptions {
-  readonly seed: number;
+export interface LibraryOptions extends RunOptions {
   readonly members: number;
   /** Simulated time with load and faults. After it, all faults end. */
   readonly durationMs: number;
@@ -27,15 +34,18 @@ export interface LibraryOptions {
   /** Programs that use the library. */
   readonly programs: number;
   readonly bug: PlantedLibraryBug | undefined;
-  readonly verbose: boolean;
 }
 
-export type LibraryOverrides = { readonly [Name in keyof LibraryOptions]?: LibraryOptions[Name] | undefined };
+export const librarySimulator: Simulator<LibraryOptions> = {
+  worker: "library/worker.ts",
+  twiceEvery: 50,
+  optionsOf: libraryOptionsOf,
+  describe,
+};
 
-export function libraryOptionsOf(seed: number, overrides: LibraryOverrides = {}): LibraryOptions {
+export function libraryOptionsOf(seed: number, overrides: Overrides<LibraryOptions> = {}): LibraryOptions {
   const dice = Dice.of(seed, "library");
-  const given = Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined));
-  const options: LibraryOptions = {
+  const drawn: LibraryOptions = {
     seed,
     members: dice.pick([1, 3]),
     durationMs: 20_000,
@@ -44,8 +54,8 @@ export function libraryOptionsOf(seed: number, overrides: LibraryOverrides = {})
     programs: 2 + dice.below(3),
     bug: undefined,
     verbose: false,
-    ...given,
   };
+  const options = overridden(drawn, overrides);
   const hasStandby = options.faults.includes("change");
   const isPossible = (fault: LibraryFault): boolean => {
     if (fault === "restore") return options.subject === "copies" && !hasStandby;
@@ -61,11 +71,10 @@ export function sitesOptionsFor({ seed, members, faults, verbose }: LibraryOptio
   return sitesOptionsOf(seed, { members: { a: members, b: 1 }, faults: [...ofMembers, chapter], verbose });
 }
 
-/** The options as text. Everything before the bracket can be passed to the command. */
-export function describeLibraryOptions(options: LibraryOptions): string {
+function describe(options: LibraryOptions): string {
   const { seed, members, durationMs, subject, faults, programs, bug } = options;
   return (
     `--library --seed ${seed} --members ${members} --seconds ${durationMs / 1_000} --subject ${subject}` +
-    ` --faults ${faults.join() || "none"}${bug === undefined ? "" : ` --bug ${bug}`} (programs ${programs})`
+    ` ${faultFlags(faults, bug)} (programs ${programs})`
   );
 }

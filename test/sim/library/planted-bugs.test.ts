@@ -1,11 +1,10 @@
 /** The simulator must find each planted mistake of the client library within a given number of seeds. If not, it would miss real ones too. */
+
 import { expect, test } from "vitest";
-import { search, searchedBugs } from "../search.js";
-import { workerOfFile } from "../workers/worker-of-file.js";
+import { runnerOfFile, searchedBugs } from "../runner/in-tests.js";
 import type { Promised } from "./findings.js";
-import type { LibraryOptions } from "./options.js";
+import { type LibraryOptions, librarySimulator } from "./options.js";
 import { type PlantedLibraryBug, plant, plantedLibraryBugs } from "./planted-bugs.js";
-import type { LibraryJob, LibraryOutcome } from "./worker.js";
 
 interface Expectation {
   readonly subject: LibraryOptions["subject"];
@@ -39,15 +38,11 @@ const searched = searchedBugs(plantedLibraryBugs, [
   "foreign-key-deleted", // lock-judge.ts
 ]);
 
-const run = workerOfFile<LibraryJob, LibraryOutcome>("library/worker.ts");
+const { search } = runnerOfFile(librarySimulator);
 
 test.each(searched)("%s is found within a hundred seeds", async (bug) => {
   const { foundBy, ...overrides } = expected[bug];
-  await search(
-    { seeds: 100 },
-    (seed) => run({ seed, overrides: { ...overrides, bug }, twice: false }),
-    ({ violation }) => violation?.startsWith(`${foundBy}:`) === true,
-  );
+  await search({ seeds: 100, foundBy: [foundBy] }, { ...overrides, bug });
 });
 
 test.each(plantedLibraryBugs)("%s can still be planted", (bug) => {

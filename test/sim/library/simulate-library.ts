@@ -1,15 +1,16 @@
 /** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
+
 import { clientLimits } from "../../../src/client/limits.js";
 import { Dice } from "../../support/dice.js";
-import type { Violation } from "../checks/violation.js";
-import { outsidePromises } from "../scheduler.js";
+import { replaceValue } from "../../support/planted/replace-method.js";
+import { runChanged } from "../runner/run.js";
+import type { Outcome } from "../runner/simulator.js";
 import { Chronicle } from "../sites/chronicle.js";
 import { startMs } from "../sites/cluster.js";
 import { Findings } from "../sites/findings.js";
 import { Operator } from "../sites/operator.js";
 import { clusterOptionsOf, type SitesOptions } from "../sites/options.js";
 import { World } from "../sites/world.js";
-import { supervised } from "../supervised.js";
 import { driftClocks } from "./clocks.js";
 import { copyPrograms } from "./copy-program.js";
 import { broken } from "./findings.js";
@@ -22,16 +23,6 @@ import { SetPrograms } from "./set-programs.js";
 import { Trouble } from "./trouble.js";
 import { inVirtualTime } from "./virtual-time.js";
 import { Writer } from "./writer.js";
-
-export interface LibraryResult {
-  readonly options: LibraryOptions;
-  readonly violation: Violation | undefined;
-  readonly traceHash: number;
-  readonly lines: readonly string[];
-  readonly simulatedMs: number;
-  /** Number of writes. */
-  readonly answered: number;
-}
 
 /** Small, because simulated programs would never reach the real ones. */
 const smallLimits = {
@@ -56,21 +47,16 @@ const programsOf: Record<LibraryOptions["subject"], (names: readonly string[], g
     writes: (names, ground) => new SetPrograms(names, ground),
   };
 
-export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult> {
-  return outsidePromises(() => {
-    const usual = { ...clientLimits };
-    Object.assign(clientLimits, smallLimits);
-    const takeBack = plant(options.bug);
-    try {
-      return run(options);
-    } finally {
-      takeBack();
-      Object.assign(clientLimits, usual);
-    }
-  });
+export function simulateLibrary(options: LibraryOptions): Promise<Outcome> {
+  const names = Object.keys(smallLimits) as (keyof typeof smallLimits)[];
+  const makeLimitsSmall = () => names.map((name) => replaceValue(clientLimits, name, smallLimits[name]));
+  return runChanged(
+    () => [plant(options.bug), ...makeLimitsSmall()],
+    () => run(options),
+  );
 }
 
-function run(options: LibraryOptions): LibraryResult {
+function run(options: LibraryOptions): Outcome {
   const sites = sitesOptionsFor(options);
   const world = new World({ a: clusterOptionsOf(sites, "a"), b: clusterOptionsOf(sites, "b") });
   const { scheduler, trace } = world;
@@ -128,19 +114,8 @@ function run(options: LibraryOptions): LibraryResult {
   };
   const { random } = Dice.of(options.seed, "programs");
   const machine = { wallMs: startMs, rate: driftClocks(world, options), random: () => random.fraction() };
-  supervised(
-    options.seed,
-    (error) => world.violated(error),
-    () => inVirtualTime(scheduler, machine, act),
-  );
-  return {
-    options,
-    violation: world.violation,
-    traceHash: trace.hash,
-    lines: trace.last(options.verbose ? 100_000 : 120),
-    simulatedMs: scheduler.nowUs / 1_000,
-    answered: writer.answered,
-  };
+  world.supervise(() => inVirtualTime(scheduler, machine, act));
+  return world.outcome({ writes: writer.answered });
 }
 
 /** Its own promises are judged with two sites. */

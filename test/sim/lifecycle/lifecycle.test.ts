@@ -1,23 +1,15 @@
 /** A failure means that a lost volume or a twin can end in lost data. `npm run sim -- --lifecycle` runs many more seeds. */
-import { beforeAll, expect, test } from "vitest";
-import { workerOfFile } from "../workers/worker-of-file.js";
-import { describeLifecycleOptions, type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
-import type { LifecycleResult } from "./simulate-lifecycle.js";
-import { bundleProduct } from "./system/product.js";
-import type { LifecycleJob } from "./worker.js";
+import { expect, test } from "vitest";
+import { runnerOfFile } from "../runner/in-tests.js";
+import type { LifecycleOverrides } from "./options.js";
+import { lifecycleSimulator } from "./simulator.js";
 
-const run = workerOfFile<LifecycleJob, LifecycleResult>("lifecycle/worker.ts");
-let source: string;
-beforeAll(async () => {
-  source = await bundleProduct({});
-});
+const runner = runnerOfFile(await lifecycleSimulator([]));
 
 /** Runs one seed, which must have no violation. Returns its trace. */
 async function passing(seed: number, overrides: LifecycleOverrides, { twice = false } = {}): Promise<string> {
-  const options = lifecycleOptionsOf(seed, overrides);
-  const { violation, acknowledged, lines } = await run({ options, source, twice });
-  expect(violation, describeLifecycleOptions(options)).toBeUndefined();
-  expect(acknowledged).toBeGreaterThan(10);
+  const { answered, lines } = await runner.passing(seed, overrides, { twice });
+  expect(answered.writes).toBeGreaterThan(10);
   return lines.join("\n");
 }
 

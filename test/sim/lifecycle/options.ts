@@ -1,5 +1,7 @@
 /** What a seed chooses. */
+
 import { Dice } from "../../support/dice.js";
+import { faultFlags, type Overrides, type RunOptions } from "../runner/simulator.js";
 import type { PlantedLifecycleBug } from "./planted-bugs.js";
 
 /** accidents.ts has what they do. */
@@ -66,8 +68,7 @@ export type Intervention = (typeof interventions)[number];
 export const setups = ["plain", "backups", "directoryStandby", "standby"] as const;
 const autoSetups = setups.slice(0, 2);
 
-export interface SelfManagedOptions {
-  readonly seed: number;
+export interface SelfManagedOptions extends RunOptions {
   /** With --initial-cluster-state=auto. */
   readonly auto: boolean;
   readonly members: number;
@@ -75,12 +76,9 @@ export interface SelfManagedOptions {
   /** In this order. */
   readonly faults: readonly (Accident | AutoAccident | Intervention)[];
   readonly bug: PlantedLifecycleBug | undefined;
-  readonly verbose: boolean;
 }
 
-export type LifecycleOverrides = {
-  readonly [Name in keyof SelfManagedOptions]?: SelfManagedOptions[Name] | undefined;
-};
+export type LifecycleOverrides = Overrides<SelfManagedOptions>;
 
 export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): SelfManagedOptions {
   const dice = (name: string): Dice => Dice.of(seed, name);
@@ -113,14 +111,7 @@ export function hasBackups({ setup }: Pick<SelfManagedOptions, "setup">): boolea
   return setup === "backups" || setup === "directoryStandby";
 }
 
-export function describeLifecycleOptions({
-  seed,
-  auto,
-  members,
-  setup,
-  faults,
-  bug,
-}: SelfManagedOptions): string {
-  const planted = bug === undefined ? "" : ` --bug ${bug}`;
-  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}${planted}`;
+export function describeLifecycleOptions(options: SelfManagedOptions): string {
+  const { seed, auto, members, setup, faults, bug } = options;
+  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} ${faultFlags(faults, bug)}`;
 }

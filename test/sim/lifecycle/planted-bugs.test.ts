@@ -1,12 +1,9 @@
 /** The simulator must find each planted way to lose data. If not, it would miss real ones too. */
-import { beforeAll, expect, test } from "vitest";
-import { search, searchedBugs } from "../search.js";
-import { workerOfFile } from "../workers/worker-of-file.js";
-import { type LifecycleOverrides, lifecycleOptionsOf } from "./options.js";
-import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
-import type { LifecycleResult } from "./simulate-lifecycle.js";
-import { bundleProduct } from "./system/product.js";
-import type { LifecycleJob } from "./worker.js";
+import { test } from "vitest";
+import { runnerOfFile, searchedBugs } from "../runner/in-tests.js";
+import type { LifecycleOverrides } from "./options.js";
+import type { PlantedLifecycleBug } from "./planted-bugs.js";
+import { lifecycleSimulator } from "./simulator.js";
 
 /** Naming the accidents saves time. */
 const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { readonly foundBy: string }>> = {
@@ -43,8 +40,10 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "excludes-all": { auto: true, setup: "plain", faults: ["scaleToOne"], foundBy: "full size" },
 };
 
+const bugs = Object.keys(expected) as PlantedLifecycleBug[];
+
 /** Those that are cheap to find, with the file that has the check. */
-const searched = searchedBugs(Object.keys(expected) as PlantedLifecycleBug[], [
+const searched = searchedBugs(bugs, [
   "second-cluster", // accidents.ts
   "prunes-any", // host.ts
   "restores-any", // operator.ts
@@ -52,22 +51,11 @@ const searched = searchedBugs(Object.keys(expected) as PlantedLifecycleBug[], [
   "ignored-twin", // auto/interventions.ts
 ]);
 
-const runJob = workerOfFile<LifecycleJob, LifecycleResult>("lifecycle/worker.ts");
-const run = (seed: number, overrides: LifecycleOverrides) =>
-  runJob({ options: lifecycleOptionsOf(seed, overrides), source, twice: false });
-
-let source: string;
 // It has all bugs, so a short run also fails if one can no longer be planted.
-beforeAll(async () => {
-  source = await bundleProduct(plantedLifecycleBugs);
-});
+const { search, passing } = runnerOfFile(await lifecycleSimulator(bugs));
 
 test.each(searched)("%s is found by a seed that passes without it", async (bug) => {
   const { foundBy, ...overrides } = expected[bug];
-  const { options } = await search(
-    { seeds: 50 },
-    (seed) => run(seed, { ...overrides, bug }),
-    ({ violation }) => violation?.startsWith(`${foundBy}:`) === true,
-  );
-  expect((await run(options.seed, overrides)).violation).toBeUndefined();
+  const { seed } = await search({ seeds: 50, foundBy: [foundBy] }, { ...overrides, bug });
+  await passing(seed, overrides);
 });

@@ -1,7 +1,8 @@
 /** One run: a cluster starts, has its accidents, and is recovered after each. */
+
 import { Dice } from "../../support/dice.js";
+import type { Outcome } from "../runner/simulator.js";
 import { outsidePromises } from "../scheduler.js";
-import { supervised } from "../supervised.js";
 import { Accidents } from "./accidents.js";
 import { liveSelfManaged } from "./auto/live.js";
 import { Operator } from "./operator.js";
@@ -10,20 +11,19 @@ import { runBounded } from "./run-bounded.js";
 import { type Manifest, Site } from "./site.js";
 import { startStandby } from "./standby.js";
 import { Namespace } from "./system/net.js";
-import type { Runtime } from "./system/runtime.js";
+import { Runtime } from "./system/runtime.js";
 import { World } from "./world.js";
 
-export interface LifecycleResult {
-  readonly options: SelfManagedOptions;
-  readonly violation: string | undefined;
-  readonly lines: readonly string[];
-  readonly traceHash: number;
-  readonly simulatedMs: number;
-  readonly acknowledged: number;
+export interface LifecycleJob extends SelfManagedOptions {
+  /** The bundle of the product. It is the same in all runs of a process, which compiles it once. */
+  readonly source: string;
 }
 
-export function simulateLifecycle(options: SelfManagedOptions, runtime: Runtime): Promise<LifecycleResult> {
+let runtime: Runtime | undefined;
+
+export function simulateLifecycle(options: LifecycleJob): Promise<Outcome> {
   return outsidePromises(() => {
+    runtime ??= new Runtime(options.source);
     const world = new World(options, runtime);
     const { scheduler, trace } = world;
     let isOver = false;
@@ -31,16 +31,11 @@ export function simulateLifecycle(options: SelfManagedOptions, runtime: Runtime)
       await (options.auto ? liveSelfManaged : live)(world, manifestOf(world)).catch(world.violated);
       isOver = true;
     });
-    supervised(options.seed, world.violated, () =>
-      runBounded(scheduler, () => isOver || world.violation !== undefined),
-    );
+    world.supervise(() => runBounded(scheduler, () => isOver || world.isOver()));
+    // The first accident may explain the last violation.
     return {
-      options,
-      violation: world.violation?.message,
+      ...world.outcome({ writes: world.copies.owed.size }),
       lines: trace.last(Number.POSITIVE_INFINITY),
-      traceHash: trace.hash,
-      simulatedMs: Math.round(scheduler.nowUs / 1_000),
-      acknowledged: world.copies.owed.size,
     };
   });
 }

@@ -1,28 +1,24 @@
 /** What all hosts of a run share. */
+
 import { Dice } from "../../support/dice.js";
-import { type Violation, violationOf } from "../checks/violation.js";
-import { Scheduler } from "../scheduler.js";
-import { Trace } from "../trace.js";
+import { Run } from "../runner/run.js";
 import { Copies } from "./copies.js";
 import type { SelfManagedOptions } from "./options.js";
 import type { Runtime } from "./system/runtime.js";
 import { Folder } from "./system/volume.js";
 
-export class World {
-  readonly scheduler: Scheduler = new Scheduler(() => this.trace.note(this.scheduler.nowUs, 0));
-  readonly trace: Trace;
+export class World extends Run<SelfManagedOptions> {
   /** For the choices of the operator. */
   readonly dice: Dice;
   readonly copies = new Copies();
   /** Every host mounts it. */
   readonly backups = new Folder();
-  violation: Violation | undefined;
 
   constructor(
-    readonly options: SelfManagedOptions,
+    options: SelfManagedOptions,
     readonly runtime: Runtime,
   ) {
-    this.trace = new Trace({ verbose: options.verbose, now: () => this.scheduler.nowUs });
+    super(options);
     this.dice = Dice.of(options.seed, "operator");
   }
 
@@ -38,10 +34,4 @@ export class World {
     }
     return false;
   }
-
-  readonly violated = (error: unknown): void => {
-    if (this.violation !== undefined) return;
-    this.violation = violationOf(error);
-    this.trace.event(`VIOLATION ${this.violation.message}`);
-  };
 }

@@ -1,19 +1,17 @@
 /** Three members with slow CPUs and no faults. */
+
 import type { MemberId } from "../../../src/base/brand.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { Dice } from "../../support/dice.js";
 import { replaceValue } from "../../support/planted/replace-method.js";
-import { Coverage } from "../checks/coverage.js";
 import { History } from "../checks/history.js";
 import { RaftChecks } from "../checks/raft-checks.js";
 import type { LogBook } from "../machine/log-book.js";
 import { initialMembersOf, Machines } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import { Network } from "../machine/network.js";
-import { optionsOf } from "../options.js";
-import { outsidePromises, Scheduler } from "../scheduler.js";
-import { catchingAll } from "../supervised.js";
-import { Trace } from "../trace.js";
+import { optionsOf, type SimOptions } from "../options.js";
+import { Run, runChanged } from "../runner/run.js";
 import { type OverloadOptions, slowCpu } from "./options.js";
 
 const windowSizes = ["costMin", "burstCostPerMs", "urgentCostMin"] as const;
@@ -23,39 +21,30 @@ const windowSizes = ["costMin", "burstCostPerMs", "urgentCostMin"] as const;
  * otherwise hold seconds of work.
  */
 export function simulateScaled<Result>(scale: number, simulate: () => Result): Promise<Result> {
-  return outsidePromises(() => {
-    const restores = windowSizes.map((name) =>
-      replaceValue(admissionFigures, name, admissionFigures[name] / scale),
-    );
-    try {
-      return simulate();
-    } finally {
-      for (const restore of restores) restore();
-    }
-  });
+  const shrink = () =>
+    windowSizes.map((name) => replaceValue(admissionFigures, name, admissionFigures[name] / scale));
+  return runChanged(shrink, simulate);
 }
 
-export class Cluster {
-  readonly scheduler = new Scheduler(() => {});
-  readonly trace = new Trace({ verbose: false, now: () => this.scheduler.nowUs });
+export class Cluster extends Run<SimOptions> {
   readonly members: readonly MemberProcess[];
   readonly network: Network;
   /** How often a member has become degraded. */
   degraded = 0;
   /** In appends to all followers. Without repetitions, each entry counts twice. */
   entriesSent = 0;
-  private readonly errors: unknown[] = [];
 
   constructor(flood: OverloadOptions) {
-    const violated = (error: unknown): void => void this.errors.push(error);
     const options = optionsOf(flood.seed, {
       ...{ members: 3, faults: new Set(), preVote: true, cpu: slowCpu },
       ...{ snapshotCount: 10_000, catchUpEntries: 5_000, segmentBytes: 2 ** 18, ...flood.cluster },
     });
+    super(options);
+    const { violated } = this;
     const common = {
       scheduler: this.scheduler,
       trace: this.trace,
-      coverage: new Coverage(),
+      coverage: this.coverage,
       history: new History(),
       books: new Map<MemberId, LogBook>(),
     };
@@ -90,12 +79,8 @@ export class Cluster {
 
   /** Throws the first error of a member. */
   runUntil(limitUs: number, isOver = (): boolean => false): void {
-    const { errors, scheduler } = this;
-    catchingAll(
-      (error) => errors.push(error),
-      () => scheduler.run(limitUs, () => errors.length > 0 || isOver()),
-    );
-    if (errors.length > 0) throw errors[0];
+    this.catchAll(() => this.scheduler.run(limitUs, () => this.isOver() || isOver()));
+    if (this.violation !== undefined) throw this.violation;
   }
 
   get term(): number {

@@ -15,8 +15,7 @@
  *   --case N            instead of a flood, runs the case of this seed with and without the rules, in up to five timings
  *   --trace             prints for each second where work waits
  */
-import { parseArgs } from "node:util";
-import { printHelpIfAsked } from "../../support/script-help.js";
+import { nameIn, readFlags } from "../runner/command-line.js";
 import { type OverloadOptions, usualFlood } from "./options.js";
 import { judgeCase } from "./simulate-case.js";
 import { simulateOverload } from "./simulate-overload.js";
@@ -34,34 +33,25 @@ const numbers = {
   "sync-ms": "syncMs",
 } as const satisfies Record<string, keyof OverloadOptions>;
 
-printHelpIfAsked(import.meta.url);
-const values: Readonly<Record<string, unknown>> = parseArgs({
-  args: process.argv.slice(2).filter((argument) => argument !== "--" && argument !== "--overload"),
-  options: {
-    ...Object.fromEntries(Object.keys(numbers).map((flag) => [flag, { type: "string" } as const])),
-    at: { type: "string", default: usualFlood.at },
-    "no-deadline": { type: "boolean" },
-    case: { type: "string" },
-    trace: { type: "boolean" },
-  },
-}).values;
+const numberFlags = Object.keys(numbers) as (keyof typeof numbers)[];
+const flags = readFlags(import.meta.url, [...numberFlags, "at", "case"], ["overload", "no-deadline"]);
 
-if (values.case !== undefined) {
-  const { kind, text } = await judgeCase(Number(values.case), { isSuspect: true });
+if (flags.case !== undefined) {
+  const { kind, text } = await judgeCase(Number(flags.case), { isSuspect: true });
   console.log(`${text}\nverdict: ${kind}`);
   process.exit(kind === "harmed" ? 1 : 0);
 }
 
-const at = (["all", "follower", "leader"] as const).find((where) => where === values.at);
-if (at === undefined) throw new Error("--at takes all, follower or leader");
-const options = { ...usualFlood, at, ...(values["no-deadline"] === true && { deadlineMs: undefined }) };
-for (const [flag, name] of Object.entries(numbers)) {
-  options[name] = Number(values[flag] ?? usualFlood[name]);
+const at = nameIn(flags.at, ["all", "follower", "leader"]) ?? usualFlood.at;
+const options = { ...usualFlood, at, ...(flags["no-deadline"] === true && { deadlineMs: undefined }) };
+for (const flag of numberFlags) {
+  const name = numbers[flag];
+  options[name] = Number(flags[flag] ?? usualFlood[name]);
   if (!(options[name] > 0)) throw new Error(`--${flag} takes a positive number`);
 }
 const result = await simulateOverload(options);
 const { lines, ...figures } = result;
-if (values.trace === true) console.log(lines.join("\n"));
+if (flags.trace === true) console.log(lines.join("\n"));
 console.log(JSON.stringify(figures));
 const misses = missesOf(result, options);
 console.log(misses.length === 0 ? "all targets are met" : `missed: ${misses.join(", ")}`);

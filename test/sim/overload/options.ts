@@ -1,6 +1,6 @@
 /** The options of one flood. */
 import type { CpuCosts } from "../machine/cpu.js";
-import type { Overrides } from "../options.js";
+import type { SimOverrides } from "../options.js";
 
 export interface OverloadOptions {
   readonly seed: number;
@@ -23,7 +23,7 @@ export interface OverloadOptions {
   readonly syncMs: number;
   /** As of `simulateScaled`. */
   readonly scale: number;
-  readonly cluster: Overrides;
+  readonly cluster: SimOverrides;
 }
 
 export const usualFlood: OverloadOptions = {

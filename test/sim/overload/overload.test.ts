@@ -1,33 +1,16 @@
 /** Overload in virtual time. If these fail, a flood takes a cluster down, or the rules against it harm clients that would do well without them. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { describe, expect, test } from "vitest";
 import type { Verdict } from "../../support/admission/verdict.js";
 import { cases, isLongRun } from "../../support/vitest/runs.js";
-import { type Bundle, bundleWorker } from "../workers/bundle.js";
-import { JobWorker } from "../workers/job-worker.js";
+import { workerOfFile } from "../runner/in-tests.js";
 import { type OverloadOptions, slowCpu } from "./options.js";
 import type { OverloadBug } from "./planted.js";
 import { missesOf, type OverloadResult } from "./targets.js";
 import type { OverloadJob } from "./worker.js";
 
-let bundle: Bundle;
-/** One for all tests, because compiling the members' code takes longer than many runs. */
-let worker: JobWorker<OverloadJob, object>;
-
-beforeAll(async () => {
-  bundle = await bundleWorker("overload/worker.ts");
-  worker = new JobWorker(bundle.path, { isBrief: false });
-});
-
-afterAll(async () => {
-  worker.stop();
-  await bundle.remove();
-});
-
-async function run<Outcome>(job: OverloadJob): Promise<Outcome> {
-  const outcome = await worker.run(job);
-  if ("error" in outcome) throw new Error(`${JSON.stringify(job)}: ${outcome.error}`);
-  return outcome as Outcome;
-}
+const runJob = workerOfFile<OverloadJob, unknown>("overload/worker.ts", { isBrief: false });
+const run = <Result>(job: OverloadJob) => runJob(job) as Promise<Result>;
 
 describe("a flood", () => {
   const flood = (options: Partial<OverloadOptions>, bug?: OverloadBug): Promise<OverloadResult> =>

@@ -1,6 +1,6 @@
 /** A worker process. It runs the floods and the drawn cases that its parent sends. */
 
-import { serveJobs } from "../workers/job-worker.js";
+import { serveJobs } from "../runner/job-worker.js";
 import type { OverloadOptions } from "./options.js";
 import { type OverloadBug, planted } from "./planted.js";
 import { judgeCase } from "./simulate-case.js";
@@ -11,8 +11,6 @@ export type OverloadJob = { readonly bug?: OverloadBug | undefined } & (
   | { readonly flood: Partial<OverloadOptions> }
 );
 
-serveJobs<OverloadJob, object>((job) =>
-  ("flood" in job ? planted(job.bug, () => simulateOverload(job.flood)) : judgeCase(job.seed, job)).catch(
-    (error: Error) => ({ error: error.stack }),
-  ),
+serveJobs((job: OverloadJob) =>
+  "flood" in job ? planted(job.bug, () => simulateOverload(job.flood)) : judgeCase(job.seed, job),
 );

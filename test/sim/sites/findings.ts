@@ -3,7 +3,7 @@
  * for each promise whether it held, and where it was broken first.
  */
 
-import { Violation } from "../checks/violation.js";
+import { linesReported } from "../runner/run.js";
 import type { Trace } from "../trace.js";
 
 export const promises = {
@@ -39,14 +39,12 @@ export const promises = {
 export type Promised = keyof typeof promises;
 export const promiseNames = Object.keys(promises) as Promised[];
 
-export interface Finding {
-  readonly promise: Promised;
-  readonly violation: Violation;
+interface Finding {
+  readonly check: Promised;
+  readonly message: string;
   /** The end of the trace at that moment. */
   readonly lines: readonly string[];
 }
-
-const linesKept = 120;
 
 export class Findings {
   private readonly byPromise = new Map<Promised, Finding>();
@@ -71,8 +69,8 @@ export class Findings {
   /** A promise is broken. Only the first time counts. */
   add(promise: Promised, text: string): void {
     if (this.has(promise) || this.waived.has(promise)) return;
-    const violation = new Violation(promise, text);
-    this.trace.event(`VIOLATION ${violation.message}`);
-    this.byPromise.set(promise, { promise, violation, lines: this.trace.last(linesKept) });
+    const message = `${promise}: ${text}`;
+    this.trace.event(`VIOLATION ${message}`);
+    this.byPromise.set(promise, { check: promise, message, lines: this.trace.last(linesReported) });
   }
 }

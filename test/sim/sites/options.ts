@@ -1,6 +1,15 @@
-/** The options of a run with two sites. The seed chooses all of them, unless the caller overrides some. They can be sent as JSON. */
+/** The options of a run with two sites. The seed chooses all of them, unless the caller overrides some. */
+
 import { Dice } from "../../support/dice.js";
 import { type Fault, optionsOf, type SimOptions } from "../options.js";
+import {
+  faultFlags,
+  type Overrides,
+  overridden,
+  type RunOptions,
+  type Simulator,
+} from "../runner/simulator.js";
+import { type Promised, promiseNames } from "./findings.js";
 import type { SiteName } from "./link.js";
 import type { PlantedSiteBug } from "./planted-bugs.js";
 
@@ -43,8 +52,7 @@ export type Disaster = (typeof disasters)[number];
 /** Drawn less often, because a disaster takes most of a run. */
 const rare: readonly SiteFault[] = ["oneWay", ...disasters];
 
-export interface SitesOptions {
-  readonly seed: number;
+export interface SitesOptions extends RunOptions {
   readonly members: Readonly<Record<SiteName, number>>;
   /** Simulated time with load and faults. After it, all faults end. */
   readonly durationMs: number;
@@ -63,13 +71,20 @@ export interface SitesOptions {
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   readonly bug: PlantedSiteBug | undefined;
-  /** Keep every line of the trace, including each message and request. */
-  readonly verbose: boolean;
+  /** The promises that the run reports. */
+  readonly checks: readonly Promised[];
+  /** The run ends as soon as one of these promises is broken. */
+  readonly sought: readonly Promised[];
 }
 
-export type SitesOverrides = { readonly [Name in keyof SitesOptions]?: SitesOptions[Name] | undefined };
+export const sitesSimulator: Simulator<SitesOptions> = {
+  worker: "sites/worker.ts",
+  twiceEvery: 50,
+  optionsOf: sitesOptionsOf,
+  describe,
+};
 
-export function sitesOptionsOf(seed: number, overrides: SitesOverrides = {}): SitesOptions {
+export function sitesOptionsOf(seed: number, overrides: Overrides<SitesOptions> = {}): SitesOptions {
   const dice = Dice.of(seed, "places");
   const faults = siteFaults.filter((fault) => !rare.includes(fault) && dice.chance(0.5));
   const rareDice = Dice.of(seed, "rare faults");
@@ -89,10 +104,11 @@ export function sitesOptionsOf(seed: number, overrides: SitesOverrides = {}): Si
     snapshotCount: dice.pick([20, 100, 1_000]),
     catchUpEntries: dice.pick([5, 40]),
     bug: undefined,
+    checks: promiseNames,
+    sought: [],
     verbose: false,
   };
-  const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
-  return { ...options, ...Object.fromEntries(given) };
+  return overridden(options, overrides);
 }
 
 /** The options of one of the two clusters. */
@@ -106,13 +122,12 @@ export function clusterOptionsOf(options: SitesOptions, site: SiteName): SimOpti
   };
 }
 
-/** The options as text. Everything before the bracket can be passed to the command. */
-export function describeSitesOptions(options: SitesOptions): string {
+function describe(options: SitesOptions): string {
   const { seed, members, durationMs, faults, clients, watchers, thinkMs, keys, faultEveryMs } = options;
   const { snapshotCount, catchUpEntries, bug } = options;
   return (
     `--sites --seed ${seed} --members ${members.a},${members.b} --seconds ${durationMs / 1_000}` +
-    ` --faults ${faults.join() || "none"}${bug === undefined ? "" : ` --bug ${bug}`}` +
+    ` ${faultFlags(faults, bug)}` +
     ` (clients ${clients}, watchers ${watchers}, pause ${thinkMs} ms, keys ${keys}, fault every ${faultEveryMs} ms,` +
     ` snapshot count ${snapshotCount}, ${catchUpEntries} entries kept)`
   );

@@ -1,11 +1,10 @@
 /** The simulator must find each planted mistake of a second site within a given number of seeds. If not, it would miss real ones too. */
-import { describe, expect, test } from "vitest";
-import { search, searchedBugs } from "../search.js";
-import { workerOfFile } from "../workers/worker-of-file.js";
+
+import { describe, test } from "vitest";
+import { runnerOfFile, searchedBugs } from "../runner/in-tests.js";
 import type { Promised } from "./findings.js";
-import type { SiteFault, SitesOverrides } from "./options.js";
+import { type SiteFault, type SitesOptions, sitesSimulator } from "./options.js";
 import { type PlantedSiteBug, plantedSiteBugs } from "./planted-bugs.js";
-import type { SitesJob, SitesOutcome } from "./worker.js";
 
 interface Search {
   /** The promises that the mistake breaks. */
@@ -14,11 +13,11 @@ interface Search {
   /** At each site. Default: 1. */
   readonly members?: number;
   /** Less load and less time, where they are enough. */
-  readonly load?: SitesOverrides;
+  readonly load?: Partial<SitesOptions>;
 }
 
 const losses = ["loss", "cut", "mistake"] as const;
-const light: SitesOverrides = { clients: 2, watchers: 1, thinkMs: 100, durationMs: 12_000 };
+const light: Partial<SitesOptions> = { clients: 2, watchers: 1, thinkMs: 100, durationMs: 12_000 };
 
 const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "no-gap": { promises: ["one value", "compare", "watch"], faults: losses },
@@ -52,29 +51,17 @@ const searched = searchedBugs(plantedSiteBugs, [
   "winner-stays-low", // chronicle.ts
 ]);
 
-const run = workerOfFile<SitesJob, SitesOutcome>("sites/worker.ts");
+const { search, expectPlantable } = runnerOfFile(sitesSimulator);
 
 describe("a planted mistake of a standby", () => {
   test.each(searched)("%s is found", async (bug) => {
     const { promises, faults, members = 1, load } = searches[bug];
     const overrides = { members: { a: members, b: members }, ...load, faults, bug };
-    await search(
-      { seeds: 50 },
-      (seed) => run({ seed, overrides, twice: false, sought: promises }),
-      ({ findings }) => findings.some(({ promise }) => promises.includes(promise)),
-    );
+    await search({ seeds: 50, foundBy: promises }, { ...overrides, sought: promises });
   });
 
   test.each(plantedSiteBugs)("%s can still be planted", async (bug) => {
-    const overrides = {
-      members: { a: 1, b: 1 },
-      durationMs: 0,
-      clients: 0,
-      watchers: 0,
-      faults: ["backups"] as const,
-      bug,
-    };
-    const { violation = "" } = await run({ seed: 1, overrides, twice: false });
-    expect(violation).not.toMatch(/cannot plant|TypeError/);
+    const idle = { members: { a: 1, b: 1 }, durationMs: 0, clients: 0, watchers: 0 };
+    await expectPlantable({ ...idle, faults: ["backups"], bug });
   });
 });

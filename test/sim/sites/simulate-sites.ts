@@ -1,13 +1,11 @@
 /** One run with two sites, from one seed: two clusters, their link, programs that use both, and an operator. */
 
-import type { Coverage } from "../checks/coverage.js";
-import type { Violation } from "../checks/violation.js";
-import { outsidePromises } from "../scheduler.js";
-import { supervised } from "../supervised.js";
+import { runChanged } from "../runner/run.js";
+import type { Outcome } from "../runner/simulator.js";
 import { Chronicle } from "./chronicle.js";
 import { Program, type ProgramDeps } from "./clients.js";
 import { SitesEnding } from "./ending.js";
-import { type Finding, Findings, type Promised } from "./findings.js";
+import { Findings } from "./findings.js";
 import { LinkFaults } from "./link-faults.js";
 import { Observer } from "./observer.js";
 import { Operator } from "./operator.js";
@@ -18,38 +16,20 @@ import { UserAdministrator } from "./users.js";
 import { CopyKeeper } from "./watchers.js";
 import { World } from "./world.js";
 
-export interface SitesResult {
-  readonly options: SitesOptions;
-  /** A member has stopped, or a cluster has broken a promise of Raft. The run ends there. */
-  readonly violation: Violation | undefined;
-  readonly findings: readonly Finding[];
-  readonly traceHash: number;
-  readonly lines: readonly string[];
-  readonly coverage: Coverage;
-  readonly simulatedMs: number;
-  readonly events: number;
-  readonly answered: number;
-}
-
 /** Longer than the ending may take. */
 const endingUsMax = 180_000_000;
 const disasterUsMax = 300_000_000;
 
-/** The run ends as soon as one of the promises in `sought` is broken. */
-export function simulateSites(options: SitesOptions, sought: readonly Promised[] = []): Promise<SitesResult> {
-  return outsidePromises(() => {
-    const takeBack = plantShared(options.bug);
-    try {
-      return runSites(options, sought);
-    } finally {
-      takeBack();
-    }
-  });
+export function simulateSites(options: SitesOptions): Promise<Outcome> {
+  return runChanged(
+    () => [plantShared(options.bug)],
+    () => runSites(options),
+  );
 }
 
-function runSites(options: SitesOptions, sought: readonly Promised[]): SitesResult {
+function runSites(options: SitesOptions): Outcome {
   const world = new World({ a: clusterOptionsOf(options, "a"), b: clusterOptionsOf(options, "b") }, options);
-  const { scheduler, trace, coverage } = world;
+  const { scheduler, trace } = world;
   const findings = new Findings(trace);
   const deps: ProgramDeps = { world, options, findings, chronicle: new Chronicle(world.origins, findings) };
   const programs = Array.from({ length: options.clients }, (_, at) => new Program(`c${at}`, deps));
@@ -61,7 +41,7 @@ function runSites(options: SitesOptions, sought: readonly Promised[]): SitesResu
   if (options.faults.includes("snapshots")) operator.onPromoted = (site) => void restores.checkSnapshot(site);
   const users = new UserAdministrator({ ...deps, operator });
   const trouble = new LinkFaults(world, options);
-  const isFound = (): boolean => sought.some((promise) => findings.has(promise));
+  const isFound = (): boolean => options.sought.some((promise) => findings.has(promise));
   const act = (): void => {
     let operated: Promise<void> | undefined;
     scheduler.after(0, undefined, () => {
@@ -92,16 +72,12 @@ function runSites(options: SitesOptions, sought: readonly Promised[]): SitesResu
     world.until(() => hasEnded || isFound(), endingUsMax);
     for (const actor of [...watchers, ...observers]) actor.stop();
   };
-  supervised(options.seed, (error) => world.violated(error), act);
+  world.supervise(act);
+  const outcome = world.outcome({ requests: programs.reduce((sum, program) => sum + program.answered, 0) });
+  const broken = findings.all.filter(({ check }) => options.checks.includes(check));
   return {
-    options,
-    violation: world.violation,
-    findings: findings.all,
-    traceHash: trace.hash,
-    lines: trace.last(options.verbose ? 100_000 : 120),
-    coverage,
-    simulatedMs: scheduler.nowUs / 1_000,
-    events: scheduler.count,
-    answered: programs.reduce((sum, program) => sum + program.answered, 0),
+    ...outcome,
+    violations: [...broken.map(({ check, message }) => ({ check, message })), ...outcome.violations],
+    lines: options.verbose || broken[0] === undefined ? outcome.lines : broken[0].lines,
   };
 }

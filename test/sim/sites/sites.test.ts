@@ -4,26 +4,15 @@
  */
 import { expect, test } from "vitest";
 import { cases, runs } from "../../support/vitest/runs.js";
-import { workerOfFile } from "../workers/worker-of-file.js";
-import { describeSitesOptions, disasters, type SitesOverrides, sitesOptionsOf } from "./options.js";
-import type { SitesJob, SitesOutcome } from "./worker.js";
+import { runnerOfFile } from "../runner/in-tests.js";
+import { disasters, sitesSimulator } from "./options.js";
 
-const run = workerOfFile<SitesJob, SitesOutcome>("sites/worker.ts");
-
-async function passing(seed: number, overrides: SitesOverrides): Promise<SitesOutcome> {
-  const outcome = await run({ seed, overrides, twice: false });
-  const { violation, findings } = outcome;
-  expect({ violation, findings }, describeSitesOptions(sitesOptionsOf(seed, overrides))).toEqual({
-    violation: undefined,
-    findings: [],
-  });
-  return outcome;
-}
+const { passing } = runnerOfFile(sitesSimulator);
 
 test.each(cases([1, 2], [3, 4]))("seed %i keeps the promises of a second site", async (seed) => {
   // Short, because they run on each change.
   const { answered } = await passing(seed, { durationMs: 10_000 });
-  expect(answered).toBeGreaterThan(20);
+  expect(answered.requests).toBeGreaterThan(20);
 });
 
 // Few seeds draw a given disaster, so each runs here by name. If this fails, two sites accept writes, or none does.

@@ -1,12 +1,12 @@
 /** Two clusters, A and B, the link between them, and their clients. All of it runs on one thread, in the order that a seed gives. */
+
 import { QuorateClient } from "../../../src/client/client.js";
 import { Dice } from "../../support/dice.js";
-import { Coverage } from "../checks/coverage.js";
-import { type Violation, violationOf } from "../checks/violation.js";
 import { MemberProcess } from "../machine/member-process.js";
 import type { SimOptions } from "../options.js";
-import { type Owner, Scheduler } from "../scheduler.js";
-import { Trace } from "../trace.js";
+import { Run } from "../runner/run.js";
+import type { RunOptions } from "../runner/simulator.js";
+import type { Owner } from "../scheduler.js";
 import { type ClusterDeps, SimulatedCluster, startMs } from "./cluster.js";
 import { SimulatedConnection } from "./connection.js";
 import { type AnySite, Link, type SiteName } from "./link.js";
@@ -16,27 +16,20 @@ import { Wires } from "./wires.js";
 
 export const siteNames = ["a", "b"] as const;
 
-export class World {
-  readonly scheduler: Scheduler;
-  readonly trace: Trace;
-  readonly coverage = new Coverage();
+export class World extends Run<RunOptions> {
   readonly origins = new Origins();
   readonly link: Link;
   readonly wires: Wires;
   readonly clusters: Record<SiteName, SimulatedCluster>;
   third: SimulatedCluster | undefined;
-  violation: Violation | undefined;
   private readonly deps: ClusterDeps;
 
-  /** The options of each cluster. */
   constructor(
-    private readonly options: Readonly<Record<SiteName, SimOptions>>,
+    private readonly clusterOptions: Readonly<Record<SiteName, SimOptions>>,
     { bug, faults }: Pick<SitesOptions, "bug" | "faults"> = { bug: undefined, faults: [] },
   ) {
-    const scheduler = new Scheduler((owner) => this.afterEvent(owner));
-    this.scheduler = scheduler;
-    const trace = new Trace({ verbose: options.a.verbose, now: () => scheduler.nowUs });
-    this.trace = trace;
+    super(clusterOptions.a);
+    const { scheduler, trace, coverage, violated } = this;
     const link = new Link(scheduler);
     this.link = link;
     const clusterAt = (url: string): SimulatedCluster | undefined =>
@@ -49,7 +42,6 @@ export class World {
       // Also of a member that no longer exists.
       siteOf: (url) => this.all.find(({ name }) => url.startsWith(`http://${name}`))?.name,
     });
-    const { coverage } = this;
     this.deps = {
       scheduler,
       coverage,
@@ -58,11 +50,11 @@ export class World {
       origins: this.origins,
       bug,
       faults,
-      violated: (error: unknown) => this.violated(error),
+      violated,
     };
     this.clusters = {
-      a: new SimulatedCluster("a", options.a, this.deps),
-      b: new SimulatedCluster("b", options.b, this.deps),
+      a: new SimulatedCluster("a", clusterOptions.a, this.deps),
+      b: new SimulatedCluster("b", clusterOptions.b, this.deps),
     };
   }
 
@@ -87,7 +79,7 @@ export class World {
     const old = name === "c" ? this.third : this.clusters[name];
     old?.calm();
     old?.lose();
-    const usual = this.options[name === "c" ? "b" : name];
+    const usual = this.clusterOptions[name === "c" ? "b" : name];
     // With the same seed, it would draw the same id for its timeline.
     const seed = Dice.of(usual.seed, `${name} replaced at ${this.nowMs}`).below(2 ** 31);
     const next = new SimulatedCluster(name, { ...usual, seed, members: members ?? usual.members }, this.deps);
@@ -115,30 +107,12 @@ export class World {
     return new Promise((resolve) => this.scheduler.after(delayUs, undefined, resolve));
   }
 
-  readonly isOver = (): boolean => this.violation !== undefined;
-
-  /** Runs until `reached` is true or this much time has passed. Returns `reached`. */
-  until(reached: () => boolean, withinUs: number): boolean {
-    const { scheduler } = this;
-    const limitUs = scheduler.nowUs + withinUs;
-    const isOver = (): boolean => this.isOver() || reached();
-    scheduler.run(limitUs, isOver);
-    return reached();
-  }
-
-  violated(error: unknown): void {
-    if (this.violation !== undefined) return;
-    this.violation = violationOf(error);
-    this.trace.event(`VIOLATION ${this.violation.message}`);
-  }
-
-  private afterEvent(owner: Owner | undefined): void {
-    const { trace, scheduler } = this;
+  protected override afterEvent(owner: Owner | undefined): void {
     if (!(owner instanceof MemberProcess)) {
-      trace.note(scheduler.nowUs, 0);
+      super.afterEvent(owner);
       return;
     }
-    trace.note(scheduler.nowUs, Number(owner.machine.id));
+    this.trace.note(this.scheduler.nowUs, Number(owner.machine.id));
     this.all.find((cluster) => cluster.has(owner))?.afterEvent(owner);
   }
 }

@@ -18,7 +18,6 @@ import type { SimulatedCluster } from "../sites/cluster.js";
 import { differenceBetween } from "../sites/equal-stores.js";
 import { otherSite, type SiteName } from "../sites/link.js";
 import { World } from "../sites/world.js";
-import { supervised } from "../supervised.js";
 import { watchFrom } from "./watch-from.js";
 
 interface Line {
@@ -50,7 +49,7 @@ export async function play(text: string, { verbose }: Pick<SimOptions, "verbose"
     });
     world.until(() => isOver, 600e6);
   };
-  await outsidePromises(() => supervised(1, (error) => world.violated(error), act));
+  await outsidePromises(() => world.supervise(act));
   if (verbose) told.unshift(...world.trace.last(Number.POSITIVE_INFINITY));
   if (world.violation !== undefined) told.push(world.violation.message);
   return told.join("\n");

@@ -1,7 +1,7 @@
 /** `npm run sim -- --spec DIR`: writes what the members of each seed did, for the checker of test/sim/README.md. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Overrides, optionsOf } from "../options.js";
+import { optionsOf, type SimOverrides } from "../options.js";
 import { type SimResult, simulate } from "../simulation.js";
 import { type SpecEvent, SpecRecorder } from "./spec-trace.js";
 
@@ -16,7 +16,7 @@ export interface SpecRun {
 }
 
 /** Few requests, so that a trace has much of everything else. */
-export async function traceForSpec(seed: number, overrides: Overrides): Promise<SpecRun> {
+export async function traceForSpec(seed: number, overrides: SimOverrides): Promise<SpecRun> {
   const recorder = new SpecRecorder(eventsMax);
   SpecRecorder.current = recorder;
   try {
@@ -32,16 +32,16 @@ export async function traceForSpec(seed: number, overrides: Overrides): Promise<
 }
 
 export async function writeSpecTraces(
-  seeds: readonly number[],
-  overrides: Overrides,
+  { from, to }: { readonly from: number; readonly to: number },
+  overrides: SimOverrides,
   folder: string,
 ): Promise<void> {
   mkdirSync(folder, { recursive: true });
-  for (const seed of seeds) {
+  for (let seed = from; seed <= to; seed++) {
     const { events, ended, result } = await traceForSpec(seed, overrides);
     const file = join(folder, `${seed}.ndjson`);
     writeFileSync(file, events.map((event) => `${JSON.stringify({ tag: "trace", event })}\n`).join(""));
-    const violation = result.violation === undefined ? "" : `; ${result.violation.message.slice(0, 300)}`;
+    const violation = result.violations.map(({ message }) => `; ${message.slice(0, 300)}`).join("");
     console.log(`${file}: ${events.length} events; ended: ${ended ?? "with the simulation"}${violation}`);
   }
 }

@@ -25,7 +25,7 @@ test("a trace has each kind of event that the specification knows", async () => 
     [4, ["duplication"]],
   ] as const) {
     const { events, result } = await traceForSpec(seed, { faults: new Set(faults), ...shortLog });
-    expect(result.violation).toBeUndefined();
+    expect(result.violations).toEqual([]);
     for (const { name } of events) names.add(name);
   }
   expect([...names]).toEqual(expect.arrayContaining(kinds));
