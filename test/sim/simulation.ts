@@ -3,7 +3,6 @@
  * must recover and must have kept its promises.
  */
 
-import type { MemberId } from "../../src/base/brand.js";
 import { Dice } from "../support/dice.js";
 import { sabotageOf } from "../support/planted/planted-bugs.js";
 import { AvailabilityChecks } from "./checks/availability-checks.js";
@@ -32,10 +31,8 @@ import { FullQuorum } from "./faults/full-quorum.js";
 import { Nemesis } from "./faults/nemesis.js";
 import { SlowCatchUp } from "./faults/slow-catch-up.js";
 import { clockRates } from "./machine/local-clock.js";
-import type { LogBook } from "./machine/log-book.js";
 import { initialMembersOf, Machines } from "./machine/machines.js";
 import { MemberProcess } from "./machine/member-process.js";
-import { Network } from "./machine/network.js";
 import { electionTimeoutMs } from "./machine/process.js";
 import type { SimOptions } from "./options.js";
 import { Run } from "./runner/run.js";
@@ -56,7 +53,6 @@ class Simulation extends Run<SimOptions> {
   private readonly raftChecks: RaftChecks;
   private readonly clientChecks: ClientChecks;
   private readonly machines: Machines;
-  private readonly network: Network;
   private readonly availability: AvailabilityChecks;
   private readonly clients: (SimulatedClient | BalancedClient)[];
   private readonly watchers: WatchClient[];
@@ -68,8 +64,8 @@ class Simulation extends Run<SimOptions> {
   constructor(options: SimOptions) {
     super(options);
     const { scheduler, trace, history, coverage } = this;
-    const books = new Map<MemberId, LogBook>();
-    this.raftChecks = new RaftChecks({ history, books, coverage });
+    const context = { scheduler, options, coverage, trace, history };
+    this.raftChecks = new RaftChecks({ history, coverage });
     this.clientChecks = new ClientChecks({ history, coverage });
     const leaseChecks = new LeaseChecks({
       history,
@@ -77,65 +73,48 @@ class Simulation extends Run<SimOptions> {
       nowUs: () => scheduler.nowUs,
       rates: options.faults.has("clock") ? clockRates : { slowest: 1, fastest: 1 },
       extendMs: electionTimeoutMs,
-      isDistant: () => this.network.conditions.distanceUs > 0,
+      isDistant: () => this.machines.network.conditions.distanceUs > 0,
     });
     this.leaseChecks = leaseChecks;
     this.userChecks = new UserChecks({ coverage });
     const machines = new Machines({
-      scheduler,
-      options,
-      coverage,
-      trace,
-      history,
-      network: () => this.network,
+      ...context,
+      networkDice: Dice.of(options.seed, "network"),
       raftChecks: this.raftChecks,
       stateChecks: new StateChecks({
         history,
         coverage,
         leases: leaseChecks,
-        configurations: new ConfigurationChecks({ history, books }),
+        configurations: new ConfigurationChecks({ history, books: this.raftChecks.books }),
         users: this.userChecks,
       }),
       leaseChecks,
       initialMembers: initialMembersOf(options.members, 1n),
       started: (process) => watchAnonymously(process, { scheduler, trace, users: this.userChecks }),
-      books,
       violated: this.violated,
     });
     this.machines = machines;
-    const processOf = (id: MemberId): MemberProcess | undefined => machines.processOf(id);
-    this.network = new Network({
-      scheduler,
-      dice: Dice.of(options.seed, "network"),
-      coverage,
-      trace,
-      processOf,
-    });
-    const checks = this.clientChecks;
-    const deps = { scheduler, options, coverage, trace, history, checks, users: this.userChecks };
     const processes = (): readonly MemberProcess[] => machines.processes();
+    const deps = { ...context, checks: this.clientChecks, users: this.userChecks, processes };
     this.clients = Array.from(
       { length: options.clients },
-      (_, at) => new SimulatedClient(`c${at}`, clientUsers[at % clientUsers.length]!, { ...deps, processes }),
+      (_, at) => new SimulatedClient(`c${at}`, clientUsers[at % clientUsers.length]!, deps),
     );
     const availability = new AvailabilityChecks(options, { history, coverage, nowUs: () => scheduler.nowUs });
     this.availability = availability;
     if (options.faults.has("degraded")) {
       const sabotage = sabotageOf(options.bug);
-      const routing = { availability, sabotage, network: this.network, leases: leaseChecks };
-      this.clients.push(new BalancedClient("b", { ...deps, ...routing, processes }));
+      const routing = { availability, sabotage, network: this.machines.network, leases: leaseChecks };
+      this.clients.push(new BalancedClient("b", { ...deps, ...routing }));
     }
-    this.watchers = Array.from(
-      { length: options.watchers },
-      (_, at) => new WatchClient(`w${at}`, { ...deps, processes }),
-    );
+    this.watchers = Array.from({ length: options.watchers }, (_, at) => new WatchClient(`w${at}`, deps));
     if (options.faults.has("users") && options.watchers > 0)
-      for (const user of clientUsers.slice(1)) new UserWatch(user, { ...deps, processes }).start();
+      for (const user of clientUsers.slice(1)) new UserWatch(user, deps).start();
     this.leaseClients = Array.from(
       { length: options.leaseClients },
-      (_, at) => new LeaseClient(`l${at}`, at, { ...deps, processes, leases: leaseChecks }),
+      (_, at) => new LeaseClient(`l${at}`, at, { ...deps, leases: leaseChecks }),
     );
-    this.userAdmin = new UserAdmin({ ...deps, processes });
+    this.userAdmin = new UserAdmin(deps);
   }
 
   run(): SimResult {
@@ -150,7 +129,10 @@ class Simulation extends Run<SimOptions> {
   }
 
   private act(): void {
-    const {
+    const { scheduler, options, coverage, trace, history, isOver } = this;
+    const { machines, clients, watchers, leaseClients } = this;
+    const { network } = machines;
+    const world = {
       scheduler,
       options,
       coverage,
@@ -158,27 +140,23 @@ class Simulation extends Run<SimOptions> {
       history,
       machines,
       network,
-      clients,
-      watchers,
-      leaseClients,
-    } = this;
-    const world = { scheduler, options, coverage, trace, history, machines, network };
+      leases: this.leaseChecks,
+    };
     const nemesis = new Nemesis(world);
-    const admin = new Admin({ scheduler, options, coverage, trace, history, machines });
+    const admin = new Admin(world);
     for (const place of machines.places.values()) machines.start(place);
     for (const client of [...clients, ...watchers, ...leaseClients]) client.start();
     this.checkCountdowns();
     nemesis.start();
-    new Degrader({ ...world, leases: this.leaseChecks, availability: this.availability }).start();
+    new Degrader({ ...world, availability: this.availability }).start();
     new ChangeFaults(world).start();
-    void new SlowCatchUp({ ...world, leases: this.leaseChecks }).run();
-    void new Firewall({ ...world, leases: this.leaseChecks }).run();
-    void new BadLink({ ...world, leases: this.leaseChecks }).run();
-    void new Distance({ ...world, leases: this.leaseChecks }).run();
-    void new FullQuorum({ ...world, leases: this.leaseChecks }).run();
+    void new SlowCatchUp(world).run();
+    void new Firewall(world).run();
+    void new BadLink(world).run();
+    void new Distance(world).run();
+    void new FullQuorum(world).run();
     admin.start();
     this.userAdmin.start();
-    const { isOver } = this;
     scheduler.run(options.durationMs * 1_000, isOver);
     if (isOver()) return;
     trace.event("all faults have ended");
@@ -187,17 +165,7 @@ class Simulation extends Run<SimOptions> {
     admin.stop();
     this.userAdmin.stop();
     nemesis.heal();
-    new Ending({
-      scheduler,
-      history,
-      machines,
-      nemesis,
-      watchers,
-      leases: this.leaseChecks,
-      users: this.userChecks,
-      trace,
-      isOver,
-    }).run();
+    new Ending({ ...world, nemesis, watchers, users: this.userChecks, isOver }).run();
     if (isOver()) return;
     this.clientChecks.finish();
     this.availability.finish();

@@ -29,11 +29,12 @@ export function initialSeen(raft: RaftNode): Seen {
 
 export interface RaftChecksDeps {
   readonly history: History;
-  readonly books: ReadonlyMap<MemberId, LogBook>;
   readonly coverage: Coverage;
 }
 
 export class RaftChecks implements EntryWatch {
+  /** Each machine adds the book of its log. */
+  readonly books = new Map<MemberId, LogBook>();
   private readonly leaders = new Map<Term, MemberId>();
   private readonly votes = new Map<string, MemberId>();
   /** The data of every entry that was ever written, by index and term, with the term of the entry before it. */
@@ -65,7 +66,7 @@ export class RaftChecks implements EntryWatch {
    */
   sent(message: Message): void {
     if (message.type === "MsgVote") {
-      const durable = this.deps.books.get(message.from)!.durableTerm;
+      const durable = this.books.get(message.from)!.durableTerm;
       if (durable >= message.term) return;
       const text = `${message.from} asks for votes in term ${message.term}, but its durable term is ${durable}`;
       throw new Violation("candidate's term is durable", text);
@@ -159,11 +160,11 @@ export class RaftChecks implements EntryWatch {
 
   /** The event may have changed the configuration after the commit, so a quorum of either configuration is enough. */
   private checkDurable(index: Index, term: Term, configs: readonly ConfState[]): void {
-    const holds = (id: MemberId): boolean => this.deps.books.get(id)?.holds(index, term) ?? false;
+    const holds = (id: MemberId): boolean => this.books.get(id)?.holds(index, term) ?? false;
     const enough = (voters: readonly MemberId[]): boolean =>
       voters.length === 0 || voters.filter(holds).length > voters.length / 2;
     if (configs.some(({ voters, votersOutgoing }) => enough(voters) && enough(votersOutgoing))) return;
-    const at = [...this.deps.books.keys()].filter(holds).join(", ") || "no member";
+    const at = [...this.books.keys()].filter(holds).join(", ") || "no member";
     throw new Violation(
       "committed is durable",
       `entry ${index} of term ${term} is committed, but durable only on ${at}`,

@@ -15,20 +15,11 @@ import { leaveJointChange } from "../../core/raft/network.js";
 import { Dice } from "../../support/dice.js";
 import { patientClient } from "../../support/fakes/callers.js";
 import { isUnknown } from "../checks/client-checks.js";
-import type { Branch, Coverage } from "../checks/coverage.js";
-import type { History } from "../checks/history.js";
-import type { Machines, Place } from "../machine/machines.js";
+import type { Branch } from "../checks/coverage.js";
+import type { ClusterContext, Machines, Place } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
-import type { SimOptions } from "../options.js";
-import type { Scheduler } from "../scheduler.js";
-import type { Trace } from "../trace.js";
 
-export interface AdminDeps {
-  readonly scheduler: Scheduler;
-  readonly options: SimOptions;
-  readonly coverage: Coverage;
-  readonly trace: Trace;
-  readonly history: History;
+export interface AdminDeps extends ClusterContext {
   readonly machines: Machines;
 }
 

@@ -14,22 +14,13 @@ import { type RangeRequest, wholeRange } from "../../../src/core/mvcc/requests.j
 import type { WaitingWrites } from "../../../src/member/requests/waiting-writes.js";
 import { Dice } from "../../support/dice.js";
 import { type ClientChecks, checkRead, type OpenWrite } from "../checks/client-checks.js";
-import type { Coverage } from "../checks/coverage.js";
-import type { History } from "../checks/history.js";
 import type { UserChecks } from "../checks/user-checks.js";
+import type { ClusterContext } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import type { Running } from "../machine/process.js";
-import type { SimOptions } from "../options.js";
-import type { Scheduler } from "../scheduler.js";
-import type { Trace } from "../trace.js";
 import { encodeCompaction, encodeDelete, encodePut, encodeTxn, type TxnOp } from "./requests.js";
 
-export interface ClientDeps {
-  readonly scheduler: Scheduler;
-  readonly options: SimOptions;
-  readonly coverage: Coverage;
-  readonly trace: Trace;
-  readonly history: History;
+export interface ClientDeps extends ClusterContext {
   readonly checks: ClientChecks;
   readonly users: UserChecks;
   readonly processes: () => readonly MemberProcess[];

@@ -6,8 +6,8 @@
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { Dice } from "../../support/dice.js";
 import { Violation } from "../checks/violation.js";
+import type { ClientDeps } from "./clients.js";
 import { nearRoute, StreamCall, type Written } from "./stream-call.js";
-import type { WatchClientDeps } from "./watch-clients.js";
 import { decodeAnswer, encodeCreate, plainWatch } from "./watch-wire.js";
 
 const actEveryUs = 200_000;
@@ -18,7 +18,7 @@ export class UserWatch {
 
   constructor(
     private readonly user: string,
-    private readonly deps: WatchClientDeps,
+    private readonly deps: ClientDeps,
   ) {
     this.dice = Dice.of(deps.options.seed, `watches of ${user}`);
   }

@@ -6,16 +6,10 @@
 import { isNotBegun, isStoreError } from "../../../src/base/etcd/errors.js";
 import { withdrawn } from "../../../src/net/api/routing/clients.js";
 import { Dice } from "../../support/dice.js";
-import type { Coverage } from "../checks/coverage.js";
-import type { History } from "../checks/history.js";
-import type { UserChecks } from "../checks/user-checks.js";
 import { Violation } from "../checks/violation.js";
 import { WatchCheck } from "../checks/watch-checks.js";
-import type { MemberProcess } from "../machine/member-process.js";
 import { fragmentBytes } from "../machine/services.js";
-import type { SimOptions } from "../options.js";
-import type { Scheduler } from "../scheduler.js";
-import type { Trace } from "../trace.js";
+import type { ClientDeps } from "./clients.js";
 import { nearRoute, StreamCall, type Written } from "./stream-call.js";
 import {
   decodeAnswer,
@@ -26,16 +20,6 @@ import {
   type WatchEvent,
   type WatchSpec,
 } from "./watch-wire.js";
-
-export interface WatchClientDeps {
-  readonly scheduler: Scheduler;
-  readonly options: SimOptions;
-  readonly coverage: Coverage;
-  readonly trace: Trace;
-  readonly history: History;
-  readonly users: UserChecks;
-  readonly processes: () => readonly MemberProcess[];
-}
 
 type Act = "look" | "pause" | "progress" | "cancel" | "add" | "move" | "wrong";
 
@@ -78,7 +62,7 @@ export class WatchClient {
 
   constructor(
     readonly name: string,
-    private readonly deps: WatchClientDeps,
+    private readonly deps: ClientDeps,
   ) {
     this.dice = Dice.of(deps.options.seed, `watcher ${name}`);
   }

@@ -4,22 +4,14 @@ import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { RecordType, readFrame, usedEnd } from "../../../src/storage/wal/record.js";
 import { sectorBytes } from "../../../src/storage/wal/tail.js";
 import { Dice } from "../../support/dice.js";
-import { type Coverage, simulatedFailpoints } from "../checks/coverage.js";
-import type { History } from "../checks/history.js";
+import { simulatedFailpoints } from "../checks/coverage.js";
 import { clockRates } from "../machine/local-clock.js";
-import type { Machines, Place } from "../machine/machines.js";
+import type { ClusterContext, Machines, Place } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import type { Network } from "../machine/network.js";
-import type { Fault, SimOptions } from "../options.js";
-import type { Scheduler } from "../scheduler.js";
-import type { Trace } from "../trace.js";
+import type { Fault } from "../options.js";
 
-export interface NemesisDeps {
-  readonly scheduler: Scheduler;
-  readonly options: SimOptions;
-  readonly coverage: Coverage;
-  readonly trace: Trace;
-  readonly history: History;
+export interface NemesisDeps extends ClusterContext {
   readonly machines: Machines;
   readonly network: Network;
 }

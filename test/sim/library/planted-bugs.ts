@@ -13,35 +13,90 @@ import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
 import { Waiters } from "../../../src/client/recipes/waiters.js";
 import { type Methods, replaceMethod, replaceValue } from "../../support/planted/replace-method.js";
 
-export const plantedLibraryBugs = [
+const bugs = {
   /** Changes that come at once count as changes that wait for a slow loop. */
-  "loop-too-slow",
+  "loop-too-slow": () =>
+    replaceMethod(
+      ChangeLoops.prototype,
+      "push",
+      (usual) =>
+        function (this: never, changes: readonly unknown[], bytes: number) {
+          // Only the second half finds something that waits.
+          usual.call(this, ...([changes.slice(0, 1), 0] as never[]));
+          usual.call(this, ...([changes.slice(1), bytes] as never[]));
+        } as Methods[string],
+    ),
   /** After a lost connection, only the revisions of the keys are compared with the store. */
-  "sampled-history",
+  "sampled-history": () =>
+    replaceMethod(
+      KeyStore.prototype,
+      "has",
+      () =>
+        function (this: KeyStore, { modRevision }: { readonly modRevision: bigint }) {
+          return this.all().some(({ revision }) => revision === modRevision);
+        } as unknown as Methods[string],
+    ),
   /** A lock that was given up stays if the request for it got no answer. */
-  "kept-lock",
+  "kept-lock": () => replaceMethod(StrayKeys.prototype, "round", () => async () => {}),
   /** A waiter takes a key with its name for its own, also one that a failover has brought back. */
-  "adopted-key",
+  "adopted-key": () => replaceMethod(Waiters.prototype, "isOwn", () => () => true),
   /** An unlock deletes nothing if its key has the last revision before a failover, and does not look at the result. */
-  "unchecked-unlock",
+  "unchecked-unlock": () => replaceMethod(Waiters.prototype, "leave", uncheckedLeave),
   /** A session does not recognize the keys that it has released, so one that a failover brings back stays. */
-  "forgotten-unlock",
+  "forgotten-unlock": () => replaceMethod(KeyNames.prototype, "release", () => () => {}),
   /** A session takes the program's own key on its lease for a lock key that it has forgotten. */
-  "foreign-key-deleted",
+  "foreign-key-deleted": () =>
+    replaceMethod(
+      KeyNames.prototype,
+      "trim",
+      (usual) =>
+        function (this: never, upTo: never) {
+          return usual.call(this, upTo, [] as never);
+        },
+    ),
   /** Each lock request that was given up starts a clean-up of its own. */
-  "repeated-clean-up",
+  "repeated-clean-up": () =>
+    replaceMethod(
+      StrayKeys.prototype,
+      "expectLate",
+      (usual) =>
+        function (this: StrayKeys, name: never) {
+          (this as unknown as { round(): Promise<void> }).round().catch(() => {});
+          return usual.call(this, name);
+        },
+    ),
   /** A session looks for the keys of requests that it gave up for as long as it lives. */
-  "endless-clean-up",
+  "endless-clean-up": () => replaceMethod(StrayKeys.prototype, "settle", () => async () => {}),
   /** After a lost connection, a copy is compared with the store although the server can prove its timeline. */
-  "unproved-timeline",
+  "unproved-timeline": () => replaceMethod(KnownTimeline.prototype, "ask", () => async () => undefined),
   /** A write that got no answer is sent again, as a read is. */
-  "repeated-write",
+  "repeated-write": () =>
+    replaceMethod(
+      GrpcConnection.prototype,
+      "mayRepeat",
+      (usual) =>
+        function (this: never, method: object, ...rest: unknown[]) {
+          return usual.call(this, ...([{ ...method, repeatable: true }, ...rest] as never[]));
+        } as Methods[string],
+    ),
   /** A write whose connection broke is reported as one without an effect. */
-  "denied-write",
+  "denied-write": () =>
+    replaceMethod(
+      GrpcConnection.prototype,
+      "unary",
+      (usual) =>
+        function (this: never, ...call: never[]) {
+          return (usual.apply(this, call) as Promise<unknown>).catch((error: unknown) => {
+            throw isClientError(error, GrpcCode.Unavailable) ? unsentError(error.code, error.message) : error;
+          });
+        },
+    ),
   /** A lease lasts its whole TTL by the clock of the program. */
-  "exact-clocks",
-] as const;
-export type PlantedLibraryBug = (typeof plantedLibraryBugs)[number];
+  "exact-clocks": () => replaceValue(clientLimits, "clientLeaseDriftShare", 0),
+};
+
+export type PlantedLibraryBug = keyof typeof bugs;
+export const plantedLibraryBugs = Object.keys(bugs) as PlantedLibraryBug[];
 
 /** As release 0.2.0, whose members take `create < revision + 1` for false if that operand is in a gap. */
 function uncheckedLeave(usual: Methods[string]): Methods[string] {
@@ -57,83 +112,5 @@ function uncheckedLeave(usual: Methods[string]): Methods[string] {
 
 /** The returned function takes the mistake back. */
 export function plant(bug: PlantedLibraryBug | undefined): () => void {
-  switch (bug) {
-    case undefined:
-      return () => {};
-    case "loop-too-slow":
-      return replaceMethod(
-        ChangeLoops.prototype,
-        "push",
-        (usual) =>
-          function (this: never, changes: readonly unknown[], bytes: number) {
-            // Only the second half finds something that waits.
-            usual.call(this, ...([changes.slice(0, 1), 0] as never[]));
-            usual.call(this, ...([changes.slice(1), bytes] as never[]));
-          } as Methods[string],
-      );
-    case "sampled-history":
-      return replaceMethod(
-        KeyStore.prototype,
-        "has",
-        () =>
-          function (this: KeyStore, { modRevision }: { readonly modRevision: bigint }) {
-            return this.all().some(({ revision }) => revision === modRevision);
-          } as unknown as Methods[string],
-      );
-    case "kept-lock":
-      return replaceMethod(StrayKeys.prototype, "round", () => async () => {});
-    case "adopted-key":
-      return replaceMethod(Waiters.prototype, "isOwn", () => () => true);
-    case "unchecked-unlock":
-      return replaceMethod(Waiters.prototype, "leave", uncheckedLeave);
-    case "forgotten-unlock":
-      return replaceMethod(KeyNames.prototype, "release", () => () => {});
-    case "foreign-key-deleted":
-      return replaceMethod(
-        KeyNames.prototype,
-        "trim",
-        (usual) =>
-          function (this: never, upTo: never) {
-            return usual.call(this, upTo, [] as never);
-          },
-      );
-    case "repeated-clean-up":
-      return replaceMethod(
-        StrayKeys.prototype,
-        "expectLate",
-        (usual) =>
-          function (this: StrayKeys, name: never) {
-            (this as unknown as { round(): Promise<void> }).round().catch(() => {});
-            return usual.call(this, name);
-          },
-      );
-    case "endless-clean-up":
-      return replaceMethod(StrayKeys.prototype, "settle", () => async () => {});
-    case "unproved-timeline":
-      return replaceMethod(KnownTimeline.prototype, "ask", () => async () => undefined);
-    case "repeated-write":
-      return replaceMethod(
-        GrpcConnection.prototype,
-        "mayRepeat",
-        (usual) =>
-          function (this: never, method: object, ...rest: unknown[]) {
-            return usual.call(this, ...([{ ...method, repeatable: true }, ...rest] as never[]));
-          } as Methods[string],
-      );
-    case "denied-write":
-      return replaceMethod(
-        GrpcConnection.prototype,
-        "unary",
-        (usual) =>
-          function (this: never, ...call: never[]) {
-            return (usual.apply(this, call) as Promise<unknown>).catch((error: unknown) => {
-              throw isClientError(error, GrpcCode.Unavailable)
-                ? unsentError(error.code, error.message)
-                : error;
-            });
-          },
-      );
-    case "exact-clocks":
-      return replaceValue(clientLimits, "clientLeaseDriftShare", 0);
-  }
+  return bug === undefined ? () => {} : bugs[bug]();
 }

@@ -22,17 +22,21 @@ import { SimulatedDisk } from "./disk.js";
 import { MachineClock } from "./local-clock.js";
 import { LogBook } from "./log-book.js";
 import { MemberProcess, type ProcessDeps } from "./member-process.js";
-import type { Network } from "./network.js";
+import { Network } from "./network.js";
 import { PeerLinks } from "./peer-links.js";
 import type { Machine } from "./process.js";
 
-export interface MachinesDeps {
+/** What the machines, the clients and the faults of one cluster share. */
+export interface ClusterContext {
   readonly scheduler: Scheduler;
   readonly options: SimOptions;
   readonly coverage: Coverage;
   readonly trace: Trace;
   readonly history: History;
-  readonly network: () => Network;
+}
+
+export interface MachinesDeps extends ClusterContext {
+  readonly networkDice: Dice;
   readonly raftChecks: RaftChecks;
   readonly stateChecks: ProcessDeps["checks"];
   readonly leaseChecks: Pick<LeaseChecks, "sent">;
@@ -40,7 +44,6 @@ export interface MachinesDeps {
   /** Called when a process serves clients, in an event of that process. */
   readonly started: (process: MemberProcess) => void;
   readonly backups?: ProcessDeps["backups"];
-  readonly books: Map<MemberId, LogBook>;
   /** Call this if a check failed. It ends the run. */
   readonly violated: (error: unknown) => void;
 }
@@ -64,6 +67,7 @@ export interface Place {
 
 export class Machines {
   readonly places = new Map<MemberId, Place>();
+  readonly network: Network;
   private readonly dice: Dice;
   private readonly proposed = new Set<RequestId>();
   private changingUntilUs = 0;
@@ -72,6 +76,7 @@ export class Machines {
   constructor(private readonly deps: MachinesDeps) {
     const { options, initialMembers } = deps;
     this.dice = Dice.of(options.seed, "machines");
+    this.network = new Network({ ...deps, dice: deps.networkDice, processOf: (id) => this.processOf(id) });
     for (const { id } of initialMembers) this.add(id, initialMembers);
   }
 
@@ -98,7 +103,7 @@ export class Machines {
     const { options, coverage } = this.deps;
     const name = id.toString(16);
     const book = new LogBook(name, this.deps.raftChecks);
-    this.deps.books.set(id, book);
+    this.deps.raftChecks.books.set(id, book);
     const wallMs = 1_700_000_000_000 + this.dice.below(5_000);
     const rate = options.faults.has("clock") ? this.dice.between(0.95, 1.05) : 1;
     const clock = new MachineClock(rate, wallMs);
@@ -146,7 +151,7 @@ export class Machines {
     const voted = raft?.state.vote ?? 0n;
     machine.disk.crash(options.power);
     // A machine without power refuses nothing.
-    if (!options.power) this.deps.network().closePort(machine.id, this.processes());
+    if (!options.power) this.network.closePort(machine.id, this.processes());
     if (options.power && (process.running?.core.applied ?? 0) > machine.book.durableIndex)
       coverage.hit("degraded/power cut while the log lacked applied entries");
     if (options.power && voted !== 0n && raft!.state.term > machine.book.durableTerm)
@@ -263,7 +268,7 @@ export class Machines {
       links: (process) =>
         new PeerLinks(
           process,
-          this.deps.network(),
+          this.network,
           [...this.places.keys()],
           options.faults.has("degraded") || options.faults.has("badLink"),
           (message) => {

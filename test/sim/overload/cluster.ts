@@ -1,15 +1,13 @@
 /** Three members with slow CPUs and no faults. */
 
-import type { MemberId } from "../../../src/base/brand.js";
 import { admissionFigures } from "../../../src/core/admission/figures.js";
 import { Dice } from "../../support/dice.js";
 import { replaceValue } from "../../support/planted/replace-method.js";
 import { History } from "../checks/history.js";
 import { RaftChecks } from "../checks/raft-checks.js";
-import type { LogBook } from "../machine/log-book.js";
 import { initialMembersOf, Machines } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
-import { Network } from "../machine/network.js";
+import type { Network } from "../machine/network.js";
 import { optionsOf, type SimOptions } from "../options.js";
 import { Run, runChanged } from "../runner/run.js";
 import { type OverloadOptions, slowCpu } from "./options.js";
@@ -40,18 +38,14 @@ export class Cluster extends Run<SimOptions> {
       ...{ snapshotCount: 10_000, catchUpEntries: 5_000, segmentBytes: 2 ** 18, ...flood.cluster },
     });
     super(options);
-    const { violated } = this;
-    const common = {
-      scheduler: this.scheduler,
-      trace: this.trace,
-      coverage: this.coverage,
-      history: new History(),
-      books: new Map<MemberId, LogBook>(),
-    };
-    const machines: Machines = new Machines({
-      ...{ ...common, options, violated, initialMembers: initialMembersOf(options.members, 1n) },
-      network: () => network,
-      raftChecks: new RaftChecks(common),
+    const { scheduler, trace, coverage, violated } = this;
+    const context = { scheduler, options, coverage, trace, history: new History() };
+    const machines = new Machines({
+      ...context,
+      violated,
+      initialMembers: initialMembersOf(options.members, 1n),
+      networkDice: Dice.of(flood.seed, "network"),
+      raftChecks: new RaftChecks(context),
       // Other simulations compare the stores, which takes too long with so many keys.
       stateChecks: { restored: async () => {}, core: () => {} },
       leaseChecks: {
@@ -61,11 +55,7 @@ export class Cluster extends Run<SimOptions> {
       },
       started: (process) => this.countDegradations(process),
     });
-    const network = new Network({
-      ...common,
-      dice: Dice.of(flood.seed, "network"),
-      processOf: (id) => machines.processOf(id),
-    });
+    const { network } = machines;
     network.conditions.distanceUs = Math.max(1, 1_000 * flood.linkDelayMs);
     for (const place of machines.places.values()) {
       place.machine.disk.conditions.syncUs = 1_000 * flood.syncMs;

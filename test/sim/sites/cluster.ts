@@ -15,10 +15,9 @@ import type { Coverage } from "../checks/coverage.js";
 import { History } from "../checks/history.js";
 import { RaftChecks } from "../checks/raft-checks.js";
 import { Nemesis } from "../faults/nemesis.js";
-import type { LogBook } from "../machine/log-book.js";
 import { initialMembersOf, Machines, type Place } from "../machine/machines.js";
 import type { MemberProcess } from "../machine/member-process.js";
-import { Network } from "../machine/network.js";
+import type { Network } from "../machine/network.js";
 import { electionTicks, heartbeatMs } from "../machine/process.js";
 import type { SimOptions } from "../options.js";
 import type { Scheduler } from "../scheduler.js";
@@ -68,8 +67,7 @@ export class SimulatedCluster {
   ) {
     const { history } = this;
     const { scheduler, coverage, trace, violated } = deps;
-    const books = new Map<MemberId, LogBook>();
-    this.raftChecks = new RaftChecks({ history, books, coverage });
+    this.raftChecks = new RaftChecks({ history, coverage });
     this.agreement = new Agreement(history, deps.origins);
     const machines = new Machines({
       scheduler,
@@ -77,7 +75,7 @@ export class SimulatedCluster {
       coverage,
       trace,
       history,
-      network: () => this.network,
+      networkDice: Dice.of(options.seed, `network ${name}`),
       raftChecks: this.raftChecks,
       stateChecks: this.agreement.checks,
       leaseChecks: { sent: () => {} },
@@ -86,7 +84,6 @@ export class SimulatedCluster {
       backups: deps.faults.includes("backups")
         ? (process, member) => this.backups(process, member)
         : undefined,
-      books,
       violated,
     });
     this.machines = machines;
@@ -95,9 +92,7 @@ export class SimulatedCluster {
       // All sites keep their clocks right, or the age of a standby would mean nothing.
       machine.clock.wallMs = startMs;
     }
-    const processOf = (id: MemberId): MemberProcess | undefined => machines.processOf(id);
-    const dice = Dice.of(options.seed, `network ${name}`);
-    this.network = new Network({ scheduler, dice, coverage, trace, processOf });
+    this.network = machines.network;
   }
 
   get urls(): readonly string[] {

@@ -11,49 +11,34 @@ import { replaceMembers } from "../../support/planted/replace-method.js";
 import type { MemberProcess } from "../machine/member-process.js";
 import { fenceBugs } from "./planted-fence-bugs.js";
 
-const memberBugs = [
+const memberBugs = {
   /** A failover continues with the next revision, which the lost cluster has given to a lost write. */
-  "no-gap",
-  /** Writes that only one cluster has are dropped without a file. */
-  "no-file",
-  /** A standby empties its store before it has got the new one. */
-  "empty-early",
-  /** The archive continues across a failback, without a new snapshot. */
-  "one-archive",
-  /** A snapshot between a failover and the first write has the revision from before the failover. */
-  "snapshot-without-gap",
-  /** `standby wait` takes a revision in a gap for one that the standby has. */
-  "wait-ignores-gaps",
-  /** Compaction by revision counts the revisions of a gap. */
-  "retention-counts-gaps",
-  /** A primary asks for its successor only after a start, not after a long time without a leader. */
-  "no-fence",
-  /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
-  "winner-stays-low",
-] as const;
-type MemberBug = (typeof memberBugs)[number];
-type FenceBug = keyof typeof fenceBugs;
-export type PlantedSiteBug = MemberBug | FenceBug;
-export const plantedSiteBugs: readonly PlantedSiteBug[] = [
-  ...memberBugs,
-  ...(Object.keys(fenceBugs) as FenceBug[]),
-];
-
-const plants: Readonly<Record<MemberBug, (process: MemberProcess) => void>> = {
   "no-gap": leaveNoGap,
+  /** Writes that only one cluster has are dropped without a file. */
   "no-file": saveNoWrites,
+  /** A standby empties its store before it has got the new one. */
   "empty-early": emptyEarly,
+  /** The archive continues across a failback, without a new snapshot. */
   "one-archive": keepOneArchive,
+  /** A snapshot between a failover and the first write has the revision from before the failover. */
   "snapshot-without-gap": snapshotWithoutGap,
+  /** `standby wait` takes a revision in a gap for one that the standby has. */
   "wait-ignores-gaps": hideGaps,
+  /** Compaction by revision counts the revisions of a gap. */
   "retention-counts-gaps": countGaps,
+  /** A primary asks for its successor only after a start, not after a long time without a leader. */
   "no-fence": hideLeaderLoss,
+  /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
   "winner-stays-low": stayLow,
 };
+type MemberBug = keyof typeof memberBugs;
+type FenceBug = keyof typeof fenceBugs;
+export type PlantedSiteBug = MemberBug | FenceBug;
+export const plantedSiteBugs = Object.keys({ ...memberBugs, ...fenceBugs }) as PlantedSiteBug[];
 
 /** Call this when the member works, and before any client comes. */
 export function plant(bug: PlantedSiteBug | undefined, process: MemberProcess): void {
-  if (bug !== undefined && bug in plants) plants[bug as MemberBug](process);
+  if (bug !== undefined && bug in memberBugs) memberBugs[bug as MemberBug](process);
 }
 
 /** Call this before a run, and the result after it. */
