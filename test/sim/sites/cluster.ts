@@ -62,7 +62,7 @@ export class SimulatedCluster {
 
   constructor(
     readonly name: AnySite,
-    private readonly options: SimOptions,
+    readonly options: SimOptions,
     private readonly deps: ClusterDeps,
   ) {
     const { history } = this;

@@ -6,7 +6,7 @@
 import { linesReported } from "../runner/run.js";
 import type { Trace } from "../trace.js";
 
-export const promises = {
+const promises = {
   "one value": "no revision has two values in the eyes of one client",
   compare: "no compare on a revision succeeds on another value than its client has seen there",
   watch: "a watch that goes on elsewhere misses nothing, or is told to read everything again",

@@ -106,10 +106,12 @@ export class Restores {
   /** Returns the reason if the restore is refused. */
   private async restoreDirectory(site: SiteName, until: RestoreTarget): Promise<ReplicatedState | string> {
     const { world, findings } = this.deps;
+    const cluster = world.clusters[site];
     // A copy, because the cluster removes old backups meanwhile.
-    const disk = simulatedBackupDisk(new Map(world.clusters[site].backupFiles), async () => {});
+    const disk = simulatedBackupDisk(new Map(cluster.backupFiles), async () => {});
     try {
-      const archive = simulatedArchive(disk, this.deps.options.seed);
+      // A cluster that has replaced another has its own seed.
+      const archive = simulatedArchive(disk, cluster.options.seed);
       const found = await findState(archive, until, world.nowMs);
       const state = await this.restore(disk.openSnapshot(found.snapshot), (store, snapshotRecord) =>
         replayLog(store, found.batches(archive), { until, snapshotRecord, checksHashes: true }, nodeClock),
