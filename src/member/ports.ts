@@ -24,6 +24,8 @@ export interface OpenedLog {
   readonly identity: MemberIdentity;
   /** Whose data this member has met. */
   readonly knownPeers: KnownPeers;
+  /** Resolves when the last change of `knownPeers` is written, which happens in the background. */
+  readonly lineageSaved: () => Promise<void>;
 }
 
 /** What the links report to this member, and what they ask it. */

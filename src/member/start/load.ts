@@ -53,6 +53,8 @@ export async function loadState(
       const timeline = { hasId: state.replication.timelines.length > 0, nextId };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline, peerUrls });
       opened.knownPeers.noteForced(nextId);
+      // After a crash, a forced log without its forced id would look diverged to the old members, and they would not join.
+      await opened.lineageSaved();
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);
       memoryLog.setHardState(lone.hardState);

@@ -104,6 +104,7 @@ async function openOrCreateLog(
   { identity: decided, lineage, wal, clock }: OpenStorageDeps & { readonly wal: WalDeps },
 ): Promise<OpenedLog> {
   const segmentBytes = limits.walSegmentBytes;
+  const lineageSaved = () => lineage.saved;
   const exists = await walExists(config.walDir);
   // Do not change the log before the store is open: only the store's lock keeps a second process out.
   const fromIndex = storeOpening.then(({ durableApplied }) => durableApplied.index);
@@ -112,14 +113,15 @@ async function openOrCreateLog(
     const opened = await openWal(config.walDir, { fromIndex, segmentBytes }, wal);
     const { dataId: loggedId, ...identity } = decodeIdentity(opened.recovered.metadata);
     const knownPeers = existingLineage(lineage, { walDir: config.walDir, loggedId });
-    return { ...opened, identity, knownPeers };
+    return { ...opened, identity, knownPeers, lineageSaved };
   }
   if ((await fromIndex) > 0 || decided === undefined)
     throw new ConfigError(`another process has changed ${config.dataDir} during the start`);
   const { dataId, ...identity } = decided;
   const knownPeers = newLineage(lineage, clock.nowMs(), dataId);
   const metadata = encodeIdentity(identity, knownPeers.dataId);
-  return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, knownPeers };
+  const created = await createWal(config.walDir, { metadata, segmentBytes }, wal);
+  return { ...created, identity, knownPeers, lineageSaved };
 }
 
 /**

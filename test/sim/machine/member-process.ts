@@ -331,7 +331,8 @@ export class MemberProcess implements Process {
         coverage.hit("log/entries applied again at start");
     }
     const identity = decodeIdentity(recovered.metadata);
-    return { log: sabotage.log(log), recovered: sabotage.recovered(recovered), identity, knownPeers };
+    const opened = { identity, knownPeers, lineageSaved: async () => {} };
+    return { ...opened, log: sabotage.log(log), recovered: sabotage.recovered(recovered) };
   }
 }
 
