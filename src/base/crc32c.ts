@@ -1,21 +1,20 @@
 /**
  * CRC32C (Castagnoli, polynomial 0x1EDC6F41 reflected), as used by iSCSI (RFC 3720, section 12.1) and by etcd's log.
  *
- * WebAssembly computes it in steps of 16 bytes. It reads its own memory only, so the bytes are copied there. A loop in JavaScript takes
- * the bytes after the last step, and short input: 16 bytes cost 0.04 µs there and 63 bytes 0.17 µs, 64 bytes cost 0.12 µs in
- * WebAssembly, and 4 KB cost 2.5 µs. Native code needs 28 µs for 100 KB, and WebAssembly 70 µs. It comes from outside
- * (`offerNativeCrc32c`), and some platforms have none.
+ * Native code computes it for long input. It comes from outside (`offerNativeCrc32c`), and some platforms have none. JavaScript
+ * computes the rest, eight bytes in each step ("slicing-by-8"). 256 bytes cost 0.19 µs either way. 100 KB cost 23 µs in native code,
+ * and 71 µs in JavaScript.
  */
-import { crc32cModule, slices, tableBytes } from "./crc32c-module.js";
 
 const polynomial = 0x82f63b78;
 /** Shorter input is faster in JavaScript. */
-const moduleBytesMin = 64;
-/** Shorter input is faster in WebAssembly. */
-const nativeBytesMin = 1024;
-const stepBytes = 16;
-/** Signed, because V8 would handle unsigned values above 2^31 as floating-point numbers in the loop below. */
-const tables = new Int32Array(slices * 256);
+const nativeBytesMin = 256;
+const stepBytes = 8;
+/**
+ * One table for each byte of a step. Table n has the checksum of each byte with n zeros after it. The values are signed, because V8
+ * would handle unsigned ones above 2^31 as floating-point numbers.
+ */
+const tables = new Int32Array(stepBytes * 256);
 
 for (let byte = 0; byte < 256; byte++) {
   let crc = byte;
@@ -23,50 +22,10 @@ for (let byte = 0; byte < 256; byte++) {
   tables[byte] = crc;
 }
 for (let byte = 0; byte < 256; byte++) {
-  for (let slice = 1; slice < slices; slice++) {
+  for (let slice = 1; slice < stepBytes; slice++) {
     const previous = tables[(slice - 1) * 256 + byte]!;
     tables[slice * 256 + byte] = (previous >>> 8) ^ tables[previous & 0xff]!;
   }
-}
-
-interface Compiled {
-  /** Empty without WebAssembly. */
-  readonly room: Uint8Array;
-  /** Continues `crc` over the bytes from `at` to `end` of the memory: a multiple of `stepBytes`. */
-  readonly update: (crc: number, at: number, end: number) => number;
-}
-
-/** Declared here, because the pure layers compile without the types of any platform. */
-interface WebAssemblyApi {
-  readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (
-    module: object,
-  ) => {
-    readonly exports: {
-      readonly memory: { readonly buffer: ArrayBuffer };
-      readonly update: Compiled["update"];
-    };
-  };
-}
-
-let compiled: Compiled | undefined;
-
-/** Takes 0.5 ms. WebAssembly can be switched off, or find no address space (`ulimit -v`). */
-function compile(): Compiled {
-  try {
-    const { Module, Instance } = (globalThis as unknown as { WebAssembly: WebAssemblyApi }).WebAssembly;
-    const { memory, update } = new Instance(new Module(crc32cModule())).exports;
-    const numbers = new DataView(memory.buffer);
-    for (let at = 0; at < tables.length; at++) numbers.setInt32(4 * at, tables[at]!, true);
-    return { room: new Uint8Array(memory.buffer, tableBytes), update };
-  } catch {
-    return { room: new Uint8Array(0), update: (crc) => crc };
-  }
-}
-
-export function hasWebAssemblyCrc32c(): boolean {
-  compiled ??= compile();
-  return compiled.room.length > 0;
 }
 
 /** Computes the same as `crc32c(bytes, previous)`. */
@@ -88,16 +47,16 @@ export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end = bytes.l
     return native(bytes.subarray(start, end), previous);
   let crc = ~previous;
   let at = start;
-  if (end - start >= moduleBytesMin) {
-    compiled ??= compile();
-    const { room, update } = compiled;
-    for (;;) {
-      const length = Math.min(room.length, end - at) & -stepBytes;
-      if (length === 0) break;
-      room.set(bytes.subarray(at, at + length));
-      crc = update(crc, tableBytes, tableBytes + length);
-      at += length;
-    }
+  for (; at + stepBytes <= end; at += stepBytes) {
+    crc =
+      tables[7 * 256 + ((crc ^ bytes[at]!) & 0xff)]! ^
+      tables[6 * 256 + (((crc >>> 8) ^ bytes[at + 1]!) & 0xff)]! ^
+      tables[5 * 256 + (((crc >>> 16) ^ bytes[at + 2]!) & 0xff)]! ^
+      tables[4 * 256 + ((crc >>> 24) ^ bytes[at + 3]!)]! ^
+      tables[3 * 256 + bytes[at + 4]!]! ^
+      tables[2 * 256 + bytes[at + 5]!]! ^
+      tables[256 + bytes[at + 6]!]! ^
+      tables[bytes[at + 7]!]!;
   }
   for (; at < end; at++) crc = (crc >>> 8) ^ tables[(crc ^ bytes[at]!) & 0xff]!;
   return ~crc >>> 0;

@@ -2,7 +2,6 @@
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { crc32c, joinCrc32c } from "../../src/base/crc32c.js";
-import { crc32cModule } from "../../src/base/crc32c-module.js";
 import { loadNativeCrc32c } from "../../src/server/native-crc32c.js";
 import { leaveOut, succeeds } from "../support/vitest/leave-out.js";
 
@@ -49,29 +48,6 @@ test("matches the definition for any range of bytes, at any alignment, continued
   );
 });
 
-test("matches the definition for more bytes than WebAssembly takes at once", () => {
-  const bytes = Uint8Array.from({ length: 300_001 }, (_, at) => (at * at) >>> 3);
-  expect(crc32c(bytes, 7, 5)).toBe(plainCrc32c(bytes.subarray(5), 7));
-});
-
-test("has a valid WebAssembly module, because without one it is slow", () => {
-  const { WebAssembly } = globalThis as unknown as { WebAssembly: { validate(module: Uint8Array): boolean } };
-  expect(WebAssembly.validate(crc32cModule())).toBe(true);
-});
-
-test("gives the same checksums where WebAssembly is switched off", async () => {
-  const bytes = Uint8Array.from({ length: 5_000 }, (_, at) => at * 7);
-  const expected = crc32c(bytes);
-  vi.stubGlobal("WebAssembly", undefined);
-  vi.resetModules();
-  try {
-    const without = await import("../../src/base/crc32c.js");
-    expect(without.crc32c(bytes)).toBe(expected);
-  } finally {
-    vi.unstubAllGlobals();
-  }
-});
-
 /** The module as a new process has it. */
 async function freshModule(): Promise<typeof import("../../src/base/crc32c.js")> {
   vi.resetModules();
@@ -90,13 +66,13 @@ describe("native code", () => {
       fresh.offerNativeCrc32c(load);
       expect(fresh.crc32c(bytes)).toBe(crc32c(bytes));
       expect(load).toHaveBeenCalledOnce();
-      for (const around of [1_024, 2_048, 8_192, 24_576, 100_000]) {
+      for (const around of [256, 1_024, 2_048, 8_192, 24_576, 100_000]) {
         for (let length = around - 9; length <= around + 9; length++) {
           const start = length % 17;
           const end = start + length;
           const expected = crc32c(bytes, 0, start, end);
           expect(fresh.crc32c(bytes, 0, start, end)).toBe(expected);
-          const middle = start + 1_000 + (length % 50);
+          const middle = start + 200 + (length % 47);
           const first = fresh.crc32c(bytes, 0, start, middle);
           expect(fresh.crc32c(bytes, first, middle, end)).toBe(expected);
         }

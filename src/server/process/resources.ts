@@ -1,7 +1,7 @@
 /** What this process has to work with, and its fallbacks for what it lacks. A member logs both at its start, and `quorate why` reports the fallbacks. */
 
 import { isPoolSmall, poolThreads } from "../../base/async/thread-pool.js";
-import { hasWebAssemblyCrc32c, offerNativeCrc32c } from "../../base/crc32c.js";
+import { offerNativeCrc32c } from "../../base/crc32c.js";
 import type { Logger } from "../../base/logger.js";
 import type { Fallback } from "../../gen/quorate.js";
 import type { MemoryReadings } from "../../memory/readings.js";
@@ -88,11 +88,6 @@ function loadResources(memory: MemoryReadings): Resources {
       });
     }
   }
-  if (!hasWebAssemblyCrc32c())
-    missing.push({
-      text: "WebAssembly is not available",
-      advice: "Checksums take more CPU time. Start the member without --jitless and without ulimit -v",
-    });
   if (memory.residentBytes() === 0)
     missing.push({
       text: "Memory use cannot be measured",
