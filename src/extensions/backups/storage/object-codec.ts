@@ -1,4 +1,4 @@
-/** How objects are stored: compressed, and encrypted if there are recipients. The event loop does neither, and computes at most a checksum. */
+/** How objects are stored: compressed, and encrypted if there are recipients. The event loop does neither. */
 
 import { pipeline } from "node:stream";
 import { DamageError } from "../../../base/etcd/errors.js";
@@ -54,9 +54,9 @@ async function* givingBack(chunks: Chunks, pool: BufferPool | undefined): Chunks
 }
 
 async function* gzip(content: Chunks, isCompressed: boolean): Chunks {
-  if (!isCompressed) return yield* (await import("./stored-gzip.js")).storedGzip(content);
   const { createGzip, constants } = await import("node:zlib");
-  yield* pipeline(content, createGzip({ level: constants.Z_BEST_SPEED, chunkSize }), () => {});
+  const level = isCompressed ? constants.Z_BEST_SPEED : constants.Z_NO_COMPRESSION;
+  yield* pipeline(content, createGzip({ level, chunkSize }), () => {});
 }
 
 async function* gunzip(stored: Chunks, path: string): Chunks {

@@ -7,7 +7,6 @@ import { bech32 } from "@scure/base";
 import { Decrypter, Encrypter } from "age-encryption";
 import { assert } from "../../../../base/assert.js";
 import { DamageError } from "../../../../base/etcd/errors.js";
-import { storedGzip } from "../stored-gzip.js";
 import type { AgeJob, KeyKind } from "../thread/jobs.js";
 import { openPayload, payloadNonceBytes, plainChunkBytes, sealPayload, tagBytes } from "./age-payload.js";
 import { BackupKeyError } from "./key-error.js";
@@ -37,11 +36,8 @@ export function runAgeJob(job: AgeJob, input: Chunks): AsyncIterable<unknown> {
 async function* encrypt(input: Chunks, recipients: readonly string[], isCompressed: boolean): Chunks {
   const { header, fileKey } = await newHeader(recipients);
   yield header;
-  const level = constants.Z_BEST_SPEED;
-  yield* sealPayload(
-    isCompressed ? through(input, createGzip({ level, chunkSize })) : storedGzip(input),
-    fileKey,
-  );
+  const level = isCompressed ? constants.Z_BEST_SPEED : constants.Z_NO_COMPRESSION;
+  yield* sealPayload(through(input, createGzip({ level, chunkSize })), fileKey);
 }
 
 /** The library makes a header only as part of a file, and shows the file key only to recipients. So one without a stanza takes it. */
