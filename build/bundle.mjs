@@ -26,7 +26,6 @@ const common = {
 /** The packages that the bundles contain, as paths below `node_modules`. `packaging/` copies their licences, and lists them in the SBOM. */
 const packages = new Set();
 
-/** Returns the packages in this bundle. */
 async function build(options) {
   const { metafile } = await buildWithEsbuild({ ...options, metafile: true });
   const names = Object.values(metafile.outputs)
@@ -34,7 +33,6 @@ async function build(options) {
     .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
     .flatMap(([input]) => packageOf(input) ?? []);
   for (const name of names) packages.add(name);
-  return [...new Set(names)].sort();
 }
 
 /** Keeps names and short lines for stack traces, but saves a third of the size. */
@@ -115,12 +113,11 @@ async function bundleServer() {
 
 /** The thread for buckets and encryption, which the commands use too. Each library is in files of its own, and is loaded on demand. */
 async function bundleBackupThread() {
-  const outdir = join(serverDirectory, "backups");
-  const names = await build({
+  await build({
     ...common,
     ...compact,
     entryPoints: ["src/extensions/backups/storage/thread/backup-worker.ts"],
-    outdir,
+    outdir: join(serverDirectory, "backups"),
     format: "esm",
     splitting: true,
     // Only from the SDK's ES modules can the unused commands be dropped.
@@ -131,8 +128,6 @@ async function bundleBackupThread() {
     minifySyntax: true,
     banner: withRequire,
   });
-  // npm does not install these packages, so their licences come with the bundle.
-  writeFileSync(join(outdir, "licences.txt"), licencesOf(names));
 }
 
 /** Each text once, after the names of its packages. */
@@ -245,4 +240,7 @@ await bundleBackupThread();
 await copyClientModules();
 await bundleEmbedded();
 await bundleDashboard();
-writeFileSync(join(directory, "packages.json"), `${JSON.stringify([...packages].sort())}\n`);
+const bundled = [...packages].sort();
+writeFileSync(join(directory, "packages.json"), `${JSON.stringify(bundled)}\n`);
+// npm does not install most of these packages, so their licences come with the bundles.
+writeFileSync(join(directory, "licences.txt"), licencesOf(bundled));

@@ -17,7 +17,7 @@ afterAll(() => directory.remove());
 
 /** Development packages that a build uses. The others have 200 MB, which npm would check and unpack. */
 const forBuilds =
-  /^(?:@(?:aws-sdk|scure|smithy|types)\/.*|age-encryption|diff|esbuild|https-proxy-agent|preact|typescript)$/;
+  /^(?:@(?:aws-sdk|scure|smithy|types)\/.*|age-encryption|diff|esbuild|https-proxy-agent|pprof-format|preact|typescript)$/;
 
 function keepPackagesForBuilds(source: string): void {
   for (const name of ["package.json", "package-lock.json"]) {

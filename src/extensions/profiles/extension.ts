@@ -5,7 +5,7 @@ import { onlyGet, respond, respondError, respondText } from "../../http2/http/re
 import { ungatedEndpoints } from "../../net/api/http/gated.js";
 import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension } from "../../server/extension.js";
-import { encodeProfile, type Profile } from "./pprof-format.js";
+import type { Profile } from "./pprof-format.js";
 import { activeResourcesProfile, ProcessProfiler } from "./profiler.js";
 
 const folder = "/debug/pprof/";
@@ -36,6 +36,7 @@ function pages(profiler: ProcessProfiler, clock: Clock): ReadonlyMap<string, End
       const taken = await take(query);
       if (taken === undefined)
         return respondError(response, 500, "Could not enable CPU profiling: cpu profiling already in use");
+      const { encodeProfile } = await import("./pprof-format.js");
       respond(response, 200, "application/octet-stream", encodeProfile(taken));
     };
   const named: Readonly<Record<string, Endpoint>> = {

@@ -1,10 +1,6 @@
-/**
- * Writes profiles in the format of pprof (github.com/google/pprof, proto/profile.proto), which `go tool pprof` and pages with flame graphs
- * read. Each text is in one table, and all else names it by its index there.
- */
+/** Converts a profile to the format of pprof, which `go tool pprof` and pages with flame graphs read. */
 import { gzipSync } from "node:zlib";
-import { utf8Bytes } from "../../base/bytes.js";
-import { ProtoWriter } from "../../base/protobuf/protowire.js";
+import * as pprof from "pprof-format";
 
 export interface Frame {
   readonly functionName: string;
@@ -29,58 +25,39 @@ export interface Profile {
 }
 
 export function encodeProfile({ types, samples, takenMs, durationMs }: Profile): Buffer {
-  const texts = new IndexedTable<string>();
-  texts.of("", "");
-  const functions = new IndexedTable<Frame>();
-  const locations = new IndexedTable<Frame>();
-  const writer = new ProtoWriter(64 * 1024);
-  const typeField = (field: number, [name, unit]: readonly [string, string]): void =>
-    void writer.messageField(field, (inner) =>
-      inner.int64Field(1, texts.of(name, name)).int64Field(2, texts.of(unit, unit)),
-    );
-  for (const type of types) typeField(1, type);
-  for (const { stack, values } of samples)
-    writer.messageField(2, (sample) => {
-      sample.messageField(1, (ids) => {
-        for (const frame of stack) ids.varint(1 + locations.of(`${keyOf(frame)} ${frame.line}`, frame));
-      });
-      sample.messageField(2, (packed) => {
-        for (const value of values) packed.varint(Math.round(value));
-      });
-    });
-  for (const [at, frame] of locations.items.entries())
-    writer.messageField(4, (location) =>
-      location
-        .int64Field(1, at + 1)
-        .messageField(4, (line) =>
-          line.int64Field(1, 1 + functions.of(keyOf(frame), frame)).int64Field(2, frame.line),
-        ),
-    );
-  for (const [at, { functionName, file }] of functions.items.entries())
-    writer.messageField(5, (entry) => {
-      const name = texts.of(functionName, functionName);
-      entry
-        .int64Field(1, at + 1)
-        .int64Field(2, name)
-        .int64Field(3, name)
-        .int64Field(4, texts.of(file, file));
-    });
-  for (const text of texts.items) writer.bytesFieldAlways(6, utf8Bytes(text));
-  writer.int64Field(9, Math.round(takenMs) * 1e6).int64Field(10, Math.round(durationMs * 1e6));
-  return gzipSync(writer.finish());
+  const stringTable = new pprof.StringTable();
+  const functions = new Map<string, pprof.FunctionInput & { id: number }>();
+  const locations = new Map<string, pprof.LocationInput & { id: number }>();
+  const functionId = ({ functionName, file }: Frame): number => {
+    const [name, filename] = [stringTable.dedup(functionName), stringTable.dedup(file)];
+    return idIn(functions, `${name} ${filename}`, { name, systemName: name, filename });
+  };
+  const locationId = (frame: Frame): number => {
+    const line = { functionId: functionId(frame), line: frame.line };
+    return idIn(locations, `${line.functionId} ${line.line}`, { line: [line] });
+  };
+  const sampleType = types.map(([name, unit]) => ({
+    type: stringTable.dedup(name),
+    unit: stringTable.dedup(unit),
+  }));
+  const sample = samples.map(({ stack, values }) => ({
+    locationId: stack.map(locationId),
+    value: values.map(Math.round),
+  }));
+  const profile = new pprof.Profile({
+    sampleType,
+    sample,
+    location: [...locations.values()],
+    function: [...functions.values()],
+    stringTable,
+    timeNanos: BigInt(Math.round(takenMs)) * 1_000_000n,
+    durationNanos: Math.round(durationMs * 1e6),
+  });
+  return gzipSync(profile.encode());
 }
 
-const keyOf = ({ functionName, file }: Frame): string => `${file} ${functionName}`;
-
-/** Gives each item an index in a table. */
-class IndexedTable<Item> {
-  readonly items: Item[] = [];
-  private readonly indexes = new Map<string, number>();
-
-  of(key: string, item: Item): number {
-    const known = this.indexes.get(key);
-    if (known !== undefined) return known;
-    this.indexes.set(key, this.items.length);
-    return this.items.push(item) - 1;
-  }
+/** Adds `row` to the table if `key` is new. Ids count from 1. */
+function idIn<Row>(table: Map<string, Row & { id: number }>, key: string, row: Row): number {
+  if (!table.has(key)) table.set(key, { ...row, id: table.size + 1 });
+  return table.get(key)!.id;
 }
