@@ -1,5 +1,5 @@
 /**
- * Writes src/gen/descriptors.ts: the descriptor of every file of proto/, for the reflection service and the proxy.
+ * Writes src/gen/descriptors.ts: the descriptor of every file of proto/ outside of foreign/, for the reflection service and the proxy.
  * Usage: node proto/descriptors.mjs [folder that holds src/gen]
  */
 import { execFileSync } from "node:child_process";
@@ -16,6 +16,7 @@ function buildDescriptors() {
   const folder = mkdtempSync(join(tmpdir(), "descriptors-"));
   try {
     cpSync(join(root, "proto"), folder, { recursive: true });
+    rmSync(join(folder, "foreign"), { recursive: true });
     const reflection = readFileSync(join(folder, "reflection.proto"), "utf8");
     const older = reflection.replace("package grpc.reflection.v1;", "package grpc.reflection.v1alpha;");
     writeFileSync(join(folder, "reflection_v1alpha.proto"), older);

@@ -1,5 +1,6 @@
 /** The problems reported by processes that are not members yet (--initial-cluster-state=auto). */
-import { readWaiting, type WaitingReason } from "../../base/etcd/waiting-status.js";
+import type { WaitingReason } from "../../base/etcd/waiting-status.js";
+import { readWaiting } from "../../client/connection/status-details.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Session } from "../session.js";
 
@@ -16,8 +17,6 @@ export async function waitingProblems(
   };
   const outcomes = await Promise.allSettled(endpoints.map(ask));
   const errors = outcomes.flatMap((one) => (one.status === "rejected" ? (one.reason as Error) : []));
-  const all = errors.flatMap(
-    (error) => readWaiting(error.cause instanceof RpcStatus ? error.cause : error) ?? [],
-  );
+  const all = errors.flatMap(({ cause }) => (cause instanceof RpcStatus ? (readWaiting(cause) ?? []) : []));
   return [...new Map(all.map((one) => [one.text, one])).values()];
 }

@@ -1,6 +1,5 @@
 /** Turns the status of a failed call into an error of this client, and finds out if a failed write may have had an effect. */
 
-import { readWaiting } from "../../base/etcd/waiting-status.js";
 import { LostStatus } from "../../http2/client/client-call.js";
 import { RefusedStatus, type RpcStatus } from "../../http2/rpc.js";
 import {
@@ -14,6 +13,7 @@ import {
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { SentCall } from "./call-target.js";
+import { readWaiting } from "./status-details.js";
 
 /**
  * Converts foreign errors to `Internal`, so that callers see only one error class. They do not show whether

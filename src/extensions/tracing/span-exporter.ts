@@ -5,12 +5,12 @@
 
 import { atMost } from "../../base/async/at-most.js";
 import { backoffMs } from "../../base/backoff.js";
-import { utf8Bytes } from "../../base/bytes.js";
+import { emptyBytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { Logger } from "../../base/logger.js";
-import { ProtoWriter } from "../../base/protobuf/protowire.js";
 import type { Clock } from "../../core/ports/clock.js";
+import * as otlp from "../../gen/otlp.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client/client.js";
 import { partialSuccess, type Retry, retryAfter } from "./collector-answer.js";
 import type { SpanContext } from "./trace-context.js";
@@ -208,51 +208,47 @@ export class SpanExporter {
   }
 }
 
-function attributes(writer: ProtoWriter, field: number, values: Span["attributes"]): void {
-  for (const [name, value] of Object.entries(values))
-    writer.messageField(field, (pair) =>
-      pair.bytesField(1, utf8Bytes(name)).messageField(2, (any) => {
-        if (typeof value === "string") any.bytesFieldAlways(1, utf8Bytes(value));
-        else any.varint(3 * 8).varint(value);
-      }),
-    );
-}
-
-/** ExportTraceServiceRequest: one resource with one scope. */
+/** The request has one resource with one scope. */
 export function encodeSpans(
   spans: readonly Span[],
-  { serviceName, instanceId }: Pick<ExporterOptions, "serviceName" | "instanceId">,
+  { serviceName, instanceId }: ExporterOptions,
 ): Uint8Array {
-  const resource = {
+  const attributes = otlpAttributes({
     "service.name": serviceName,
     ...(instanceId === "" ? {} : { "service.instance.id": instanceId }),
-  };
-  const writer = new ProtoWriter(256 * spans.length);
-  writer.messageField(1, (ofResource) => {
-    ofResource.messageField(1, (inner) => attributes(inner, 1, resource));
-    ofResource.messageField(2, (ofScope) => {
-      ofScope.messageField(1, (scope) => scope.bytesField(1, utf8Bytes("quorate")));
-      for (const span of spans) ofScope.messageField(2, (inner) => encodeSpan(inner, span));
-    });
   });
-  return writer.finish();
+  const scopeSpans = [{ scope: { name: "quorate" }, spans: spans.map(otlpSpan) }];
+  return otlp.ExportTraceServiceRequest.encode({
+    resourceSpans: [{ resource: { attributes }, scopeSpans }],
+  }).finish();
 }
 
-function encodeSpan(writer: ProtoWriter, span: Span): void {
-  writer.bytesField(1, span.traceId).bytesField(2, span.spanId);
-  if (span.parentId !== undefined) writer.bytesField(4, span.parentId);
-  writer.bytesField(5, utf8Bytes(span.name)).int64Field(6, span.kind === "server" ? 2 : 1);
-  fixed64(writer, 7, span.startedMs);
-  fixed64(writer, 8, span.endedMs);
-  attributes(writer, 9, span.attributes);
-  const { error } = span;
-  if (error !== undefined)
-    writer.messageField(15, (status) => status.bytesField(2, utf8Bytes(error)).int64Field(3, 2));
+function otlpSpan(span: Span): otlp.Span {
+  return {
+    traceId: span.traceId,
+    spanId: span.spanId,
+    parentSpanId: span.parentId ?? emptyBytes,
+    name: span.name,
+    kind: span.kind === "server" ? otlp.SpanKind.SERVER : otlp.SpanKind.INTERNAL,
+    startTimeUnixNano: nanoseconds(span.startedMs),
+    endTimeUnixNano: nanoseconds(span.endedMs),
+    attributes: otlpAttributes(span.attributes),
+    status: span.error === undefined ? undefined : { code: otlp.SpanStatusCode.ERROR, message: span.error },
+  };
 }
 
-/** A time in nanoseconds since 1970. */
-function fixed64(writer: ProtoWriter, field: number, ms: number): void {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64LE(BigInt(Math.round(ms * 1_000)) * 1_000n);
-  writer.varint(field * 8 + 1).raw(bytes);
+function otlpAttributes(values: Span["attributes"]): otlp.Attribute[] {
+  return Object.entries(values).map(([key, value]) => ({
+    key,
+    value: {
+      kind:
+        typeof value === "string"
+          ? { $case: "stringValue", value }
+          : { $case: "intValue", value: BigInt(value) },
+    },
+  }));
+}
+
+function nanoseconds(ms: number): bigint {
+  return BigInt(Math.round(ms * 1_000)) * 1_000n;
 }

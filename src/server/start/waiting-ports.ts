@@ -1,6 +1,5 @@
 /** The ports of a process that is no member yet. It is alive and not ready, and tells each caller why. */
 import { clientHas } from "../../base/etcd/known-clients.js";
-import { waitingStatus } from "../../base/etcd/waiting-status.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { GrpcService, type ServedMethod } from "../../http2/grpc/grpc-service.js";
@@ -24,6 +23,7 @@ import { connectionOptions } from "../compose-services.js";
 import { errorMapper } from "../error-mapper.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import type { Listeners } from "../network/listeners.js";
+import { waitingStatus } from "./waiting-status.js";
 
 const noMember = new RpcStatus(StatusCode.Unavailable, "its process runs, and waits to become a member");
 /**
@@ -41,8 +41,7 @@ export async function openWaitingPorts(
   const refusal = (call: CallContext): RpcStatus => {
     call.sendAway({ ageMsMin: reconnectMs, awayMs: 0 });
     if (clientHas(call, "repeatsCalls")) return noConnection;
-    const { message, details } = waitingStatus(loop.waiting);
-    return new RpcStatus(StatusCode.Unavailable, message, details);
+    return waitingStatus(loop.waiting);
   };
   const peerRefusal = (call: CallContext): RpcStatus => {
     loop.noteCall(call.metadata(":authority"));

@@ -7,9 +7,9 @@
  * (server/compose-routing.ts). A call that depends on a name without that proof is handed back, and is treated as without forwarding.
  */
 
-import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
+import { emptyBytes, equalBytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { ProtoWriter } from "../../../base/protobuf/protowire.js";
+import { Status } from "../../../gen/rpc_status.js";
 import type { CallMetadata } from "../../../http2/client/client.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { metadataOf } from "./relay.js";
@@ -53,9 +53,8 @@ export function namesClient(call: CallContext): boolean {
 
 /** A google.rpc.Status with one empty detail. By its type, the forwarding member tells `unvouchedError` from a denial of its client. */
 function unvouchedDetails(text: string): Uint8Array {
-  const type = utf8Bytes("type.googleapis.com/quorate.peer.v1.Unvouched");
-  const status = new ProtoWriter().int64Field(1, StatusCode.PermissionDenied).bytesField(2, utf8Bytes(text));
-  return status.messageField(3, (detail) => detail.bytesField(1, type)).finish();
+  const details = [{ typeUrl: "type.googleapis.com/quorate.peer.v1.Unvouched", value: emptyBytes }];
+  return Status.encode({ code: StatusCode.PermissionDenied, message: text, details }).finish();
 }
 
 export function unvouchedError(forwarder: "member" | "standby", condition: string): RpcStatus {

@@ -1,0 +1,27 @@
+/** Reads the details of a failed call: the google.rpc.Status in its trailers. */
+import { errorInfoType, type WaitingReason, waitingDomain } from "../../base/etcd/waiting-status.js";
+import { ErrorInfo, Status } from "../../gen/rpc_status.js";
+import type { RpcStatus } from "../../http2/rpc.js";
+
+/** The details of one type. Malformed ones count as absent, because any proxy may have written them. */
+export function detailsOf<Detail>(
+  { details }: RpcStatus,
+  typeUrl: string,
+  type: { decode(bytes: Uint8Array): Detail },
+): readonly Detail[] {
+  if (details === undefined) return [];
+  try {
+    const ofType = Status.decode(details).details.filter((detail) => detail.typeUrl === typeUrl);
+    return ofType.map(({ value }) => type.decode(value));
+  } catch {
+    return [];
+  }
+}
+
+/** Why a process is no member yet. Undefined for any other status. */
+export function readWaiting(status: RpcStatus): WaitingReason | undefined {
+  const info = detailsOf(status, errorInfoType, ErrorInfo).find(({ domain }) => domain === waitingDomain);
+  if (info === undefined) return undefined;
+  const { name = "", text = "", advice = "" } = info.metadata;
+  return { code: info.reason, name, text, advice };
+}
