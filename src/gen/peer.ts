@@ -98,7 +98,7 @@ export interface Reply {
     /** A Raft message for a caller that the called member cannot call. */
     { $case: "message"; value: Message }
     | //
-    /** Set by a relay that stops, after the first reply: the caller should end the call, and take another route. Ignored before release 0.6. */
+    /** Set by a relay that stops, after the first reply: the caller should end the call, and take another route. */
     { $case: "relayStops"; value: boolean }
     | undefined;
 }
@@ -122,7 +122,11 @@ export interface Accepted {
     | number
     | undefined;
   /** The watermark that it has of the caller, as in the metadata of a call. */
-  watermark?: string | undefined;
+  watermark?:
+    | string
+    | undefined;
+  /** Its release of quorate. Absent from release 0.7. */
+  release?: string | undefined;
 }
 
 /** See MemberOrigin in src/core/ports/peer-rpcs.ts. */
@@ -134,8 +138,7 @@ export interface Origin {
   isRestored: boolean;
   survivors: bigint[];
   terms: TermSpan[];
-  /** Absent before release 0.5.1. */
-  processId?: string | undefined;
+  processId: string;
 }
 
 export interface TermSpan {
@@ -199,7 +202,7 @@ export interface WaitingResponse {
     | undefined;
   /** It has --force-new-cluster, and has heard of no other data. */
   isForcing: boolean;
-  /** It has found its data damaged or rolled back. Absent before release 0.5.1. */
+  /** It has found its data damaged or rolled back. */
   isDamaged: boolean;
 }
 
@@ -287,7 +290,7 @@ export interface RenewLeasesResponse {
 
 /** See src/member/leases/lease-timing.ts. */
 export interface DelayExpiryRequest {
-  /** How late leases should expire. Release 0.5.0 sends 0, which stands for the longest delay. */
+  /** How late leases should expire. */
   delayMs: number;
 }
 
@@ -355,7 +358,7 @@ export interface MembersResponse {
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;
-  /** Authentication is on. Absent from release 0.4. */
+  /** Authentication is on. */
   hasAuth?: boolean | undefined;
   origin?: Origin | undefined;
   removed: bigint[];
@@ -1134,6 +1137,7 @@ function createBaseAccepted(): Accepted {
     replayedIndex: undefined,
     leaseExtensionMs: undefined,
     watermark: undefined,
+    release: undefined,
   };
 }
 
@@ -1159,6 +1163,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.watermark !== undefined) {
       writer.uint32(58).string(message.watermark);
+    }
+    if (message.release !== undefined) {
+      writer.uint32(66).string(message.release);
     }
     return writer;
   },
@@ -1232,6 +1239,14 @@ export const Accepted: MessageFns<Accepted> = {
             message.watermark = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.release = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1254,7 +1269,7 @@ function createBaseOrigin(): Origin {
     isRestored: false,
     survivors: [],
     terms: [],
-    processId: undefined,
+    processId: "",
   };
 }
 
@@ -1291,7 +1306,7 @@ export const Origin: MessageFns<Origin> = {
     for (const v of message.terms) {
       TermSpan.encode(v!, writer.uint32(58).fork()).join();
     }
-    if (message.processId !== undefined) {
+    if (message.processId !== "") {
       writer.uint32(66).string(message.processId);
     }
     return writer;

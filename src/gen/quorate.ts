@@ -235,14 +235,10 @@ export interface MemberLoadResponse {
   members: Member[];
   /** Why its peer port admits its clients; empty if it does not. Not among the errors of its status, which tools take for bad health. */
   peerExposure: string;
-  /** Absent from an earlier release. */
   safeguards: Safeguards | undefined;
   fallbacks: Fallback[];
-  /** Absent without TLS, and from an earlier release. */
-  certificates?:
-    | CertificateReport
-    | undefined;
-  /** Absent before release 0.6.1. */
+  /** Absent without TLS. */
+  certificates?: CertificateReport | undefined;
   joining?: JoiningMembers | undefined;
 }
 
@@ -271,11 +267,10 @@ export interface CertificateReport {
   moreClients: number;
   /** The path and the reason for each file that is missing in `own`, because the member has never been able to read it. */
   unreadable: string[];
-  /** Absent before release 0.6.1. */
   faults?:
     | CertificateFaults
     | undefined;
-  /** Only for the role root. Absent up to release 0.6.1. */
+  /** Only for the role root. */
   issuers?: ClientIssuers | undefined;
 }
 
@@ -657,7 +652,7 @@ export interface StandbyWaitResponse {
     | undefined;
   /** What the standby has. */
   revision: bigint;
-  /** The name in the request. An earlier release ignores the name, and leaves this empty. */
+  /** The name in the request. */
   standby: string;
 }
 

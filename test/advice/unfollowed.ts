@@ -15,11 +15,7 @@ export const unfollowed: Readonly<Record<string, readonly string[]>> = {
     "the bootstrap needs the agreement of",
     "this standby has not received its users yet",
   ],
-  "It needs a member of etcd or of an earlier release": [
-    "If it was not: quorate standby resume",
-    "empty its --data-dir…",
-    "runs an older release; finish the upgrade",
-  ],
+  "It needs a member of etcd": ["If it was not: quorate standby resume", "empty its --data-dir…"],
   "It needs two addresses behind one DNS name": ["two processes have the name"],
   "A test runs the same command from another text, in a similar state": [
     "only for a member that is known to be wrong",

@@ -192,7 +192,7 @@ test("why gives advice only about what it knows to be missing", async () => {
   expect(texts(archiving, plain)).toEqual([]);
   expect(texts(plain)).toEqual(["No member saves continuous backups"]);
   expect(texts(), "while all processes wait").toEqual([]);
-  expect(texts(plain, { name: "earlier release", load: {} }, { name: "down", load: undefined })).toEqual([]);
+  expect(texts(plain, { name: "down", load: undefined })).toEqual([]);
   expect(texts(archiving, trial)).toEqual([
     "Auto-compaction is off at m3",
     "A client port serves without TLS at m3",

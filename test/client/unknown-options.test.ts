@@ -146,7 +146,7 @@ test("a put with the `ttlSeconds` of a session keeps its key, and names its own 
   expect(warnings).toEqual([expect.stringContaining('use "ttl"')]);
 });
 
-test("a put that names its lease ignores a `ttl`, as in release 0.5", async () => {
+test("a put that names its lease ignores a `ttl`", async () => {
   const { id: lease } = await client.leases.grant(600);
   const shared = { lease, ttl: 5 };
   await client.kv.put("leased", "1", shared);

@@ -1,10 +1,9 @@
-/** The guards around the leader's decisions. If these fail, a stranger joins, a healthy cluster is forced, or a rollback becomes impossible. */
+/** The guards around the leader's decisions. If these fail, a stranger joins, or a healthy cluster is forced. */
 import "../support/vitest/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
-import { ownFeatureVersion } from "../../src/core/apply/own-requests.js";
 import { Membership } from "../../src/core/membership/membership.js";
-import { requireFeatureVersion } from "../../src/core/membership/own-program.js";
+import { requireOwnProgram } from "../../src/core/membership/own-program.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { encodeConfChange } from "../../src/core/raft/codec.js";
@@ -29,13 +28,15 @@ const m3: JoinRequest = {
   nonce: "n",
 };
 
+const runEtcdOnSecond = (membership: Membership) =>
+  membership.setAttributes(2n, { name: "m2", clientUrls: ["c"], etcdSince: 1 });
+
 function fakeLog(membership: Membership) {
   return {
     requests: {
       linearize: async () => {},
-      propose: async (_field: number, body: Uint8Array, _caller: unknown, known: Map<bigint, number>) => {
-        requireFeatureVersion(ownFeatureVersion, membership, (id) => known.get(id), "changes");
-        membership.raiseFeatureVersion(ownFeatureVersion);
+      propose: async (_field: number, body: Uint8Array) => {
+        requireOwnProgram(membership, "changes");
         membership.applySelfManaged(body);
       },
     },
@@ -55,7 +56,7 @@ function fakeLog(membership: Membership) {
   };
 }
 
-/** The leader m1 of three members, of which m3 is down. `links`: the feature versions of those that it reaches. */
+/** The leader m1 of three members, of which m3 is down. `links`: those that it reaches. */
 function setUp({ term = 5, isAuto = true, clientUrls = ["c"] } = {}) {
   vi.useFakeTimers();
   const membership = new Membership({ records: new MemoryState() });
@@ -68,10 +69,11 @@ function setUp({ term = 5, isAuto = true, clientUrls = ["c"] } = {}) {
       clientUrls,
       isLearner: false,
     });
-  const links = new Map([1n, 2n].map((id) => [id, ownFeatureVersion]));
+  const links = new Set([1n, 2n]);
   const refusing = new Set<bigint>();
   const about = (id: bigint) => ({
-    ...{ isActive: links.has(id), activeMs: 0, featureVersion: links.get(id) },
+    isActive: links.has(id),
+    activeMs: 0,
     problem: refusing.has(id) ? { isRefusal: true } : undefined,
   });
   const learner = { match: 0, state: "probe" };
@@ -184,10 +186,10 @@ test("while the CAs of the peer port are unknown, nobody joins, and no report sa
   expect(await join()).toEqual(waits("cannot check whom its peer port admits: ca.crt is empty"));
 });
 
-test.each([true, false])("beside an older release, only an operator repairs (auto: %s)", async (isAuto) => {
-  const { join, links, membership } = setUp({ isAuto });
-  links.set(2n, ownFeatureVersion - 1);
-  expect(await join()).toEqual(waits(isAuto ? "update or start m2" : "runs without"));
+test.each([true, false])("beside etcd, only an operator repairs (auto: %s)", async (isAuto) => {
+  const { join, membership } = setUp({ isAuto });
+  runEtcdOnSecond(membership);
+  expect(await join()).toEqual(waits(isAuto ? "etcd runs on m2" : "runs without"));
   const change = { kind: "repair", id: 3n, peerUrls: m3.peerUrls } as const;
   await fakeLog(membership).decisions.decideNext({ change, isRepeated: false });
   expect(await join()).toEqual(admitted);
@@ -195,17 +197,17 @@ test.each([true, false])("beside an older release, only an operator repairs (aut
 
 test.each([
   ["a new cluster logs its size at once", 1, 3],
-  ["a cluster that has switched to auto logs nothing, and can roll back", 5, undefined],
+  ["a cluster that has switched to auto logs nothing", 5, undefined],
 ])("%s", async (_title, term, size) => {
   const { links, membership } = setUp({ term });
-  links.set(3n, ownFeatureVersion);
+  links.add(3n);
   await pass();
   expect(membership.selfManaged?.size).toBe(size);
 });
 
 test("the size file counts when it is valid, and all connected voters have it", async () => {
   const { port, ask, problems, selfManaged, links } = setUp();
-  links.set(3n, ownFeatureVersion);
+  links.add(3n);
   port.readSizeFile = async () => "five";
   await pass();
   expect(problems()).toMatch(/^m1 ignores its --cluster-size-file/);
@@ -228,7 +230,7 @@ test("a learner is removed after five minutes without progress, but not during i
   await pass(learnerStallMs - 2_000);
   learner.match++;
   await pass(learnerStallMs - 2_000);
-  links.set(7n, ownFeatureVersion);
+  links.add(7n);
   learner.state = "snapshot";
   await pass(10_000);
   expect(membership.isRemoved(7n)).toBe(false);
@@ -256,7 +258,7 @@ test.each<[string, string, (cluster: ReturnType<typeof setUp>) => unknown]>([
   ["peer_port", "it serves without TLS", ({ auth }) => Object.assign(auth, { enabled: true })],
   ["flags", "m2 runs without", ({ ask }) => ask.mockResolvedValue({ isAuto: false })],
   ["flags", "token differs", ({ ask }) => ask.mockResolvedValue({ isAuto: true, token: "u" })],
-  ["release", "update or start m2", ({ links }) => links.set(2n, 1)],
+  ["release", "etcd runs on m2", ({ membership }) => runEtcdOnSecond(membership)],
   ["members", "too many learner", ({ membership }) => membership.add(added(true))],
   ["members", "still a learner", ({ membership }) => membership.add(added(true), { replaces: 2n })],
 ])("what would stop a rebuild is reported before a disk is lost: %s, %s", async (cause, reason, change) => {
@@ -325,7 +327,7 @@ test("the log advises force only if the quorum is still missing at the next look
   const lose = (isLost: boolean) => {
     Object.assign(cluster, { isWithoutLeader: isLost });
     if (isLost) links.delete(2n);
-    else links.set(2n, ownFeatureVersion);
+    else links.add(2n);
   };
   for (const isLost of [true, false, true]) {
     lose(isLost);

@@ -29,7 +29,7 @@ async function askRelease(endpoint: string): Promise<string | undefined> {
       readonly quoratecommit?: string;
     };
     const { etcdserver, quorate, quoratecommit } = versions;
-    // A member of etcd, or of the first release of quorate.
+    // A member of etcd.
     return quorate === undefined ? etcdserver : releaseText(quorate, quoratecommit);
   } catch {
     return undefined;

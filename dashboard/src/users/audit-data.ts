@@ -100,7 +100,7 @@ async function searchMember(
     if (!(error instanceof GatewayError)) throw error;
     if (error.code === Code.PermissionDenied)
       throw new GatewayError("Only users with the role root may read the audit log", error.code);
-    return error.code === Code.NotFound ? "its release has no search for audit logs" : error.message;
+    return error.message;
   }
 }
 

@@ -10,6 +10,8 @@ export const oldestClusterVersion = "3.0.0";
 export const storageVersion = "3.7.0";
 /** The release of quorate. Its source is package.json: test/reference/generated.test.ts copies it here. */
 export const quorateVersion = "0.7.0";
+/** The oldest release of quorate whose members ours work with. An upgrade from an earlier one installs it first. */
+export const oldestPeerRelease = "0.7.0";
 
 /** "0.2.0 (4efd198f3b21)". The commit can be unknown. */
 export function releaseText(version: string, commit: string | undefined): string {

@@ -38,8 +38,7 @@ export async function continueRotation(
       `these still connect with the old CA:\n${old.map((line) => `  ${line}\n`).join("")}Give them their new files, or lock them out with --now`,
     );
   // A member reloads its CAs, and keeps the connections that the old one has admitted.
-  const left =
-    rotation.phase === "only new" ? reports.flatMap((report) => oldClientsIn(draft, report) ?? []) : [];
+  const left = rotation.phase === "only new" ? reports.flatMap((report) => oldClientsIn(draft, report)) : [];
   if (left.length > 0)
     throw refusal(`${left[0]} is still connected with the old CA; restart the members one at a time`);
   const phase = rotationPhases[rotationPhases.indexOf(rotation.phase) + 1];
@@ -64,19 +63,13 @@ export async function oldClients(
   plan: Plan,
 ): Promise<readonly string[]> {
   const lines: string[] = [];
-  for (const host of plan.hosts)
-    lines.push(
-      ...(oldClientsIn(draft, await reportOf(client, host)) ?? [
-        `any client of ${host.name}, whose release does not list them`,
-      ]),
-    );
+  for (const host of plan.hosts) lines.push(...oldClientsIn(draft, await reportOf(client, host)));
   return [...new Set(lines)];
 }
 
-/** Undefined for a member of an earlier release. */
-function oldClientsIn(draft: Draft, report: CertificateReport | undefined): readonly string[] | undefined {
+function oldClientsIn(draft: Draft, report: CertificateReport | undefined): readonly string[] {
   const { subject } = certificateOf(draft, "ca");
-  return report?.issuers?.issuers
+  return (report?.issuers?.issuers ?? [])
     .filter(({ issuer }) => issuer !== subject)
     .flatMap(({ clients, moreClients }) => [
       ...clients

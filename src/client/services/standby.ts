@@ -22,7 +22,6 @@ import {
 import type { IntegerLike } from "../bytes.js";
 import type { Connection } from "../connection/connection.js";
 import { clientMethod } from "../connection/method.js";
-import { GrpcCode, unsentError } from "../errors.js";
 import type { CallOptions, EndpointCallOptions } from "../options.js";
 import { checkOptions } from "../unknown-options.js";
 
@@ -78,14 +77,7 @@ export class StandbyCalls {
   async promote(how: PromoteOptions = {}, options: CallOptions = {}): Promise<StandbyPromoteResponse> {
     checkOptions(how);
     const { afterLastWrite = false, isPractice = false, force } = how;
-    const response = await this.connection.unary(
-      methods.promote,
-      { afterLastWrite, isPractice, force },
-      options,
-    );
-    if (force === true && response.wasPromoted)
-      throw unsentError(GrpcCode.Unimplemented, "this release of the cluster cannot force a promotion");
-    return response;
+    return this.connection.unary(methods.promote, { afterLastWrite, isPractice, force }, options);
   }
 
   /** Demotes this cluster and sends its clients to `successors`. Without any, it resumes writes, unless the other cluster is a primary. */
@@ -116,17 +108,7 @@ export class StandbyCalls {
     revision: IntegerLike = 0,
     { standby = "", ...options }: WaitOptions = {},
   ): Promise<StandbyWaitResponse> {
-    const response = await this.connection.unary(
-      methods.wait,
-      { revision: BigInt(revision), standby },
-      options,
-    );
-    if (response.standby !== standby)
-      throw unsentError(
-        GrpcCode.Unimplemented,
-        "this release of the primary cannot wait for a named standby",
-      );
-    return response;
+    return this.connection.unary(methods.wait, { revision: BigInt(revision), standby }, options);
   }
 
   /**

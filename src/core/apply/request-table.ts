@@ -53,8 +53,7 @@ export interface OwnRequest extends RequestRow {
    * is refused until all members have the feature version. Afterwards the log has the feature version (`Membership.featureVersion`), and members below it are not
    * spoken with: also one that joins later, or starts again with an older release.
    *
-   * 1 is the release of commit ddfe1e73, 2 that of c6811559, 3 that of c430cf51, 4 is 0.2.0, 5 is 0.4.0. A request that a published release does not
-   * know takes the next number.
+   * Stores keep these numbers, so they never change. A request that a published release does not know takes the next number.
    */
   readonly featureVersion: number;
 }

@@ -6,8 +6,8 @@ import type { Degradation } from "./degradation.js";
 export interface Vitals {
   /** How long a write to its log takes, ms: the median of the last ones, or the age of the current one if that is more. */
   readonly syncMs: number;
-  /** How long its disk typically takes for a write to the log, without the member's own delays, ms. Undefined before release 0.5.1. */
-  readonly diskMs?: number | undefined;
+  /** How long its disk typically takes for a write to the log, without the member's own delays, ms. */
+  readonly diskMs: number;
   /** How long its event loop typically waits for a CPU, ms. Undefined until it has been measured. */
   readonly cpuWaitMs: number | undefined;
   readonly applied: Index;

@@ -91,7 +91,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
     /** Keeps the record. It changes when this member first hears of another one, and with each watermark. */
     private readonly keep: (record: LineageRecord) => void,
     /** See `MemberOrigin.processId`. */
-    readonly processId?: string,
+    readonly processId = "",
   ) {
     this.terms = new TermSpans(record.terms);
   }

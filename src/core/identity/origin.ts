@@ -50,9 +50,8 @@ export function isTwin(other: ProcessIdentity | undefined, own: ProcessIdentity)
   return other?.dataId === own.dataId && other.forcedId === own.forcedId && !isSameProcess(other, own);
 }
 
-/** Before release 0.5.1, a process had no id. */
 export function isSameProcess(other: ProcessIdentity | undefined, own: ProcessIdentity): boolean {
-  return other?.dataId === own.dataId && (other.processId ?? "") === (own.processId ?? "");
+  return other?.dataId === own.dataId && other.processId === own.processId;
 }
 
 export function sharesUrl(

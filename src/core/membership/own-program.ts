@@ -1,6 +1,7 @@
 /** Refuses entries of the log that a member could not apply, because it runs an older release of quorate, or etcd. */
 import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
+import { oldestFeatureVersion } from "../apply/own-requests.js";
 import type { Membership } from "./membership.js";
 
 /** The advice for a member that needs a rebuild. */
@@ -17,8 +18,8 @@ export function requireFeatureVersion(
   featureVersionOf: (member: MemberId) => number | undefined,
   what: string,
 ): void {
-  // The log has it already, and no older member gets the log.
-  if (membership.featureVersion >= featureVersion) return;
+  // A member below either of these gets no log.
+  if (featureVersion <= Math.max(oldestFeatureVersion, membership.featureVersion)) return;
   const others = membership.members().filter(({ id }) => (featureVersionOf(id) ?? 0) < featureVersion);
   if (others.length === 0) return;
   const names = others.map(({ name, id }) => name || id.toString(16)).join(", ");

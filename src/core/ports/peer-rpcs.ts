@@ -141,7 +141,7 @@ export interface ClusterDirectory {
   readonly removed?: readonly MemberId[] | undefined;
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
-  /** Authentication is on. Absent for etcd, and for release 0.4. */
+  /** Authentication is on. Absent for etcd. */
   readonly hasAuth?: boolean | undefined;
   /** See `Replication.isSettled`. */
   readonly isSettled: boolean;
@@ -161,8 +161,8 @@ export interface ClusterDirectory {
 export interface MemberOrigin extends Origin {
   /** The id of its own data directory. */
   readonly dataId: string;
-  /** A new random id at each start, so it tells a member from a copy of its data directory. Absent before release 0.5.1. */
-  readonly processId?: string | undefined;
+  /** A new random id at each start, so it tells a member from a copy of its data directory. */
+  readonly processId: string;
   /** When the cluster was bootstrapped; 0 if it was restored, or an earlier release did that. */
   readonly sinceMs: EpochMs;
   readonly isRestored: boolean;

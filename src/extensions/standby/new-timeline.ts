@@ -1,9 +1,8 @@
 /** A cluster that accepts writes after another one starts a timeline above every revision that clients may have seen there. */
 import type { Revision } from "../../base/brand.js";
-import { StoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
-import { type Caller, withoutCancel } from "../../core/auth/caller.js";
+import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision, type LastKnownRevision } from "../../core/timelines/first-revision.js";
 import { unpromotedId } from "../../core/timelines/precedence.js";
@@ -11,7 +10,7 @@ import type { TimelineStarted } from "../../gen/quorate.js";
 import { randomId } from "../../member/cluster/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { standbyLimits } from "./limits.js";
-import { clientUrlsOf, refusalError, writeRoleStep, writeSite, writeStep } from "./steps.js";
+import { refusalError, writeRoleStep, writeSite } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;
@@ -76,31 +75,6 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
   });
 }
 
-async function startTimeline(member: Member, value: TimelineStarted, caller: Caller): Promise<void> {
-  try {
-    await writeSite(member, { $case: "timelineStarted", value }, caller);
-  } catch (error) {
-    if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;
-    await startTimelineByPause(member, value, caller);
-  }
-}
-
-/**
- * The first entry of feature version 4 is rejected while a member is down, because its release is unknown. Two older entries have the same
- * effect: a pause as in a switchover, and a promotion. Writes are rejected between both, and the pause ends by itself if the second fails.
- */
-async function startTimelineByPause(
-  member: Member,
-  { history, firstRevision }: TimelineStarted,
-  caller: Caller,
-): Promise<void> {
-  const { timelines, relatedSites } = member.access.standby;
-  const successors = relatedSites.at(-1)?.endpoints ?? clientUrlsOf(member);
-  const pause = { successors, id: history, isFinal: false, atMs: 0n, ofHistory: timelines.at(-1)?.id ?? "" };
-  await writeStep(member, { $case: "handOver", value: pause }, caller);
-  await writeRoleStep(
-    member,
-    { $case: "promotion", value: { history, firstRevision, isPractice: false } },
-    withoutCancel(caller),
-  );
+function startTimeline(member: Member, value: TimelineStarted, caller: Caller): Promise<void> {
+  return writeSite(member, { $case: "timelineStarted", value }, caller);
 }

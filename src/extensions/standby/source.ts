@@ -232,7 +232,7 @@ export class ClusterSource implements Source {
   }
 
   async confirm(request: StandbyConfirmRequest): Promise<void> {
-    // A drill says only that it leaves. So it counts for no wait, whatever release the primary has.
+    // A drill says only that it leaves. So it counts for no wait.
     if (this.settings.isPractice && request.left.length === 0) return;
     await (await this.member()).standby.confirm(request);
   }
@@ -301,6 +301,6 @@ function readable(error: unknown): unknown {
   if (!isUnknown) return error;
   const who = error.endpoint ?? "the primary";
   return new Error(
-    `${who} is no URL for clients (as of --advertise-client-urls), or belongs to etcd or an older release, which no standby can follow`,
+    `${who} is no URL for clients (as of --advertise-client-urls), or belongs to etcd, which no standby can follow`,
   );
 }

@@ -22,7 +22,7 @@ export async function writeRoleStep(member: Member, step: RoleStep, caller: Call
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
-/** Works like `writeStep`, for entries of feature version 4. Errors: also FailedPrecondition while a member is not known to have that version. */
+/** Works like `writeStep`, for entries of feature version 4. */
 export async function writeSite(
   member: Member,
   step: NonNullable<SiteEntry["step"]>,

@@ -15,10 +15,6 @@ import type { PartContext } from "../context.js";
 import { News } from "../news.js";
 import type { Settings } from "../settings.js";
 
-/** Releases below this feature version rely on a heartbeat response for 200 ms. */
-const shortRenewalFeatureVersion = 4;
-/** As `forgetLeaderMs`, for a leader of such a release. */
-const forgetOlderLeaderMs = 275;
 /** The first campaign waits this long, because the other voters forget the leader at about the same time. */
 const firstCampaignMs = 5;
 /** Campaigns of each voter. The first can come before the others have their evidence. After the last, the election timeout applies. */
@@ -26,8 +22,6 @@ const campaignsMax = 3;
 
 export class EarlyElection {
   private heartbeatAtMs = 0;
-  /** The last term whose leader is known to have `shortRenewalFeatureVersion`. The link forgets that when it closes. */
-  private currentReleaseTerm: Term = 0;
   private cancel: (() => void) | undefined;
 
   constructor(
@@ -49,24 +43,18 @@ export class EarlyElection {
   }
 
   private hearLeader(): void {
-    const { core, clock, peers } = this.deps;
-    const { leader, term } = core.raft.state;
+    const { core, clock } = this.deps;
+    const { leader } = core.raft.state;
     if (leader === noMember || leader === this.options.memberId) return;
     this.heartbeatAtMs = clock.monotonicMs();
     this.stop();
-    if (
-      this.currentReleaseTerm !== term &&
-      (peers.about(leader).featureVersion ?? 0) >= shortRenewalFeatureVersion
-    )
-      this.currentReleaseTerm = term;
   }
 
   private gone(peer: MemberId): void {
     const { core, driver, clock, logger, peers } = this.deps;
     const { leader, term, tracker } = core.raft.state;
     if (peer !== leader || this.cancel !== undefined) return;
-    const waitMs = this.currentReleaseTerm === term ? forgetLeaderMs : forgetOlderLeaderMs;
-    this.cancel = clock.after(Math.max(0, this.heartbeatAtMs + waitMs - clock.monotonicMs()), () => {
+    this.cancel = clock.after(Math.max(0, this.heartbeatAtMs + forgetLeaderMs - clock.monotonicMs()), () => {
       this.cancel = undefined;
       if (core.raft.state.term !== term) return;
       logger.info("member/election", "the leader has exited; starting an election early", {

@@ -5,7 +5,7 @@
 
 import { assert } from "../../base/assert.js";
 import { Later } from "../../base/async/later.js";
-import type { MemberId, RequestId } from "../../base/brand.js";
+import type { RequestId } from "../../base/brand.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
@@ -95,12 +95,10 @@ export class MemberRequests implements Requests {
     });
   }
 
-  /** `featureVersions`: what is known of members that have no link now. */
   propose<Field extends RequestField>(
     field: Field,
     body: Uint8Array,
     caller: Caller,
-    featureVersions?: ReadonlyMap<MemberId, number>,
   ): Later<ResultOf<Field>> {
     const { core } = this.deps;
     const own = ownRequest(field);
@@ -111,7 +109,7 @@ export class MemberRequests implements Requests {
       requireFeatureVersion(
         own.featureVersion,
         core.state.membership,
-        (id) => this.deps.peers.about(id).featureVersion ?? featureVersions?.get(id),
+        (id) => this.deps.peers.about(id).featureVersion,
         own.subject,
       );
     }

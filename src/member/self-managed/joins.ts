@@ -1,7 +1,6 @@
 /** Answers the processes that ask to join (core/self-managed/join.ts). */
 import { limits } from "../../base/limits.js";
 import type { Caller } from "../../core/auth/caller.js";
-import { sharesUrl } from "../../core/identity/origin.js";
 import { readPeerUrls } from "../../core/membership/change.js";
 import { type Blocker, flagsBlocker } from "../../core/self-managed/blockers.js";
 import type { JoinAnswer, JoinRequest } from "../../core/self-managed/join.js";
@@ -69,10 +68,9 @@ export class Joins {
   }
 
   private async decide(request: JoinRequest): Promise<JoinAnswer> {
-    const { log, cluster } = this.deps;
+    const { log } = this.deps;
     const reason = (await this.refusalOf(request)) ?? (await this.callBack(request));
     if (reason !== undefined) return { kind: "wait", reason };
-    for (const member of cluster.members()) if (sharesUrl(member, request)) log.noteJoiner(member.id);
     try {
       return await log.asLeader(this.options.requestTimeoutMs, (caller) => this.admit(request, caller));
     } catch (error) {
@@ -118,7 +116,7 @@ export class Joins {
         if (reason !== undefined) return { kind: "wait", reason };
         await log.carryOut(step.change, caller);
       } else if (step.kind === "grant") {
-        // An operator has added it, which must also work beside older releases.
+        // An operator has added it, which must also work beside etcd.
         if (core.state.membership.selfManaged === undefined) return { ...step, kind: "admitted" };
         const value = { member: step.memberId, nonce: request.nonce, name: request.name };
         await log.write({ $case: "grant", value }, caller);

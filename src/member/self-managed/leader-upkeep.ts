@@ -23,10 +23,7 @@ export class LeaderUpkeep {
   /** What the last look has left undone, and why. */
   waits: readonly string[] = [];
   private learner: { readonly id: MemberId; readonly match: Index; readonly sinceMs: number } | undefined;
-  /**
-   * A new cluster logs its size at once, while all members answer. One that has switched to `auto` does so with its first change, because
-   * that entry ends the possibility of a rollback.
-   */
+  /** A new cluster logs its size at once. One that has switched to `auto` does so with its first change; until then its size follows its voters. */
   private readonly isNewCluster: boolean;
 
   constructor(

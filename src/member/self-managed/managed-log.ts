@@ -1,13 +1,12 @@
 /**
  * Reads and writes what the log says about self-managed membership. Each automatic change is logged before it is made. So it is in the
- * audit log, and is refused while a member runs etcd or an older release.
+ * audit log, and is refused while a member runs etcd.
  */
-import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
-import { ownFeatureVersion, ownRequest } from "../../core/apply/own-requests.js";
+import { ownRequest } from "../../core/apply/own-requests.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
-import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
+import { requireOwnProgram } from "../../core/membership/own-program.js";
 import { changeText, firstRecord } from "../../core/membership/self-managed-record.js";
 import type { SelfManagedPort } from "../../core/ports/self-managed.js";
 import { memberChangeOf } from "../../core/self-managed/leader-steps.js";
@@ -35,9 +34,6 @@ export interface SelfManagedDeps extends PartContext<"core" | "peers" | "clock" 
 export const logCaller = "member/lifecycle";
 
 export class ManagedLog {
-  /** The feature versions as last seen, because the members that are to be replaced or removed have no link. */
-  private readonly featureVersions = new Map<MemberId, number>();
-
   constructor(private readonly deps: SelfManagedDeps) {}
 
   view(): ManagedCluster {
@@ -56,34 +52,16 @@ export class ManagedLog {
     };
   }
 
-  noteReleases(): void {
-    const { cluster } = this.deps;
-    for (const { id } of cluster.members()) {
-      const { featureVersion } = cluster.about(id);
-      if (featureVersion !== undefined) this.featureVersions.set(id, featureVersion);
-    }
-  }
-
-  /** The process at this member's URL has asked to join, which no older release does. */
-  noteJoiner(id: MemberId): void {
-    this.featureVersions.set(id, ownFeatureVersion);
-  }
-
-  /** Errors: as `write` would give them for the members whose release is known. */
-  checkReleases(): void {
-    const versionOf = (id: MemberId): number => this.featureVersions.get(id) ?? ownFeatureVersion;
-    const { featureVersion, subject } = ownRequest(RequestField.Lifecycle)!;
-    const { membership } = this.deps.core.state;
-    requireOwnProgram(membership, subject);
-    requireFeatureVersion(featureVersion, membership, versionOf, subject);
+  /** Errors: as `write` would give them while a member runs etcd. */
+  checkPrograms(): void {
+    requireOwnProgram(this.deps.core.state.membership, ownRequest(RequestField.Lifecycle)!.subject);
   }
 
   /** Errors: those of `propose`. */
   async write(step: LifecycleEntry["step"], caller: Caller): Promise<void> {
     const { size: firstSize, fileSize: firstFileSize } = this.view().record;
     const body = LifecycleEntry.encode({ firstSize, firstFileSize, step }).finish();
-    this.noteReleases();
-    await this.deps.requests.propose(RequestField.Lifecycle, body, caller, this.featureVersions);
+    await this.deps.requests.propose(RequestField.Lifecycle, body, caller);
   }
 
   /** Calls `act` with the newest state, between other changes of the members. Errors: NotLeader, and those of `serialized`. */

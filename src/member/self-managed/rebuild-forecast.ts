@@ -23,7 +23,7 @@ import { storedUrlBlocker } from "./stored-urls.js";
 export class RebuildForecast {
   /** The blockers that the last check found, each reason once. */
   blockers: readonly Blocker[] = [];
-  /** What each peer has answered last, and when it was asked. Release 0.4 tells nothing. */
+  /** What each peer has answered last, and when it was asked. A member of etcd tells nothing. */
   private readonly told = new Map<
     MemberId,
     { readonly atMs: number; readonly flags?: AnswerOf<"joinFlags"> }
@@ -93,7 +93,7 @@ export class RebuildForecast {
     if (votersOf(view.members).length === 2 && view.record.size <= 2)
       return { cause: "members", reason: "one of two voters is no quorum" };
     return (
-      blockerOf("release", () => log.checkReleases()) ??
+      blockerOf("release", () => log.checkPrograms()) ??
       blockerOf("members", () => decisions.checkLearners({ kind: "repair", id, peerUrls }))
     );
   }

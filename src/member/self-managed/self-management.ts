@@ -224,7 +224,7 @@ export class SelfManagement implements SelfManagedPart {
     return [{ text, advice: `${remedy}, or change the size: quorate member scale N` }];
   }
 
-  /** A move, an earlier release, a member with other flags or two commands at once can pass by `checkChange`. */
+  /** A live migration, a member with other flags or two commands at once can pass by `checkChange`. */
   private listProblems(): readonly MembershipProblem[] {
     const view = this.log.view();
     const counted = countedMembers(view);
@@ -236,7 +236,6 @@ export class SelfManagement implements SelfManagedPart {
   }
 
   private observe(): void {
-    this.log.noteReleases();
     // At an ordinary start, the first look can come before the links. The log must not advise force then.
     const isNew = this.lacksQuorum && !this.lackedQuorum;
     this.lackedQuorum = this.lacksQuorum;

@@ -9,7 +9,7 @@ import type { PeerMetrics } from "../peer/peer-metrics.js";
 import type { RefusalLog } from "../peer/refusal-log.js";
 import type { EtcdEndpointDeps } from "./etcd-endpoints.js";
 import type { EtcdLink } from "./etcd-link.js";
-import { type HttpCaller, HttpRefusal, ownProgramTexts } from "./protocol.js";
+import { type HttpCaller, HttpRefusal, ownProtocolText } from "./protocol.js";
 
 export interface EtcdPeerDeps extends EtcdEndpointDeps, PeerCheckDeps {
   readonly refusals: RefusalLog;
@@ -38,9 +38,9 @@ export async function admitCaller(
   deps: EtcdPeerDeps,
 ): Promise<void> {
   const { program, version } = caller;
-  if (program !== "etcd") throw new HttpRefusal(412, ownProgramTexts[program]);
+  if (program !== "etcd") throw new HttpRefusal(412, ownProtocolText);
   if (!deps.acceptsEtcd(version)) throw new HttpRefusal(412, "incompatible version");
-  await checkPeer({ ...caller, program }, asker, deps);
+  await checkPeer(caller, asker, deps);
 }
 
 /**

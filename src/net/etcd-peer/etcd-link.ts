@@ -21,7 +21,7 @@ import { type StreamKind, streamKinds, streamOf } from "./frames.js";
 import {
   etcdPaths,
   introductionHeaders,
-  ownProgramTexts,
+  ownProtocolText,
   type PeerHead,
   refusalStatuses,
 } from "./protocol.js";
@@ -168,7 +168,7 @@ export class EtcdLink implements Link {
     if (program === "etcd" && !deps.acceptsEtcd(version)) throw new Error(`etcd ${version}: ${untestedText}`);
     this.isHeard = program === "etcd";
     deps.events.changed();
-    if (program !== "etcd") throw new Error(ownProgramTexts[program]);
+    if (program !== "etcd") throw new Error(ownProtocolText);
   }
 
   private lost(): void {

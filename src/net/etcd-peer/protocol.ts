@@ -28,25 +28,11 @@ export const etcdPaths = {
 } as const;
 
 const releaseHeader = "X-Quorate-Version";
-const featureVersionHeader = "X-Quorate-Level";
-/** etcd ignores them. */
-const ownHeaders = { [releaseHeader]: quorateVersion, [featureVersionHeader]: String(ownFeatureVersion) };
-
-/** "old quorate": a release that does not speak gRPC with other members. */
-export type HttpProgram = PeerProgram | "old quorate";
-
-const ownProtocolText = "members of quorate speak gRPC with each other";
+/** etcd ignores them. Without the second, release 0.7 takes this member for one that does not speak gRPC. */
+const ownHeaders = { [releaseHeader]: quorateVersion, "X-Quorate-Level": String(ownFeatureVersion) };
 
 /** Why members of quorate refuse each other in this protocol. */
-export const ownProgramTexts = {
-  quorate: ownProtocolText,
-  "old quorate": `${ownProtocolText}, and this release does not know it; update it`,
-} as const;
-
-function programOf(headers: IncomingHttpHeaders): HttpProgram {
-  if (headers[featureVersionHeader.toLowerCase()] !== undefined) return "quorate";
-  return headers[releaseHeader.toLowerCase()] === undefined ? "etcd" : "old quorate";
-}
+export const ownProtocolText = "members of quorate speak gRPC with each other";
 
 export function introductionHeaders({ clusterId, from, to, urls }: Introduction): Record<string, string> {
   return {
@@ -70,18 +56,18 @@ export function answerHeaders(clusterId: ClusterId): Record<string, string> {
 
 /** What the other end says of itself in the head of a request or an answer. */
 export interface PeerHead {
-  readonly program: HttpProgram;
+  readonly program: PeerProgram;
   /** The version of etcd, whose protocol this is: "3.7.1". Undefined if the other end does not speak it. */
   readonly version: string | undefined;
 }
 
 export function readHead(headers: IncomingHttpHeaders): PeerHead {
-  return { program: programOf(headers), version: headerText(headers, "x-server-version") };
+  const program = headers[releaseHeader.toLowerCase()] === undefined ? "etcd" : "quorate";
+  return { program, version: headerText(headers, "x-server-version") };
 }
 
 /** Only streams say `to`. */
-export interface HttpCaller extends Omit<PeerCaller, "program"> {
-  readonly program: HttpProgram;
+export interface HttpCaller extends PeerCaller {
   /** "3.7.1" */
   readonly version: string;
 }
@@ -96,7 +82,7 @@ export function readCaller(headers: IncomingHttpHeaders): HttpCaller {
     from: readId(text("x-server-from")),
     to: readId(text("x-raft-to")),
     clusterId: readId(text("x-etcd-cluster-id")),
-    // The first releases did not say it.
+    // The first releases of etcd did not say it.
     version: version ?? "2.0.0",
     urls: readUrls(text("x-peerurls")),
   };

@@ -4,11 +4,10 @@ import { limits } from "../../base/limits.js";
 import type { Lineage } from "../../core/identity/lineage.js";
 import type { Watermark } from "../../core/identity/watermarks.js";
 import { readPeerUrls } from "../../core/membership/change.js";
-import { firstFeatureVersion } from "../../core/membership/membership.js";
 
-/** The feature version of members that do not say it (core/apply/own-requests.ts). */
+/** The feature version (core/apply/own-requests.ts); 0 for a caller that names none. */
 export function readFeatureVersion(text: string | undefined): number {
-  return /^\d{1,6}$/.test(text ?? "") ? Number(text) : firstFeatureVersion;
+  return /^\d{1,6}$/.test(text ?? "") ? Number(text) : 0;
 }
 
 export interface Introduction {
@@ -30,7 +29,7 @@ export function lineageText({ dataId, backupId }: Lineage): string {
   return backupId === undefined ? dataId : `${dataId} ${backupId || "-"}`;
 }
 
-/** `indexText`: the replayed index. It is sent separately, because releases 0.4 and 0.5 would take a longer `text` for no lineage. */
+/** `indexText`: the replayed index, which is sent separately. */
 export function readLineage(text: string | undefined, indexText = ""): Lineage | undefined {
   const [, dataId, backupId] = /^([0-9a-f]{1,32})(?: ([0-9a-f]{1,32}|-))?$/.exec(text ?? "") ?? [];
   if (dataId === undefined) return undefined;

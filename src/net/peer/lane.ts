@@ -7,7 +7,6 @@ import { failpoints } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
-import { firstFeatureVersion } from "../../core/membership/membership.js";
 import { decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";
 import { PeersDefinition, Reply } from "../../gen/peer.js";
 import type { GrpcChannel, GrpcClientStream } from "../../http2/client/client.js";
@@ -64,7 +63,7 @@ export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boole
   const said = content?.$case === "accepted" ? content.value : undefined;
   const origin = said?.origin && fromWireOrigin(said.origin);
   const lineage = readLineage(said?.lineage, said?.replayedIndex);
-  const objection = meet(lineage, said?.level || firstFeatureVersion, origin, readWatermark(said?.watermark));
+  const objection = meet(lineage, said?.level ?? 0, origin, readWatermark(said?.watermark));
   if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
   return said?.relays === true;
 }
@@ -204,7 +203,9 @@ export class Lane {
 
   private accepted(own: OwnCall, reply: Reply): void {
     this.relays = checkAccepted(reply, this.deps.meet);
-    if (reply.content?.$case === "accepted") this.leaseExtensionMs = reply.content.value.leaseExtensionMs;
+    const said = reply.content?.$case === "accepted" ? reply.content.value : undefined;
+    this.leaseExtensionMs = said?.leaseExtensionMs;
+    if (this.name === "short") this.deps.checkRelease(own.url, said?.release);
     own.isAccepted = true;
     this.redial.succeeded();
     this.deps.events.changed();

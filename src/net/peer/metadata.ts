@@ -66,12 +66,12 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
   };
 }
 
-/** "" for a release before 0.5.1, and for a call through a relay. */
+/** "" for a call through a relay. */
 export function readProcessId(call: Pick<CallContext, "metadata">): string {
   return call.metadata(processKey) ?? "";
 }
 
-/** Undefined if the caller's cluster was never forced, if the caller has not learned that yet, and before release 0.6.1. */
+/** Undefined if the caller's cluster was never forced, or if the caller has not learned that yet. */
 export function readForcedId(call: Pick<CallContext, "metadata">): string | undefined {
   return call.metadata(forcedKey);
 }

@@ -1,5 +1,6 @@
 /** Which callers may speak with this member. The protocol of the caller decides in which form it hears a refusal. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
+import { oldestPeerRelease } from "../../base/etcd/version.js";
 import type { Lineage } from "../../core/identity/lineage.js";
 import type { Peer, PeerProgram } from "../../core/ports/peer-transport.js";
 import { noMember } from "../../core/raft/message.js";
@@ -100,6 +101,10 @@ export const clusterMismatchText = "cluster ID mismatch";
 
 /** The caller stops serving when it reads this. */
 export const twinText = "another process with the caller's data answers at its stored peer URL";
+
+export function tooOldText(member: string): string {
+  return `${member} runs a release of quorate that is too old for this one; upgrade all members to ${oldestPeerRelease} first`;
+}
 
 export function unknownSender(): Refusal {
   return new Refusal("unknown", "error sender not found");

@@ -11,6 +11,7 @@ import { OpenCalls } from "../../base/async/open-calls.js";
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
+import { oldestFeatureVersion } from "../../core/apply/own-requests.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
 import type { KnownPeers, Lineage } from "../../core/identity/lineage.js";
 import { isSameProcess, isTwin } from "../../core/identity/origin.js";
@@ -33,9 +34,9 @@ import type { BufferPool } from "../../memory/port.js";
 import { askAt } from "./ask.js";
 import type { Introduction } from "./introduction.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
-import type { Link, OpenOtherLink } from "./link.js";
+import type { Link, LinkDeps, OpenOtherLink } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
-import { twinText } from "./peer-check.js";
+import { tooOldText, twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
@@ -59,6 +60,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly pool: BufferPool;
   readonly connect: ConnectPeer;
   readonly openOther: OpenOtherLink<Other>;
+  readonly checkRelease: LinkDeps["checkRelease"];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
@@ -303,6 +305,8 @@ export class PeerLinks<Other extends Link = Link>
   meet(peer: MemberId, lineage: Lineage | undefined, featureVersion: number): string | undefined {
     // etcd has no lineage. What it must not get is known elsewhere (`feedsEtcd`).
     if (lineage !== undefined) this.featureVersions.set(peer, featureVersion);
+    if (lineage !== undefined && featureVersion < oldestFeatureVersion)
+      return tooOldText(`member ${peer.toString(16)}`);
     if (lineage !== undefined && featureVersion < this.deps.logFeatureVersion())
       return `member ${peer.toString(16)} has a release that does not know everything in the log of this cluster; update it`;
     const { knownPeers, member, hasQuorum } = this.deps;

@@ -12,7 +12,6 @@ import type { MemberOrigin } from "../../core/ports/peer-rpcs.js";
 const twinKnownMs = 10 * limits.peerRetryMsMax;
 
 export class PeerProcess {
-  /** "" for a release before 0.5.1. */
   private id: string | undefined;
   private twin: { readonly urls: readonly string[]; readonly untilMs: number } | undefined;
 
@@ -40,7 +39,7 @@ export class PeerProcess {
   }
 
   /** Notes that a process has accepted a call. If it is a second one, its own call leads to the check. */
-  noteCalled({ processId = "" }: MemberOrigin): void {
+  noteCalled({ processId }: MemberOrigin): void {
     if (!this.isOtherThan(processId)) this.id = processId;
   }
 

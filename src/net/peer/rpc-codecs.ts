@@ -2,7 +2,6 @@
  * The messages of each RPC in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
 
-import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protobuf/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
@@ -89,7 +88,7 @@ const forms: {
   delayExpiry: {
     asker: "member",
     toRequest: (delayMs) => ({ delayMs }),
-    fromRequest: ({ delayMs }) => delayMs || limits.leaseExpiryDelayMsMax,
+    fromRequest: ({ delayMs }) => delayMs,
     toAnswer: () => ({}),
     fromAnswer: () => undefined,
   },
@@ -216,13 +215,14 @@ const forms: {
       ...rest,
       brokenLinks: [...brokenLinks],
       syncMs: wholeMs(syncMs),
-      diskMs: diskMs === undefined ? undefined : wholeMs(diskMs),
+      diskMs: wholeMs(diskMs),
       cpuWaitMs: cpuWaitMs === undefined ? undefined : wholeMs(cpuWaitMs),
       applied: BigInt(applied),
       degradation,
     }),
-    fromAnswer: ({ cpuWaitMs, applied, degradation, ...rest }) => ({
+    fromAnswer: ({ diskMs = 0, cpuWaitMs, applied, degradation, ...rest }) => ({
       ...rest,
+      diskMs,
       cpuWaitMs,
       applied: Number(applied),
       // A degradation of a later release counts as the worst.

@@ -1,6 +1,4 @@
 /** How a self-managed member calls the processes that its flags name. */
-import { isStoreError } from "../../base/etcd/errors.js";
-import { addedLearner } from "../../core/start/disk.js";
 import type { PeerAddress } from "../../core/start/waiting.js";
 import type { GrpcChannel } from "../../http2/client/client.js";
 import { scaledWaitMs } from "../../member/settings.js";
@@ -15,7 +13,6 @@ import type { PeerDialers } from "../network/peer-connector.js";
 import { joinTimeoutMs } from "./discovery/bootstrap.js";
 import { lookupAll } from "./discovery/host-resolver.js";
 import { newClusterOf, parseInitialCluster, verifyUnique } from "./discovery/initial-cluster.js";
-import { ownUrlTest } from "./discovery/own-urls.js";
 
 /** A silent process delays each round by this. */
 const answerMsMax = 2_000;
@@ -54,18 +51,6 @@ export function peerCalls(
     ask: (at) => call(at, answerMsMax, (channel, asking) => askProcess(channel, asking, waitingId())),
     addressesOf: (url) => lookupAll(parseServerUrl(url).host),
     join: (at, request) =>
-      call(at, joinTimeoutMs, async (channel, asking) => {
-        try {
-          return await askThrough(channel, "join", request, asking);
-        } catch (error) {
-          if (!isStoreError(error, "NotCapable")) throw error;
-        }
-        const directory = await askThrough(channel, "describe", undefined, asking);
-        const learner = addedLearner(directory, ownUrlTest(config));
-        if (learner && directory.clusterId === request.clusterId)
-          return { kind: "admitted", memberId: learner.id };
-        const reason = `${at.address ?? at.url} runs an older release; finish the upgrade before you add members, and use "quorate member repair" for a lost one`;
-        return { kind: "wait", reason };
-      }),
+      call(at, joinTimeoutMs, (channel, asking) => askThrough(channel, "join", request, asking)),
   };
 }

@@ -16,7 +16,13 @@ import { buildRelease, findCommit } from "../../support/processes/old-release.js
 import { ProcessCluster } from "../../support/processes/process-cluster.js";
 import { requireOurBinary, type ServerBinary } from "../../support/processes/server-binary.js";
 import { savesSnapshotAfter } from "../../support/processes/server-log.js";
-import { formatReleases, lastRelease, type Release, upgradableReleases } from "../../support/releases.js";
+import {
+  formatReleases,
+  lastRelease,
+  type Release,
+  releases,
+  upgradableReleases,
+} from "../../support/releases.js";
 import { leaveOut } from "../../support/vitest/leave-out.js";
 import { isLongRun } from "../../support/vitest/runs.js";
 
@@ -175,6 +181,22 @@ for (const release of upgradableReleases) {
     ...(isLongRun && repetitions),
   });
 }
+
+testsWith(releases.findLast((release) => !upgradableReleases.includes(release))!, {
+  "a member of this release says which release to install first": async (old) => {
+    const { members: plans, directory } = await planCluster(2);
+    const members = [old, requireOurBinary()].map((binary, at) =>
+      startMember(binary, plans[at]!, { members: plans, extraArgs: [] }),
+    );
+    try {
+      const advice = `upgrade all members to ${upgradableReleases[0]!.version} first`;
+      await expect.poll(() => members[1]!.process.stderr.lines.join("\n")).toContain(advice);
+    } finally {
+      await Promise.all(members.map((member) => member.process.kill()));
+      await directory.remove();
+    }
+  },
+});
 
 // The releases that define the formats of the disk. Later ones read the data of both.
 for (const release of formatReleases) {

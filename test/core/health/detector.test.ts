@@ -22,7 +22,7 @@ const follower: Symptoms = {
 const leader: Symptoms = { ...follower, isLeader: true, leader: 1n };
 
 function peer(id: bigint, vitals: Partial<Vitals> = {}): ProbedPeer {
-  const healthy = { syncMs: 1, cpuWaitMs: 0, applied: 100, hasLeader: true, wasDegraded: false };
+  const healthy = { syncMs: 1, diskMs: 0, cpuWaitMs: 0, applied: 100, hasLeader: true, wasDegraded: false };
   return {
     id,
     silentSteps: 0,

@@ -11,6 +11,7 @@ const originOf = (dataId: string, term: number) => ({
   sinceMs: 0,
   isRestored: false,
   survivors: [],
+  processId: "",
   terms: [{ term, first: 4, last: 9, checksum: 0 }],
 });
 

@@ -36,7 +36,7 @@ test("an initial member that was wiped before it served anybody may begin again"
   expect(own.meet(second, { dataId: "a", backupId: "" }, m2)).toContain("has other data than before");
 });
 
-test("members of etcd and of earlier releases say nothing about their data, and are not refused", () => {
+test("members of etcd say nothing about their data, and are not refused", () => {
   const { own } = memberWith({ backupId: "beef", known: { 2: "a" } });
   expect(own.meet(second, undefined, m2)).toBeUndefined();
 });

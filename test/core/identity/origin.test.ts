@@ -13,6 +13,3 @@ test.each<[string, Partial<ProcessIdentity>, boolean]>([
   expect(isTwin({ ...own, ...change }, own)).toBe(expected);
 });
 
-test("a member of a release without process ids is no twin of itself", () => {
-  expect(isTwin({ ...own, processId: undefined }, { ...own, processId: "" })).toBe(false);
-});

@@ -112,7 +112,7 @@ test("a joining member refuses replication at once, so that the standby does not
   await expect(calls.follow(request)[Symbol.asyncIterator]().next()).rejects.toThrow("serves no data");
 });
 
-test("a member that lets a call miss its deadline is left, as one of release 0.6.0 does while it joins", async () => {
+test("a member that lets a call miss its deadline is left", async () => {
   const used = await usedMember();
   vi.spyOn(serverOf(used).member.requests, "propose").mockReturnValue(new Later());
   const write = () => client.kv.put("a", "", { timeoutMs: 2_000 });

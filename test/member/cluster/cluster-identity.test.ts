@@ -24,6 +24,7 @@ const own = {
   sinceMs: 5,
   isRestored: false,
   survivors: [],
+  processId: "",
 };
 const earlier = { ...own, dataId: "z", dataIds: { 1: "x", 2: "y", 3: "z" }, sinceMs: 1 };
 

@@ -3,7 +3,6 @@ import "../../support/vitest/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { thisMember } from "../../../src/core/ports/peer-transport.js";
 import { EarlyElection } from "../../../src/member/cluster/early-election.js";
 import { CoreCluster, tickMs } from "../../core/lease/core-cluster.js";
 import { fakeDriver, type Parts } from "../fakes.js";
@@ -12,7 +11,7 @@ beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
 /** Member 2 follows member 1, and has just heard it. `events` gets what EarlyElection asks of its core, and when. */
-function setUp(featureVersion = thisMember.featureVersion, roundTripMs = 0) {
+function setUp(roundTripMs = 0) {
   const cluster = new CoreCluster(3);
   cluster.elect(cluster.members[0]!);
   const { core, id } = cluster.members[1]!;
@@ -34,7 +33,7 @@ function setUp(featureVersion = thisMember.featureVersion, roundTripMs = 0) {
     driver,
     clock,
     logger: silentLogger,
-    peers: { about: () => ({ featureVersion, roundTripMs }) },
+    peers: { about: () => ({ roundTripMs }) },
   };
   const options = { memberId: id, heartbeatMs: tickMs, preVote: true, degradedMitigation: true };
   new EarlyElection(options, deps as unknown as Parts);
@@ -42,11 +41,9 @@ function setUp(featureVersion = thisMember.featureVersion, roundTripMs = 0) {
   return { peer, events };
 }
 
-test.each([
-  { leader: "this release", featureVersion: undefined, windowMs: 80 },
-  { leader: "an older release", featureVersion: 3, windowMs: 200 },
-])("EarlyElection outwaits the lease window of a leader of $leader", ({ featureVersion, windowMs }) => {
-  const { peer, events } = setUp(featureVersion);
+test("EarlyElection outwaits the lease window of the leader", () => {
+  const windowMs = 80;
+  const { peer, events } = setUp();
   peer.gone(1n);
   // The leader's clock may be 15 % slow, and this one as much too fast.
   vi.advanceTimersByTime(Math.floor((windowMs * 1.15) / 0.85));
@@ -66,7 +63,7 @@ test("EarlyElection counts the wait from the last heartbeat, not from the eviden
 });
 
 test("EarlyElection leaves each of the two voters two round trips for its campaign", () => {
-  const { peer, events } = setUp(undefined, 300);
+  const { peer, events } = setUp(300);
   peer.gone(1n);
   vi.advanceTimersByTime(115 + 2 * 600);
   expect(events.map(([type]) => type)).toEqual(["forgetLeader", "campaign"]);

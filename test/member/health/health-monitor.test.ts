@@ -20,7 +20,7 @@ async function stalledLeader(degradedMitigation = true, otherDeps: object = {}) 
   let tick = (_nowMs: number): void => {};
   let hear = (_from: bigint): void => {};
   const applied = raft.state.log.committed;
-  const vitals = { syncMs: 1, cpuWaitMs: 0, applied, hasLeader: true, wasDegraded: false };
+  const vitals = { syncMs: 1, diskMs: 0, cpuWaitMs: 0, applied, hasLeader: true, wasDegraded: false };
   const nothing = (): void => {};
   const deps = {
     memory: testMemory,
@@ -81,7 +81,7 @@ test.each([
   [true, 0],
 ])("with an overloaded event loop (%s), writes of 200 ms cause %i transfers", async (isOverloaded, count) => {
   const syncsMs = { min: () => 200 };
-  const vitals = { syncMs: 1, cpuWaitMs: 0, applied: 0, hasLeader: true, wasDegraded: false };
+  const vitals = { syncMs: 1, diskMs: 0, cpuWaitMs: 0, applied: 0, hasLeader: true, wasDegraded: false };
   const { seen } = await stalledLeader(true, {
     loop: { isOverloaded },
     peers: { about: () => ({ isActive: true, roundTripMs: 1 }), ask: async () => vitals },

@@ -147,10 +147,9 @@ test("turns that are always long keep a live holder's lease, and delay a dead on
   expect(leader.leases.exists(8n)).toBe(false);
 });
 
-test("the leader learns the delay that a member asks for, and gives release 0.5.0, which names none, the longest", () => {
+test("the leader learns the delay that a member asks for", () => {
   const { encodeRequest, decodeRequest } = rpcCodecs.delayExpiry;
   expect(decodeRequest(encodeRequest(2_400))).toBe(2_400);
-  expect(decodeRequest(new Uint8Array())).toBe(limits.leaseExpiryDelayMsMax);
 });
 
 test("no member can ask for more than the longest delay", () => {

@@ -7,7 +7,7 @@ import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { Histogram } from "../../../src/base/etcd/metrics.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { newMessage } from "../../../src/base/protobuf/new-message.js";
-import { isOwnField, ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
+import { isOwnField } from "../../../src/core/apply/own-requests.js";
 import { decodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../../src/core/apply/request-times.js";
 import type { Caller } from "../../../src/core/auth/caller.js";
@@ -29,11 +29,10 @@ function setUp() {
   const member = cluster.members[0]!;
   const clock = { nowMs: 1_000 };
   const events: CoreEvent["type"][] = [];
-  const featureVersions = new Map<MemberId, number>();
   const deps = {
     core: member.core,
     peers: {
-      about: (id: MemberId) => (id === 1n ? thisMember : { featureVersion: featureVersions.get(id) }),
+      about: (id: MemberId) => (id === 1n ? thisMember : {}),
     },
     driver: fakeDriver((event) => {
       events.push(event.type);
@@ -55,7 +54,7 @@ function setUp() {
     requestBytesMax: 10_000,
     requestTimeoutMs: 5_000,
   };
-  return { cluster, member, clock, events, featureVersions, requests: new MemberRequests(options, deps) };
+  return { cluster, member, clock, events, requests: new MemberRequests(options, deps) };
 }
 
 function put(key: string): Uint8Array {
@@ -147,17 +146,6 @@ test("none of our own requests enters the log while a member runs etcd, which wo
       /all members run quorate, but etcd runs on old/,
     );
   expect(events).toEqual([]);
-});
-
-test("a request that a member does not know enters the log only after all have been updated, and then also without them", () => {
-  const { member, requests, featureVersions } = setUp();
-  const propose = () => requests.propose(RequestField.Standby, emptyBytes, patientClient);
-  expect(propose).toThrow(/all members run this release of quorate; update or start .*2/);
-  for (const { id } of member.core.state.membership.members()) featureVersions.set(id, ownFeatureVersion);
-  expect(propose).not.toThrow();
-  featureVersions.clear();
-  member.core.state.membership.raiseFeatureVersion(ownFeatureVersion);
-  expect(propose).not.toThrow();
 });
 
 /** The member leads, and a follower has applied a put whose acknowledgements have not reached the leader yet. */

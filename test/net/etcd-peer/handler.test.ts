@@ -177,12 +177,6 @@ describe("a stream of messages", () => {
       { "X-Server-Version": "2.3.8" },
       "412 incompatible version",
     ],
-    [
-      "a release of quorate that does not know gRPC",
-      known,
-      { "X-Quorate-Version": "0.1.0" },
-      "412 members of quorate speak gRPC with each other, and this release does not know it; update it",
-    ],
     ["a call for another member at this address", known, { "X-Raft-To": "9" }, "412 to field mismatch"],
   ])("is refused to %s", async (_who, from, changed, answer) => {
     expect(await stream(from, changed)).toBe(answer);

@@ -14,7 +14,7 @@ const callWith = (sent: CallMetadata) => ({ metadata: (key: string) => sent[key]
 test.each([undefined, 0, 7])("the replayed index %s arrives, also through a relay", (replayedIndex) => {
   const lineage = { dataId: "a", backupId: "beef", replayedIndex };
   const call = callWith(introductionMetadata({ clusterId: 1n, from: 1n, to: 3n, urls: [], lineage }));
-  // Releases 0.4 and 0.5 read no other form.
+  // Release 0.7 reads no other form.
   expect(call.metadata("x-lineage")).toBe("a beef");
   expect(readCaller(call).lineage).toEqual(lineage);
   expect(readCaller(callWith(passedMetadata(call, 2n))).lineage).toEqual(lineage);

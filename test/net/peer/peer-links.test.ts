@@ -7,7 +7,7 @@ import { freezeMs } from "../../../src/base/async/shared-interval.js";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
-import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
+import { oldestFeatureVersion, ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import type { MemberChange } from "../../../src/core/membership/change.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
@@ -817,7 +817,7 @@ describe("members of quorate", () => {
 
   test.each([
     ["names the force", "f1"],
-    ["does not name it, as in release 0.6.0", ""],
+    ["has not learned of it yet", ""],
   ])("in a forced cluster, a second process is refused that %s", async (_what, forcedId) => {
     const one = await member(1n, { forcedId: "f1" });
     const two = await member(2n, { processId: "original", forcedId: "f1" });
@@ -864,6 +864,13 @@ describe("members of quorate", () => {
       undefined,
       undefined,
     ]);
+  });
+
+  test("a member below the oldest feature version is refused, and hears which release to install first", async () => {
+    const { links } = await member(1n);
+    const lineage = { dataId: "d2", backupId: "" };
+    expect(links.meet(2n, lineage, oldestFeatureVersion - 1)).toMatch(/^member 2 .* to 0\.7\.0 first$/);
+    expect(links.meet(2n, lineage, oldestFeatureVersion)).toBeUndefined();
   });
 
   describe("changes of the members go to the leader", () => {

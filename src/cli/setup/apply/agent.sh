@@ -170,10 +170,6 @@ do_unpack() {
 }
 
 do_check() {
-  local help
-  help=$(run_staged etcd --help 2>&1) || true
-  # A rollback must stay possible.
-  if [[ $help == *--initial-cluster* && $help != *--check-config* ]]; then echo "unchecked yes"; return; fi
   run_staged etcd --check-config
 }
 
