@@ -29,7 +29,7 @@ import { requireOurBinary, type ServerBinary } from "../test/support/processes/s
 import { printHelpIfAsked } from "../test/support/script-help.js";
 import { exitWith } from "../test/support/verdict.js";
 import { printHistory } from "./reports/print-history.js";
-import { plansOfMix, scenarios } from "./scenarios/all.js";
+import { scenarios } from "./scenarios/all.js";
 import { overloadOptions } from "./scenarios/overload/options.js";
 import { serverBugs } from "./scenarios/planted/bugs.js";
 import { buildPlanted } from "./scenarios/planted/build.js";
@@ -76,10 +76,7 @@ if (wanted === "list") {
   if (argument === undefined) throw new Error("history needs the file that a run of mix has printed");
   await printHistory(argument, { edn: values.edn, into: values.into });
 } else {
-  const replacement = plansOfMix.get(wanted);
-  if (replacement !== undefined)
-    console.log(`${wanted} is a plan of mix: npm run cluster-test -- mix --faults ${replacement.join()}`);
-  const list = chosen(replacement === undefined ? wanted : "mix");
+  const list = chosen(wanted);
   const choices = {
     rounds: positive("the number of rounds", argument),
     from: values.from,
@@ -89,7 +86,7 @@ if (wanted === "list") {
     standby: values.standby,
     selfManaged: values["self-managed"],
     seed: positive("--seed", values.seed),
-    faults: replacement ?? values.faults?.split(","),
+    faults: values.faults?.split(","),
     linkDelayMs: positive("--link-delay-ms", values["link-delay-ms"]),
     seconds: positive("--seconds", values.seconds),
     programs: values.programs?.split(","),

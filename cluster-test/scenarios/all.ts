@@ -365,15 +365,3 @@ export const scenarios: readonly Scenario[] = [
   mix,
   plantedBugs,
 ];
-
-/** Scenarios of earlier releases that are plans of `mix` now: the faults of each. */
-export const plansOfMix: ReadonlyMap<string, readonly string[]> = new Map([
-  ["crash", ["kill", "kill-all"]],
-  ["catch-up", ["kill", "power-loss", "replace"]],
-  ["catch-up-large", ["kill", "power-loss", "replace"]],
-  ["replace", ["one-more-member", "replace"]],
-  ["pauses", ["pause", "pause-leader", "kill"]],
-  ["partitions", ["cut"]],
-  ["watch", ["kill", "kill-all", "pause", "pause-leader", "compact"]],
-  ["lease", ["kill", "kill-all", "pause-leader", "move-leader"]],
-]);

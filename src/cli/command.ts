@@ -49,18 +49,15 @@ export interface CommandEntry {
   readonly group?: string;
   /** The programs that have this command. Default: all three. */
   readonly programs?: readonly ProgramName[];
-  /**
-   * True for a command that came after the first ones. Where the beginning of a name fits several commands, it means the first
-   * one, so that scripts with short names keep working.
-   */
-  readonly isLater?: boolean;
+  /** Set where a short name would otherwise lose the meaning that it has in etcd: `member re` is `member remove`. */
+  readonly isNotInEtcd?: boolean;
   /** True: pass all arguments to `run` as positional, without parsing them. */
   readonly rawArguments?: boolean;
   load(): Promise<CommandSpec>;
 }
 
 /** A command that stands beside its parent. Its name is the first word of `use`. */
-export interface Subcommand extends CommandSpec, Pick<CommandEntry, "summary" | "isLater"> {}
+export interface Subcommand extends CommandSpec, Pick<CommandEntry, "summary" | "isNotInEtcd"> {}
 
 export function subcommands(...specs: readonly Subcommand[]): readonly CommandEntry[] {
   return specs.map((spec) => ({ ...spec, name: spec.use.split(" ", 1)[0]!, load: async () => spec }));

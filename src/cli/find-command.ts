@@ -89,8 +89,8 @@ export function matchEntry(entries: readonly CommandEntry[], word: string): Comm
   const exact = entries.find((entry) => entry.name === word);
   if (exact !== undefined) return exact;
   const byPrefix = entries.filter((entry) => entry.name.startsWith(word));
-  const first = byPrefix.filter((entry) => entry.isLater !== true);
-  return [byPrefix, first].find((found) => found.length === 1)?.[0];
+  const ofEtcd = byPrefix.filter((entry) => entry.isNotInEtcd !== true);
+  return [byPrefix, ofEtcd].find((found) => found.length === 1)?.[0];
 }
 
 const suggestionDistanceMax = 2;

@@ -69,6 +69,7 @@ export type {
   LimitListResponse,
   LimitSetResponse,
   LimitUse,
+  MemberLoadResponse,
   SlowRequest,
   SlowRequestsResponse,
   UsageLimit,
@@ -124,7 +125,6 @@ export type {
   LimitSubject,
   Limits,
   Load,
-  MemberLoadResponse,
   Records,
   UsageMaxima,
 } from "./services/quorate-services.js";

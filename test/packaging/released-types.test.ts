@@ -1,16 +1,14 @@
-/** If these fail, a TypeScript program that compiles with an earlier release does not compile with this one, and no upgrade step says so. */
+/** If these fail, a TypeScript program that compiles with the last release does not compile with this one, and no upgrade step says so. */
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { API } from "typescript/unstable/sync";
 import { beforeEach, expect, test } from "vitest";
-import { type Entries, entriesOf } from "../reference/surface/entry-points.js";
+import type { Entries } from "../reference/surface/entry-points.js";
 import { unannounced } from "../reference/surface/unannounced.js";
 import { upgradeStepsAfter } from "../support/changelog.js";
-import { findCommit, unpackSources } from "../support/processes/old-release.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
-import { lastRelease, upgradableReleases } from "../support/releases.js";
+import { lastRelease } from "../support/releases.js";
 import { makeTempDir } from "../support/temp-dir.js";
-import { leaveOut } from "../support/vitest/leave-out.js";
 import { apiReport } from "./api-report.js";
 import { TypeBreaks } from "./type-breaks.js";
 
@@ -44,21 +42,8 @@ function breaksBetween(old: Entries, now: Entries): readonly string[] {
   }
 }
 
-for (const { version, commit } of upgradableReleases) {
-  const title = `programs can read and build all that ${version} exports, or an upgrade step names it`;
-  const found = findCommit(commit);
-  if ("missing" in found) leaveOut([title], found.missing);
-  else
-    test(title, async () => {
-      const old = entriesOf(await unpackSources(found.hash, directory));
-      expect(unannounced(breaksBetween(old, entriesOf(repositoryRoot)), upgradeStepsAfter(version))).toEqual(
-        [],
-      );
-    });
-}
-
-// It needs no history, covers what came after the last release, and shows each change of the API in a diff. With -u, an unannounced break still fails.
-test("programs can read and build all that the checked-in declarations have, and those are complete", async () => {
+// The list shows each change of the API in a diff. With -u, an unannounced break still fails.
+test("programs can use all that the checked-in declarations have, and those are complete", async () => {
   const listFile = join(repositoryRoot, "test/reference/surface/declarations.txt");
   const report = await apiReport(directory);
   const listed = { api: saved("listed.d.ts", readFileSync(listFile, "utf8")) };
@@ -70,7 +55,7 @@ test("programs can read and build all that the checked-in declarations have, and
 
 test("the comparison finds each kind of break, and accepts additions", () => {
   const changes = [
-    ["type A = { a: 1 }", "type A = { a: 1; b: 1; c?: 1 }", "A.b is new and required"],
+    ["type A = (a: {}) => {}", "type A = (a: { b: 1; c?: 1 }) => { d: 1 }", "A(a).b is new and required"],
     ["type B = Promise<{ a?: 1 }[]>", "type B = Promise<{}[]>", "B<><>.a was removed"],
     ["type C = 1", "type NewC = 1", "C was removed"],
     ["const D = 1", "const NewD = 1", "D was removed"],

@@ -1,10 +1,10 @@
 /**
- * Finds the changes between two versions of a module's types that break a program, whether it reads values of these types or builds them.
+ * Finds the changes between two versions of a module's types that break a program which calls its functions and reads their results.
  *
  * Assignability cannot tell that: it overlooks a removed optional field, compares the parameters of methods loosely, and never holds between
  * two copies of a class with private members. So this walks both versions in parallel, and reports each difference except these additions:
- * an export, an optional field or parameter, a last overload, a member of a class, a case of an enumeration or a tagged union, and what a
- * parameter accepts.
+ * an export, an optional field or parameter, any field of a result, a last overload, a member of a class, a case of an enumeration or a
+ * tagged union, and what a parameter accepts.
  */
 import type { ParameterDeclaration } from "typescript/unstable/ast";
 import {
@@ -21,14 +21,19 @@ import {
 export class TypeBreaks {
   /** Each names the shortest path from an export to the change. */
   private readonly found: string[] = [];
-  private readonly pairs = new Map<string, readonly [path: string, old: Type, now: Type]>();
+  private readonly pairs = new Map<string, readonly [path: string, old: Type, now: Type, isInput: boolean]>();
+  /** True while the walk is in a value that programs build: an argument, or the result of their callback. */
+  private isInput = false;
 
   constructor(private readonly checker: Checker) {}
 
   between(modules: readonly (readonly [name: string, old: Named, now: Named])[]): readonly string[] {
     for (const module of modules) this.compareExports(...module);
     // The map grows during this loop.
-    for (const pair of this.pairs.values()) this.compareSingle(...pair);
+    for (const [path, old, now, isInput] of this.pairs.values()) {
+      this.isInput = isInput;
+      this.compareSingle(path, old, now);
+    }
     return this.found.sort();
   }
 
@@ -56,22 +61,23 @@ export class TypeBreaks {
   }
 
   /** Pairs the alternatives of two types. A type that is no union has one. */
-  private compare(path: string, old: Type, now: Type | undefined, { mayWiden = false } = {}): void {
+  private compare(path: string, old: Type, now: Type | undefined, { isParameter = false } = {}): void {
     if (old.isErrorType()) throw new Error(`the type of ${path} cannot be resolved`);
     if (now === undefined) return void this.found.push(`${path} was removed`);
     if (old === now) return;
+    const isInput = this.isInput !== isParameter;
     const added = this.alternativesOf(now);
     const before = this.alternativesOf(old);
     for (const { kind, type } of before) {
       const at = added.findIndex((each) => each.kind === kind);
       const partner = at < 0 ? undefined : added.splice(at, 1)[0]!.type;
-      const key = `${type.id} ${partner?.id}`;
+      const key = `${type.id} ${partner?.id} ${isInput}`;
       if (partner === undefined) this.found.push(`${path} can no longer be ${kind}`);
-      else if (partner !== type && !this.pairs.has(key)) this.pairs.set(key, [path, type, partner]);
+      else if (partner !== type && !this.pairs.has(key)) this.pairs.set(key, [path, type, partner, isInput]);
     }
     const hasCases = before.some(({ isCase }) => isCase);
     for (const { kind, isCase } of added)
-      if (!mayWiden && !(hasCases && isCase)) this.found.push(`${path} can now be ${kind}`);
+      if (!isParameter && !(hasCases && isCase)) this.found.push(`${path} can now be ${kind}`);
   }
 
   private alternativesOf(union: Type): { type: Type; kind: string; isCase: boolean }[] {
@@ -125,6 +131,7 @@ export class TypeBreaks {
         this.found.push(`${at} became read-only`);
       else this.compare(at, this.checker.getTypeOfSymbol(member)!, this.checker.getTypeOfSymbol(partner));
     }
+    if (!this.isInput) return;
     if ((old.getSymbol()?.flags ?? 0) & (SymbolFlags.Class | SymbolFlags.Enum | SymbolFlags.Module)) return;
     for (const [name, member] of added)
       if (!isOptional(member)) this.found.push(`${path}.${name} is new and required`);
@@ -143,7 +150,7 @@ export class TypeBreaks {
     const types = checker.getTypeOfSymbol(now.getParameters());
     for (const [at, parameter] of old.getParameters().entries())
       this.compare(`${path}(${parameter.name})`, checker.getTypeOfSymbol(parameter)!, types[at], {
-        mayWiden: true,
+        isParameter: true,
       });
     if (requiredCount(now) > requiredCount(old)) this.found.push(`${path}() needs more arguments`);
     this.compare(`${path}()`, checker.getReturnTypeOfSignature(old)!, checker.getReturnTypeOfSignature(now));

@@ -25,28 +25,24 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Key-value commands": [
     {
       name: "undelete",
-      isLater: true,
       summary: "Restores a deleted key that has not been compacted yet",
       programs: ["quorate"],
       load: async () => (await import("./keys/undelete.js")).undeleteCommand,
     },
     {
       name: "rename",
-      isLater: true,
       summary: "Moves all keys of a prefix to another one",
       programs: ["quorate"],
       load: async () => (await import("./keys/rename.js")).renameCommand,
     },
     {
       name: "export",
-      isLater: true,
       summary: "Writes the keys of a prefix to a file, from the cluster, a snapshot or backups",
       programs: ["quorate"],
       load: async () => (await import("./keys/export.js")).exportCommand,
     },
     {
       name: "import",
-      isLater: true,
       summary: "Writes the keys of a file to the cluster, and can restore a prefix",
       programs: ["quorate"],
       load: async () => (await import("./keys/import.js")).importCommand,
@@ -97,35 +93,30 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Cluster maintenance commands": [
     {
       name: "setup",
-      isLater: true,
       summary: "Writes the certificates and settings of a production cluster and its applications",
       programs: ["quorate"],
       load: async () => (await import("./cluster/setup.js")).setupCommand,
     },
     {
       name: "top",
-      isLater: true,
       summary: "Shows the cluster's load and problems, live",
       programs: ["quorate"],
       load: async () => (await import("./cluster/top.js")).topCommand,
     },
     {
       name: "why",
-      isLater: true,
       summary: "Explains why the cluster is slow or rejects writes",
       programs: ["quorate"],
       load: async () => (await import("./cluster/top.js")).whyCommand,
     },
     {
       name: "size",
-      isLater: true,
       summary: "Shows what fills the store",
       programs: ["quorate"],
       load: async () => (await import("./keys/size.js")).sizeCommand,
     },
     {
       name: "reboot",
-      isLater: true,
       summary: "Coordinates rolling reboots of machines (FleetLock, locksmith)",
       programs: ["quorate"],
       load: async () => (await import("./coordination/reboot.js")).rebootCommand,
@@ -144,14 +135,12 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "takeover",
-      isLater: true,
       summary: "Migrates a live etcd cluster to quorate without downtime",
       programs: ["quorate"],
       load: async () => (await import("./cluster/takeover.js")).takeoverCommand,
     },
     {
       name: "standby",
-      isLater: true,
       summary: "Manages a standby cluster: status, failover, switchover, failback",
       programs: ["quorate"],
       load: async () => (await import("./cluster/standby.js")).standbyCommand,
@@ -176,7 +165,6 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "downgrade",
-      isLater: true,
       summary: "Prepares the cluster for a downgrade to the previous version",
       programs: clients,
       load: async () => (await import("./cluster/downgrade.js")).downgradeCommand,
@@ -194,21 +182,18 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     })),
     {
       name: "backup",
-      isLater: true,
       summary: "Lists and verifies continuous backups",
       programs: ["quorate"],
       load: async () => (await import("./backups/backup.js")).backupCommand,
     },
     {
       name: "hashkv",
-      isLater: true,
       summary: "Prints the hash of the keys in a snapshot",
       programs: fileTools,
       load: async () => (await import("./cluster/hashkv.js")).hashKvCommand,
     },
     {
       name: "migrate",
-      isLater: true,
       summary: "Makes the data of a stopped member usable for another version",
       programs: fileTools,
       load: async () => (await import("./cluster/migrate.js")).migrateCommand,
@@ -229,7 +214,6 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     {
       name: "service",
-      isLater: true,
       summary: "Registers services and finds them by name",
       programs: ["quorate"],
       load: async () => (await import("./coordination/service.js")).serviceCommand,
@@ -238,35 +222,30 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Authentication commands": [
     {
       name: "auth",
-      isLater: true,
       summary: "Enables or disables authentication",
       programs: clients,
       load: async () => (await import("./access/auth.js")).authCommand,
     },
     {
       name: "user",
-      isLater: true,
       summary: "Manages users, their passwords and their roles",
       programs: clients,
       load: async () => (await import("./access/user.js")).userCommand,
     },
     {
       name: "role",
-      isLater: true,
       summary: "Manages roles and their permissions (RBAC)",
       programs: clients,
       load: async () => (await import("./access/role.js")).roleCommand,
     },
     {
       name: "limit",
-      isLater: true,
       summary: "Sets quotas and rate limits for users and prefixes",
       programs: ["quorate"],
       load: async () => (await import("./access/limit.js")).limitCommand,
     },
     {
       name: "audit",
-      isLater: true,
       summary: "Prints who changed a key, from the audit log",
       programs: ["quorate"],
       load: async () => (await import("./access/audit.js")).auditCommand,
@@ -275,14 +254,12 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
   "Utility commands": [
     {
       name: "check",
-      isLater: true,
       summary: "Checks the speed of the cluster, or the memory that it needs",
       programs: clients,
       load: async () => (await import("./cluster/check.js")).checkCommand,
     },
     {
       name: "make-mirror",
-      isLater: true,
       summary: "Copies keys to another cluster, and then each change",
       programs: clients,
       load: async () => (await import("./keys/make-mirror.js")).makeMirrorCommand,
@@ -312,7 +289,6 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     },
     ...inEachProgram((program) => ({
       name: "completion",
-      isLater: true,
       summary: "Prints a script that completes commands and flags in a shell",
       load: async () => (await import("./completion.js")).completionCommand(program),
     })),

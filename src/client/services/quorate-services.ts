@@ -8,8 +8,8 @@ import {
   LimitListRequest,
   LimitListResponse,
   LimitSetResponse,
-  MemberLoadResponse as MemberLoad,
   MemberLoadRequest,
+  MemberLoadResponse,
   SlowRequestsRequest,
   SlowRequestsResponse,
   UsageLimit,
@@ -24,7 +24,7 @@ const methods = {
   keyList: clientMethod("/quorate.v1.Keys/KeyList", "read", KeyListRequest, KeyListResponse),
   limitSet: clientMethod("/quorate.v1.Limits/LimitSet", "write", UsageLimit, LimitSetResponse),
   limitList: clientMethod("/quorate.v1.Limits/LimitList", "read", LimitListRequest, LimitListResponse),
-  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoad),
+  load: clientMethod("/quorate.v1.Load/MemberLoad", "read", MemberLoadRequest, MemberLoadResponse),
   audit: clientMethod("/quorate.v1.Records/AuditSearch", "read", AuditSearchRequest, AuditSearchResponse),
   slow: clientMethod("/quorate.v1.Records/SlowRequests", "read", SlowRequestsRequest, SlowRequestsResponse),
 };
@@ -89,19 +89,12 @@ function bigintOf(value: IntegerLike | undefined): bigint | undefined {
   return value === undefined ? undefined : BigInt(value);
 }
 
-/** The load of a member. */
-export interface MemberLoadResponse extends Omit<MemberLoad, "fallbacks"> {
-  /** A list of `{ text, advice }`. The result of `client.load.member()` always has it, with its exact type. */
-  // biome-ignore lint/suspicious/noExplicitAny: programs of 0.3 leave it out, and those of 0.4.0 read it without a check.
-  fallbacks?: any;
-}
-
 /** The load of single members. Available as `client.load`. */
 export class Load {
   constructor(private readonly connection: Connection) {}
 
   /** Reads a member's load counters. They only grow, so subtract those of an earlier answer. Works without a leader. */
-  member(options: EndpointCallOptions = {}): Promise<MemberLoad> {
+  member(options: EndpointCallOptions = {}): Promise<MemberLoadResponse> {
     return this.connection.unary(methods.load, {}, options);
   }
 }

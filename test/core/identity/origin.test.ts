@@ -12,4 +12,3 @@ test.each<[string, Partial<ProcessIdentity>, boolean]>([
 ])("whether %s is a twin", (_name, change, expected) => {
   expect(isTwin({ ...own, ...change }, own)).toBe(expected);
 });
-

@@ -52,7 +52,15 @@ export function member(
   const directory: Partial<ClusterDirectory> = {
     clusterId: change.clusterId ?? 7n,
     members: [{ ...record, ...change.a }],
-    origin: { ...origin, dataId: name, processId: "", sinceMs: 0, isRestored: false, survivors: [], ...change.origin },
+    origin: {
+      ...origin,
+      dataId: name,
+      processId: "",
+      sinceMs: 0,
+      isRestored: false,
+      survivors: [],
+      ...change.origin,
+    },
     ...change.said,
   };
   return { kind: "member", ...at(name), directory: directory as ClusterDirectory };

@@ -41,7 +41,7 @@ export async function buildRelease(hash: string): Promise<ServerBinary> {
 }
 
 /** Unpacks a commit below `directory`, and returns its root. */
-export async function unpackSources(hash: string, directory: string): Promise<string> {
+async function unpackSources(hash: string, directory: string): Promise<string> {
   const source = join(directory, "source");
   const archive = join(directory, "source.tar");
   await mkdir(source);

@@ -9,7 +9,6 @@ import { listedMembers, lookIntervalMs } from "./member-list.js";
 export const memberScaleCommand: Subcommand = {
   use: "scale <size>",
   summary: "Sets the number of voters of a self-managed cluster (not in etcd)",
-  isLater: true,
   description: `Sets the number of voters of a cluster with --initial-cluster-state=auto.
 
 Up to that size, new members join when they start. Beyond it, the leader removes the last members in the order of their names.
@@ -47,7 +46,6 @@ async function untilShrunk(size: number, endpoints: readonly string[], session: 
 export const memberForceCommand: Subcommand = {
   use: "force <dataID>",
   summary: "Continues with one member after the quorum is lost for good (not in etcd)",
-  isLater: true,
   reportsLogIn: true,
   description: `Makes the member at --endpoints the only one of its cluster, which has --initial-cluster-state=auto. The waiting members
 then join it. Writes that only the lost members had are gone. If those still run elsewhere, there will be two clusters.

@@ -102,7 +102,7 @@ const memberRemoveCommand: Subcommand = {
 const memberReplaceCommand: Subcommand = {
   use: `replace ${memberArgument} [options]`,
   summary: "Replaces a member with a new one (not in etcd)",
-  isLater: true,
+  isNotInEtcd: true,
   description: `Adds a learner and prints the settings to start it with. When it has caught up, it gets the vote of the
 old member, which is removed in the same step.`,
   flags: [
@@ -128,7 +128,7 @@ old member, which is removed in the same step.`,
 const memberRepairCommand: Subcommand = {
   use: `repair ${memberArgument} [options]`,
   summary: "Rebuilds a member with wrong or damaged data (not in etcd)",
-  isLater: true,
+  isNotInEtcd: true,
   description: `Rebuilds a member with wrong or damaged data from the others.
 
 The member is removed, and a learner with its peer URLs is added. The process of the member comes back as this learner,

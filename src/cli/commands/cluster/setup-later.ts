@@ -235,4 +235,4 @@ export const laterCommands: readonly Subcommand[] = [
   rotateCommand,
   recoverCommand,
   restoreCommand,
-].map((command) => ({ ...command, isLater: true }));
+];

@@ -133,7 +133,7 @@ async function diagnose(
   return { problems: [...waiting, ...problemsOf(view, waiting)], members: view.members };
 }
 
-/** Adds to `error` that a certificate has expired, if one has. Members before 0.6.1 do not say why they refuse a client's. */
+/** Adds to `error` that a certificate has expired, if one has, and how to renew it. */
 function withExpiry(error: unknown, { tls }: Session): unknown {
   const said = failureText(error);
   const own =
