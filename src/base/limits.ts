@@ -171,7 +171,7 @@ export const limits = {
   snapshotRecordBytesMax: 512 * mib,
   /** Preallocated size of a Raft log segment. A start reads and checks all segments, 5 ms per MiB. etcd uses 64 MiB. */
   walSegmentBytes: 8 * mib,
-  /** Step in which disk space of a segment is allocated: 0.3 ms of zeros in one sync. 1 MiB took 4 ms (measured). */
+  /** Step in which disk space of a segment is allocated: 0.3 ms of zeros in one sync. 1 MiB would take 4 ms. */
   walFillBytes: 256 * kib,
   /** No space is filled ahead for writes whose entries are larger than this on average. */
   walFillEntryBytesMax: 8 * kib,

@@ -4,7 +4,7 @@ import { type Problem, shownName } from "./cluster-view.js";
 
 interface ReportingMember {
   readonly name: string;
-  /** Its safeguards are unknown if it does not answer, or runs etcd or an earlier release. */
+  /** Its safeguards are unknown if it does not answer, or runs etcd. */
   readonly load:
     | { readonly safeguards?: Safeguards | undefined; readonly fallbacks?: readonly Fallback[] }
     | undefined;

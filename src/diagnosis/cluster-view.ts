@@ -19,7 +19,7 @@ export interface MemberView {
   readonly isStranger?: boolean;
   /** True if the member cannot be asked because this program takes its certificate or the CA for expired. */
   readonly showsExpiredCertificate?: boolean;
-  /** Absent without TLS, and for etcd and earlier releases. */
+  /** Absent without TLS, and for etcd. */
   readonly certificates?: CertificateReport | undefined;
   /** Absent where it was not measured. */
   readonly pace?: MemberPace | undefined;

@@ -278,7 +278,7 @@ export interface Overload {
 export interface Changes {
   /**
    * Resolves when the change is applied at the leader and here. Errors: MemberNotEnoughStarted, Unhealthy, PeerURLExist,
-   * TooManyLearners, MemberNotFound, MemberNotLearner, LearnerNotReady, NotCapable if the leader has an older version,
+   * TooManyLearners, MemberNotFound, MemberNotLearner, LearnerNotReady, NotCapable if the leader runs etcd,
    * and those of `propose`.
    */
   change(change: MemberChange, caller: Caller): Promise<ChangedMembers>;
@@ -291,7 +291,7 @@ export interface Changes {
 export interface Versions {
   /** Errors: WrongDowngradeVersionFormat, InvalidDowngradeTargetVersion, DowngradeInProcess. */
   validateDowngrade(target: string, caller: Caller): Promise<string>;
-  /** Errors: the same, and NotCapable or Unhealthy if a member is too old or does not answer. */
+  /** Errors: the same, and Unhealthy if a member does not answer. */
   enableDowngrade(target: string, caller: Caller): Promise<string>;
   /** It is no error if none is under way. */
   cancelDowngrade(caller: Caller): Promise<string>;

@@ -1,6 +1,6 @@
 /**
  * Gain: an idle member holds 2 MB of garbage, not 16 MB, and keeps its compiled code. After a rest, the p99 from put to
- * event is 1.6 ms; with forced collections it was 2.9 ms (500 puts a second, nine alternating runs).
+ * event is 1.6 ms; forced collections make it 2.9 ms (at 500 puts a second).
  *
  * When a collection finds no live object of a class, V8 discards the hidden class and all code compiled for it. An idle
  * member has no requests in memory, so after a forced collection its next two thousand requests run slowly until V8 has

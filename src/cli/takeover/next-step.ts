@@ -40,7 +40,7 @@ export type Step =
   | { readonly kind: "remove"; readonly leaver: SurveyedMember; readonly comer: JoiningMember | undefined }
   | { readonly kind: "done" };
 
-/** Members of earlier releases can not join a cluster of this version, 3.7. */
+/** Members of earlier releases of etcd can not join a cluster of this version, 3.7. */
 const ownRelease = 7;
 /** The releases of etcd, 3.x, whose members work together with ours. */
 const releasesTried: readonly number[] = [5, 6, 7];

@@ -51,7 +51,7 @@ function hostOf(text: string, name: string): string {
   // Go's clients take a port alone as one of this machine.
   if (text === "") return "localhost";
   const literal = text.startsWith("[") ? text.slice(1, -1) : "";
-  // Members of earlier releases may advertise one in brackets.
+  // A member list that an earlier release has stored may have one in brackets.
   if (isIPv4(literal)) return literal;
   // Without a scheme, a zone is written as in an address.
   if (isIPv6(literal) && !name.includes("://")) return literal;

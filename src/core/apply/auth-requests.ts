@@ -95,7 +95,7 @@ function logIn(auth: AuthStore, { body, tokenIndex }: AuthEntry): ApplyResult {
 const mergeField = 20_000;
 
 /**
- * AuthRoleGrantPermissionRequest with a mark: the permission is merged as in etcd. Releases before c6811559 also wrote such entries
+ * AuthRoleGrantPermissionRequest with a mark: the permission is merged as in etcd. Early builds of 0.1 also wrote such entries
  * without the mark. Those have the old effect, so that a log that is applied again comes to the same permissions.
  */
 export const GrantEntry: typeof AuthRoleGrantPermissionRequest = {
@@ -138,7 +138,7 @@ const changes = {
   [RequestField.AuthUserDelete]: (auth, body) => auth.deleteUser(AuthUserDeleteRequest.decode(body).name),
   [RequestField.AuthUserChangePassword]: (auth, body, entry) => {
     const request = AuthUserChangePasswordRequest.decode(body);
-    // Our members refuse such a hash before the log. The first releases took it.
+    // Our members refuse such a hash before the log. Logs of the first releases may have one.
     const isRefused = entry.isFromEtcd && !isBase64(request.hashedPassword);
     auth.changePassword(request.name, isRefused ? undefined : hashOf(request, entry));
   },

@@ -64,9 +64,9 @@ const ownFields = {
   UsageLimitSet: 20_000,
   /** An entry of a cluster that follows another one, or has such a standby (core/timelines/state.ts). */
   Standby: 20_001,
-  /** The same, for what the release of commit c6811559 does not know. */
+  /** Further steps of that kind, of feature version 3. */
   Place: 20_002,
-  /** The same, for what c430cf51 does not know. */
+  /** Further steps of that kind, of feature version 4. */
   Site: 20_003,
   /** An entry of self-managed membership (core/membership/self-managed-record.ts). */
   Lifecycle: 20_004,

@@ -222,7 +222,7 @@ export class KnownPeers implements Lineage, StoredWatermarks {
   /**
    * This member meets `peer`. Returns the reason why they must not speak with each other, or undefined if they may. `member` is what the
    * log says about the peer. `hasQuorum`: this member works in a majority, without the peer, so its data are the newer ones. Peers of other
-   * programs and of older releases have no lineage.
+   * programs have no lineage.
    */
   meet(
     peer: MemberId,

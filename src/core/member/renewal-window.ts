@@ -10,7 +10,7 @@
  * 2. It finds no checkpoint from before the renewal: this leader has applied all entries of earlier terms, and a renewal waits until each
  *    checkpoint, even a proposed one, is taken back by a committed entry. So it counts to at least A + E + TTL ≥ K + TTL. A checkpoint from
  *    after the renewal, by any leader, is rounded up and counted from a later moment, so it gives no earlier deadline.
- * 3. It never moves that deadline back (lease-countdowns.ts). etcd and release 0.4 do: a renewal there drops E, and a lease with two
+ * 3. It never moves that deadline back (lease-countdowns.ts). etcd does: a renewal there drops E, and a lease with two
  *    senders, one at each leader, would end early. So each member states its E when a link opens, the lowest one counts, and E is 0 for a
  *    member that states none or has no link.
  * 4. This leader renews no lease that has run out by its own clock, so it has proposed no expiry that the next one could commit.

@@ -28,7 +28,7 @@ export const revisionKey = "mvcc/revision";
 export const scheduledCompactionKey = "mvcc/scheduledCompaction";
 /**
  * A compaction that has left no dead revision on disk. It comes from etcd's file or from an earlier release. Our compactions do not raise
- * it, so an earlier release that gets this store removes the dead revisions at its start.
+ * it, because they leave dead revisions for later.
  */
 export const finishedCompactionKey = "mvcc/finishedCompaction";
 

@@ -83,7 +83,7 @@ export function encodeChangeContext(id: MemberId, context: ChangeContext): Uint8
   const name = context.name === "" ? "" : `,"name":${JSON.stringify(context.name)}`;
   const learner = context.isLearner ? ',"isLearner":true' : "";
   const urls = JSON.stringify(context.peerUrls);
-  // etcd does not know these fields, and earlier versions ignore them.
+  // etcd does not know these fields, and ignores them.
   const plan = context.plan === undefined ? "" : `,"replaces":"${context.plan.replaces.toString(16)}"`;
   const excluded = context.isExcluded ? ',"isExcluded":true' : "";
   return utf8Bytes(

@@ -57,7 +57,7 @@ export interface PeerState {
   readonly problem?: LinkProblem | undefined;
   /** How long the peer last took to answer an RPC that needs no disk, ms. Absent until it has answered one. */
   readonly roundTripMs?: number | undefined;
-  /** What the peer adds to each lease as a new leader (member/renewal-window.ts). Absent without a direct link, for etcd, and for release 0.4. */
+  /** What the peer adds to each lease as a new leader (member/renewal-window.ts). Absent without a direct link, and for etcd. */
   readonly leaseExtensionMs?: number | undefined;
   /** How far the peer's clock is ahead of the own one, at least; below 0 if it is behind. Absent if it was not compared. */
   readonly clockAheadMs?: number | undefined;

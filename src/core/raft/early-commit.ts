@@ -34,7 +34,7 @@ export function announceDurable(state: RaftState, durable: Index): void {
 
 /**
  * True if the leader and any one other voter are a quorum for every entry in the log: there are three voters, and no membership change
- * waits to be applied. Members of etcd or of an earlier release would not notice that an announced read index was lost with its leader.
+ * waits to be applied. Members of etcd would not notice that an announced read index was lost with its leader.
  */
 function mayAnnounce({ config, tracker, leadership, log, id }: RaftState): boolean {
   const { voters, votersOutgoing } = tracker.config;

@@ -1,5 +1,5 @@
 /**
- * A cluster's replication role and timelines, as its store keeps them. Members of earlier releases read the same record. The protobuf
+ * A cluster's replication role and timelines, as its store keeps them. The protobuf
  * names are public, so they stay; this file translates them.
  */
 import type { EpochMs } from "../../base/brand.js";

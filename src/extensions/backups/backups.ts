@@ -281,7 +281,7 @@ export class Backups implements MemberBackups {
       // A snapshot does not cure a failing bucket, and would displace an older one.
       if (!archiver.isActive && archive.disk === undefined && !this.isSnapshotOld) return;
     }
-    // The log may go to a backup that is not the latest by its name. A standby, or a restore by release 0.4, would miss its end.
+    // The log may go to a backup that is not the latest by its name. A standby would miss its end.
     const isAstray = archiver.isActive && !following.some(({ name }) => name === archiver.backup);
     // Until then, a new snapshot would be astray too, and each would displace an older one.
     if (isAstray && clock.nowMs() < (newest?.earliestMs ?? 0)) return;

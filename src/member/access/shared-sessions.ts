@@ -177,7 +177,7 @@ export class SharedSessions {
       for (const session of sessions) access.sessions.adopt(session);
       return sessions.length > 0;
     } catch (error) {
-      // etcd and older releases lack the RPC.
+      // etcd lacks the RPC.
       if (which === "all" && !isStoreError(error, "NotCapable"))
         this.retries.set(id, clock.monotonicMs() + this.options.requestTimeoutMs);
       this.noteFailure(id, askedMs, error);

@@ -109,7 +109,7 @@ export class ChangeDecisions {
     decide: () => Promise<ChangeDecision | "notLeader">,
   ): Promise<ChangeDecision | "notLeader"> {
     try {
-      // Those of an earlier release have not checked them, and a repair takes the URLs that the member has.
+      // A repair takes the stored URLs of the member, which an earlier release may not have checked.
       if ("peerUrls" in change && readPeerUrls(change.peerUrls) === undefined)
         throw storeError("MemberBadURLs");
       return await decide();

@@ -42,7 +42,7 @@ export class MemberChanges implements Changes {
       requireOwnProgram(membership, "learners that get their vote by themselves");
     decisions.checkCutOff(change);
     await this.deps.selfManaged.checkChange(change, caller);
-    // A leader of etcd or of an earlier release does not check this.
+    // A leader of etcd does not check this.
     if (leaders.current !== this.options.memberId) await decisions.checkLinks(change);
     const startedMs = clock.monotonicMs();
     const untilMs =

@@ -47,7 +47,7 @@ export class PeerProbes {
     return this.probes.get(id);
   }
 
-  /** Resolves with undefined for etcd and older releases. Rejects if the peer does not answer. */
+  /** Resolves with undefined for etcd. Rejects if the peer does not answer. */
   private ask(id: MemberId): Promise<Vitals | undefined> {
     const { peers } = this.deps;
     const { timeoutMs } = this.options;

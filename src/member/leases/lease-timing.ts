@@ -54,7 +54,7 @@ export class LeaseTiming {
     if (leader === memberId) core.leases.delayExpiry(delayMs, nowMs);
     else if (leader !== noMember && nowMs - this.reportedMs >= this.electionMs / 2) {
       this.reportedMs = nowMs;
-      // The next report replaces a lost one. etcd and release 0.4 lack the RPC.
+      // The next report replaces a lost one. etcd lacks the RPC.
       peers.ask(leader, "delayExpiry", delayMs, renewalTimeoutMs).catch(() => {});
     }
   }

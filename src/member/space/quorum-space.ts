@@ -17,7 +17,7 @@ import type { Settings, Timers } from "../settings.js";
 
 /** A member with so much free space sends no report: it is more than the largest backlog of uncommitted entries takes. */
 const ampleBytes = 1024 ** 3;
-/** A report is repeated after each election timeout, and counts for so many: its member may come back with an older release. */
+/** A report is repeated after each election timeout, and counts for so many: its member may come back as etcd, which sends none. */
 const reportElections = 5;
 
 /** A report, less what was on its way to its sender, and what this member has admitted since. */

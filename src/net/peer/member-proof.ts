@@ -54,7 +54,7 @@ export class MemberProof {
     return hasKey() || equalBytes(named, keyOf(caller));
   }
 
-  /** Rejects if the server is not verified, or runs a release without the RPC. */
+  /** Rejects if the server is not verified, or runs etcd. */
   private async callerKeyAt(url: string): Promise<Uint8Array> {
     const timeoutMs = scaledWaitMs(keyAnswerMs, this.deps.timers);
     const channel = await this.deps.connect(url, timeoutMs);

@@ -7,7 +7,7 @@ const raisedPriority = -5;
 /**
  * Raises the priority of this process. A member answers in one thread, and beside programs that compute, this thread would wait for a
  * CPU with every message, because it uses more time than its share; etcd spreads the same work over many threads. The threads
- * that hash passwords need it too: a login on a full machine took 2.5 s without it, and takes 1.1 s.
+ * that hash passwords need it too: it halves the time of a login on a busy host.
  * Nothing changes without the right to do so, or if the process was started with another priority (`nice`).
  */
 export function raisePriority(): void {

@@ -144,7 +144,7 @@ function missingPairs(pairs: readonly BucketPair[], versionIfNone: string): Buck
   if (found("auth", authKeys.revision) === undefined) {
     missing.push({ bucket: "auth", key: utf8Bytes(authKeys.revision), value: encodeUint64(1) });
   }
-  // A member of an earlier release does not start with the version of a later one.
+  // An earlier release of etcd does not start with the version of a later one.
   const version = found("cluster", clusterVersionKey) ?? utf8Bytes(versionIfNone);
   if (!isVersionAbove(firstStorageVersion, bytesToLatin1(version)))
     missing.push(metaPair(metaKeys.storageVersion, version));

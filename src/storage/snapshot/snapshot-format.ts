@@ -17,7 +17,7 @@ import type { ContentSummary } from "../leveldb/mark.js";
 import { decodeState } from "../leveldb/state-table.js";
 
 export const snapshotMagic: Uint8Array = latin1ToBytes("quorate store image\n");
-/** The release before this one knows only the first. Only a snapshot that leaves out blocks has the second. */
+/** Only a snapshot that leaves out blocks has the second version. */
 export const snapshotVersions = { whole: 1, partial: 2 } as const;
 /** This marker replaces the length of a value that is left out. */
 export const heldValue = 0xffff_ffff;

@@ -110,7 +110,7 @@ test("a report from before the read does not count, even after the leader has be
   expect([net.peer(3).appliedTexts, readIndexes(net, 1)]).toEqual([["a"], [2]]);
 });
 
-test("a read covers all that was announced to a follower of release 0.2.0, which reports nothing", () => {
+test("a read covers all that was announced to a follower whose answer reports nothing", () => {
   const net = withSlowLinks(2n, 3n);
   const leader = net.node(1);
   const step = leader.step.bind(leader);

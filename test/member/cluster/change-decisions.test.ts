@@ -205,7 +205,7 @@ describe("a learner is promoted", () => {
   });
 });
 
-/** Members of etcd end on such a URL, again at each start. A member of an earlier release passes it on, or has it from one. */
+/** Members of etcd end on such a URL, again at each start. An earlier release may have stored one. */
 test("a URL that etcd cannot read is refused, also when a member is repaired that has it", async () => {
   const wrong = ["http://10.0.0.4 :2380"];
   const leader = new Leader([{}, {}, { peerUrls: wrong }]);

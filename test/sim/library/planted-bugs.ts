@@ -98,7 +98,7 @@ const bugs = {
 export type PlantedLibraryBug = keyof typeof bugs;
 export const plantedLibraryBugs = Object.keys(bugs) as PlantedLibraryBug[];
 
-/** As release 0.2.0, whose members take `create < revision + 1` for false if that operand is in a gap. */
+/** As if the members took `create < revision + 1` for false if that operand is in a gap. */
 function uncheckedLeave(usual: Methods[string]): Methods[string] {
   return async function (this: { readonly session: Session }, ...call: [Waiter, object]) {
     const [{ key, revision = 0n }] = call;

@@ -8,7 +8,7 @@
  *
  * SPAN is FIRST-LAST-TIME-TERM-DIGEST-REVISION-SIZE-WRITER, padded so that the segments of a backup sort in the order of the log. A week
  * has 150,000 of them. With a prefix of their own, they are listed only when they are needed. REVISION has a leading zero if the
- * segment has a rough time: release 0.4 would ignore a name with another field.
+ * segment has a rough time.
  */
 import type { EpochMs, Index, Revision } from "../../../base/brand.js";
 import type { AppliedPosition } from "../../../core/ports/revision-store.js";

@@ -49,7 +49,7 @@ export interface SegmentHead {
   readonly previous: EntryId;
   /** Of the timeline that the snapshot of this backup is on (core/timelines/timelines.ts). Earlier releases wrote none. */
   readonly branchPoint: string;
-  /** Releases up to 0.3.0 write none, and skip it. */
+  /** Releases up to 0.3.0 write none. */
   readonly origin: SeriesOrigin | undefined;
 }
 
@@ -75,13 +75,13 @@ export interface Batch {
   readonly timeMs: EpochMs;
   /**
    * Set if that time is rough: the entries were committed at any time since this one. 0 if only the batches before it set a bound.
-   * Releases up to 0.4 write none, and skip it.
+   * Releases up to 0.4 write none.
    */
   readonly earliestMs?: EpochMs | undefined;
   /** The revision of the store after the last entry; undefined if the next batch continues with the same time. */
   readonly revision: Revision | undefined;
   readonly entries: readonly Entry[];
-  /** What the member computed before these entries. Releases up to 0.3.0 skip it. */
+  /** What the member computed before these entries. */
   readonly hash?: HashResult | undefined;
 }
 

@@ -2,7 +2,7 @@
  * A forwarded call on the wire, and at the member that receives it.
  *
  * It is the client's call under another path: "/forwarded/etcdserverpb.KV/Put". So ordinary calls pay nothing for recognizing it, and a
- * release that does not know forwarding answers Unimplemented, instead of running it under the certificate of the forwarding member.
+ * member of etcd answers Unimplemented, instead of running it under the certificate of the forwarding member.
  * The client's token travels with it. The name in the client's certificate counts only if the receiver has proof of who forwards it
  * (server/compose-routing.ts). A call that depends on a name without that proof is handed back, and is treated as without forwarding.
  */
@@ -19,7 +19,7 @@ const nameKey = "x-client-name";
 const addressKey = "x-client-address";
 const wayKey = "x-client-way";
 
-/** The first call on a connection shows whether the member takes forwarded calls: it may run etcd, or an older release. */
+/** The first call on a connection shows whether the member takes forwarded calls: it may run etcd instead. */
 export const greetingPath = "/grpc.health.v1.Health/Check";
 
 export function forwardedPath(path: string): string {

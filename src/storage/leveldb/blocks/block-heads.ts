@@ -4,7 +4,7 @@
  * keys, and not on the size of their values.
  *
  * Short pairs and long keys have no heads, which would take too much of the space that they save. Nor have the blocks that an earlier
- * release wrote, until `BlockCheck` has read them. Such a block is read as a whole. An earlier release ignores heads.
+ * release wrote, until `BlockCheck` has read them. Such a block is read as a whole.
  */
 import { emptyBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";

@@ -2,7 +2,7 @@
  * The records of a block that compactions have marked as dead. They stay on disk until the block is dropped or rewritten. The marks are
  * only in memory: a start derives them again from the compacted revision and the records that it finds.
  *
- * So the disk must always tell the truth by itself, also to the receiver of a snapshot and to an earlier release. A dead put may go at any
+ * So the disk must always tell the truth by itself, also to the receiver of a snapshot. A dead put may go at any
  * time. But **a dead tombstone stays while an older put of its key may be on disk**, or the key would come back. Such a put *pins* it.
  *
  *   block 1: put a (2), put b (3)     block 2: delete a (4)     compaction at 5
