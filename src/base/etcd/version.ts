@@ -12,6 +12,8 @@ export const storageVersion = "3.7.0";
 export const quorateVersion = "0.7.0";
 /** The oldest release of quorate whose members ours work with. An upgrade from an earlier one installs it first. */
 export const oldestPeerRelease = "0.7.0";
+/** Its feature version (core/apply/request-table.ts). Every member of quorate has at least this one, or the others refuse it. */
+export const oldestFeatureVersion = 5;
 
 /** "0.2.0 (4efd198f3b21)". The commit can be unknown. */
 export function releaseText(version: string, commit: string | undefined): string {

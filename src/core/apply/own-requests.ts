@@ -5,9 +5,6 @@
 import { firstOwnField, type OwnField } from "./raft-request.js";
 import { type OwnRequest, requestTable } from "./request-table.js";
 
-/** That of `oldestPeerRelease`. Every member of quorate has at least this one, because the others refuse it otherwise. */
-export const oldestFeatureVersion = 5;
-
 /** What this release knows. */
 export const ownFeatureVersion = Math.max(
   ...Object.values(requestTable).map((row) => ("featureVersion" in row ? row.featureVersion : 0)),

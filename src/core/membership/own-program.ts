@@ -1,7 +1,7 @@
 /** Refuses entries of the log that a member could not apply, because it runs an older release of quorate, or etcd. */
 import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { oldestFeatureVersion } from "../apply/own-requests.js";
+import { oldestFeatureVersion } from "../../base/etcd/version.js";
 import type { Membership } from "./membership.js";
 
 /** The advice for a member that needs a rebuild. */

@@ -9,9 +9,9 @@
 
 import { OpenCalls } from "../../base/async/open-calls.js";
 import type { MemberId } from "../../base/brand.js";
+import { oldestFeatureVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { oldestFeatureVersion } from "../../core/apply/own-requests.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
 import type { KnownPeers, Lineage } from "../../core/identity/lineage.js";
 import { isSameProcess, isTwin } from "../../core/identity/origin.js";

@@ -1,6 +1,6 @@
 /** If this fails, a member skips an entry that it does not know, or a member that is down blocks one that all know. */
 import { expect, test } from "vitest";
-import { oldestFeatureVersion } from "../../../src/core/apply/own-requests.js";
+import { oldestFeatureVersion } from "../../../src/base/etcd/version.js";
 import { requireFeatureVersion } from "../../../src/core/membership/own-program.js";
 import { CoreCluster } from "../lease/core-cluster.js";
 
