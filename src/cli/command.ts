@@ -1,6 +1,7 @@
 /** The definition of a command and its context. */
 
-import type { FlagSpec, FlagValues } from "../base/go/flags.js";
+import type { FlagSpec } from "../base/flags/flag-spec.js";
+import type { FlagValues } from "../base/flags/flag-values.js";
 import { CliFailure, ExitCode } from "./failure.js";
 import type { CliHost, ProgramName } from "./host.js";
 import type { MessageBytes, Session } from "./session.js";

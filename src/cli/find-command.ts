@@ -1,6 +1,6 @@
 /** Finds the command that a command line names. The rules are those of cobra, which etcdctl uses. */
 
-import { type FlagSpec, helpFlag } from "../base/go/flags.js";
+import { type FlagSpec, helpFlag } from "../base/flags/flag-spec.js";
 import { shownArguments } from "../base/text/shown-arguments.js";
 import { editCount } from "../base/text/similar-name.js";
 import type { CommandEntry, CommandSpec } from "./command.js";

@@ -3,16 +3,15 @@
 import {
   durationFlag,
   type FlagSpec,
-  type FlagValues,
   intFlag,
   listFlag,
   secretFlag,
-  shadowedMessage,
   switchFlag,
   textFlag,
-} from "../base/go/flags.js";
+} from "../base/flags/flag-spec.js";
+import type { FlagValues } from "../base/flags/flag-values.js";
+import { byVariable, carriageReturnText, shadowedMessage, variablesWith } from "../base/flags/variables.js";
 import type { LogFields, Logger } from "../base/logger.js";
-import { carriageReturnText } from "../base/text/given-text.js";
 import { similarName } from "../base/text/similar-name.js";
 import { CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
@@ -23,12 +22,12 @@ export const globalFlags: readonly FlagSpec[] = [
   secretFlag("auth-jwt-token", "authentication token, instead of --user and --password"),
   textFlag("cacert", "CA bundle (PEM) that verifies the servers"),
   textFlag("cert", "file with the client certificate (PEM)"),
-  durationFlag("command-timeout", 5, "timeout for commands that do not stream"),
+  durationFlag("command-timeout", "timeout for commands that do not stream", "5s"),
   switchFlag("debug", "print the settings in use on standard error"),
-  durationFlag("dial-timeout", 2, "timeout for fetching an authentication token"),
+  durationFlag("dial-timeout", "timeout for fetching an authentication token", "2s"),
   textFlag("discovery-srv", "domain whose SRV records name the members, instead of --endpoints"),
   textFlag("discovery-srv-name", "name of the cluster in these records"),
-  listFlag("endpoints", "addresses of cluster members", ["127.0.0.1:2379"]),
+  listFlag("endpoints", "addresses of cluster members", "127.0.0.1:2379"),
   switchFlag("hex", "print keys, values and ids in hexadecimal"),
   switchFlag(
     "insecure-discovery",
@@ -37,28 +36,19 @@ export const globalFlags: readonly FlagSpec[] = [
   ),
   switchFlag("insecure-skip-tls-verify", "accept any server certificate (for tests only)"),
   switchFlag("insecure-transport", "use plain TCP for endpoints without http or https", true),
-  durationFlag("keepalive-time", 2, "ping the server after this time without traffic (minimum 10s)"),
-  durationFlag("keepalive-timeout", 6, "close the connection if a ping is not answered within this time"),
+  durationFlag("keepalive-time", "ping the server after this time without traffic (minimum 10s)", "2s"),
+  durationFlag("keepalive-timeout", "close the connection if a ping is not answered within this time", "6s"),
   textFlag("key", "file with the private key (PEM) for --cert"),
   intFlag("max-recv-bytes", "maximum response size in bytes (0: no limit)"),
   intFlag("max-request-bytes", "maximum request size in bytes (0: 2 MiB)"),
   secretFlag("password", "password of --user"),
   secretFlag("user", "name[:password] for authentication (prompts for a missing password)"),
   {
-    name: "write-out",
+    ...textFlag("write-out", "output format (fields, json, protobuf, simple, table)", "simple"),
     short: "w",
-    kind: "string",
-    default: "simple",
-    usage: "output format (fields, json, protobuf, simple, table)",
-    values: outputFormats,
+    choices: outputFormats,
   },
 ];
-
-const prefix = "ETCDCTL_";
-
-export function environmentName(flagName: string): string {
-  return prefix + flagName.toUpperCase().replaceAll("-", "_");
-}
 
 /**
  * Sets the flags in `specs` from ETCDCTL_… variables. As in etcdctl:
@@ -68,14 +58,14 @@ export function environmentName(flagName: string): string {
  * - an invalid value is ignored;
  * - an unknown variable logs a warning, except ETCDCTL_API, which older tools needed.
  *
- * Errors: CliFailure for a value with a Windows line end.
+ * Errors: CliExit.
  */
 export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], host: CliHost): void {
-  const byName = new Map(specs.map((spec) => [environmentName(spec.name), spec]));
-  for (const [name, value] of Object.entries(host.environment)) {
-    if (value === undefined || !name.startsWith(prefix) || name === `${prefix}API`) continue;
+  const byName = byVariable("ETCDCTL_", specs);
+  for (const [name, value] of variablesWith("ETCDCTL_", host.environment)) {
+    if (name === "ETCDCTL_API") continue;
     const spec = byName.get(name);
-    if (spec !== undefined && flags.changed(spec.name)) {
+    if (spec !== undefined && flags.isGiven(spec.name)) {
       if (host.program === "quorate") continue;
       log(host, "fatal", shadowedMessage, { "environment-variable": name });
       throw new CliExit(ExitCode.Error);
@@ -90,11 +80,7 @@ export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], 
       continue;
     }
     if (value.endsWith("\r")) log(host, "warn", carriageReturnText, { "environment-variable": name });
-    try {
-      flags.set(spec, value);
-    } catch {
-      // Like etcdctl, ignore the error and keep the default.
-    }
+    flags.trySet(spec.name, value);
   }
 }
 

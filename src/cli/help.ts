@@ -1,6 +1,7 @@
 /** Usage and help texts in cobra's layout. */
 
-import { flagUsages, helpFlag } from "../base/go/flags.js";
+import { helpFlag } from "../base/flags/flag-spec.js";
+import { flagUsages } from "../base/flags/usages.js";
 import type { CommandEntry } from "./command.js";
 import type { CommandPath } from "./find-command.js";
 import { globalFlags } from "./global-flags.js";

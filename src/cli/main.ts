@@ -4,11 +4,10 @@
  */
 import { isatty } from "node:tty";
 import { fileErrorText } from "../base/file-error.js";
-import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../base/text/argument-bytes.js";
+import { exactArguments, exactEnvironment } from "../base/text/argument-bytes.js";
 import { nameProcess } from "../base/text/shown-arguments.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
 import { certificateWarningCode } from "../tls/tls-error.js";
-import { warnOfChanged } from "./changed-words.js";
 import { rootCommand } from "./commands/index.js";
 import { execute } from "./execute.js";
 import { ExitCode } from "./failure.js";
@@ -36,11 +35,7 @@ const host: CliHost = {
   },
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,
-  execute(command, environment, stop) {
-    warnOfChanged(command, host);
-    for (const name of changedVariables.splice(0)) host.error(`Warning: ${name}: ${notUtf8Text}\n`);
-    return execute(command, environment, "inherit", stop);
-  },
+  execute: (command, environment, stop) => execute(command, environment, "inherit", stop),
   untilInterrupted() {
     const controller = new AbortController();
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => controller.abort());
@@ -60,11 +55,6 @@ const host: CliHost = {
     process.kill(0, "SIGTSTP");
   },
 };
-
-/** A program that a command starts inherits them. They are reported once, and without their values, which may be secret. */
-const changedVariables = Object.keys(host.environment).filter((name) =>
-  isNotUtf8(host.environment[name] ?? ""),
-);
 
 /** Some terminals do not say their size. */
 const usualSize = { columns: 80, rows: 24 } as const;

@@ -1,6 +1,6 @@
 /** What the commands of `reboot` share: the groups in the cluster, and the machine that a command is about. */
 
-import { type FlagSpec, switchFlag } from "../base/go/flags.js";
+import { type FlagSpec, switchFlag, textFlag } from "../base/flags/flag-spec.js";
 import { shell } from "../base/text/printed-text.js";
 import { compare, del, GrpcCode, isClientError, put, type QuorateClient } from "../client/index.js";
 import { lagsOnFullDisk } from "../diagnosis/trouble-problems.js";
@@ -14,12 +14,10 @@ import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
 import type { Session } from "./session.js";
 
-export const groupFlag: FlagSpec = {
-  name: "group",
-  kind: "string",
-  default: "",
-  usage: `group of machines (default "${defaultGroup}", or locksmith's machines without a group)`,
-};
+export const groupFlag: FlagSpec = textFlag(
+  "group",
+  `group of machines (default "${defaultGroup}", or locksmith's machines without a group)`,
+);
 
 export const locksmithFlag: FlagSpec = switchFlag(
   "locksmith",

@@ -1,16 +1,10 @@
 /** Runs one command line and returns its exit code. */
 
-import {
-  checkRequired,
-  FlagError,
-  helpFlagName,
-  type ParsedArguments,
-  parseArguments,
-} from "../base/go/flags.js";
+import { checkRequired, type ParsedArguments, parseArguments, UsageError } from "../base/flags/arguments.js";
+import { helpFlagName } from "../base/flags/flag-spec.js";
+import { FlagValues } from "../base/flags/flag-values.js";
 import { escapeControls } from "../base/text/printed-text.js";
-import { shownArguments } from "../base/text/shown-arguments.js";
 import { QuorateClientError } from "../client/errors.js";
-import { warnOfChanged } from "./changed-words.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
 import { CliExit, CliFailure, clientErrorText, ExitCode } from "./failure.js";
@@ -36,7 +30,7 @@ export async function runCli(argv: readonly string[], host: CliHost): Promise<Ex
       path.entry?.rawArguments === true ? rawArguments(path) : parseArguments(allFlags(path), path.rest);
     if (path.entry?.rawArguments !== true && !parsed.flags.bool(helpFlagName)) checkRequired(parsed.flags);
   } catch (error) {
-    if (!(error instanceof FlagError)) throw error;
+    if (!(error instanceof UsageError)) throw error;
     const { usageText } = await import("./help.js");
     host.error(`Error: ${error.message}\n${usageText(path)}\n`);
     return ExitCode.Error;
@@ -100,8 +94,6 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
   };
   try {
     await path.spec.run!(context);
-    if (path.entry?.rawArguments !== true)
-      warnOfChanged(shownArguments(path.rest, allFlags(path), path.spec.secretArgumentsFrom), host);
     return ExitCode.Success;
   } catch (error) {
     return reportFailure(error, host);
@@ -125,5 +117,5 @@ function reportFailure(error: unknown, host: CliHost): ExitCode {
 }
 
 function rawArguments(path: CommandPath): ParsedArguments {
-  return { flags: parseArguments([], []).flags, positional: path.rest, beforeDashes: undefined };
+  return { flags: new FlagValues([]), positional: path.rest, beforeDashes: undefined };
 }

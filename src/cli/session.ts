@@ -1,13 +1,15 @@
 /** Applies the global flags: endpoints, clients, deadlines and the printer. */
 
-import type { FlagValues } from "../base/go/flags.js";
+import type { FlagSpec } from "../base/flags/flag-spec.js";
+import type { FlagValues } from "../base/flags/flag-values.js";
+import { variableName } from "../base/flags/variables.js";
 import { silentLogger } from "../base/logger.js";
 import { withoutCredentials } from "../base/text/shown-arguments.js";
 import { pause } from "../base/timers.js";
 import type { CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
 import type { UserAndPassword } from "./ask-password.js";
 import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "./failure.js";
-import { applyEnvironment, environmentName, globalFlags } from "./global-flags.js";
+import { applyEnvironment, globalFlags } from "./global-flags.js";
 import type { CliHost } from "./host.js";
 import type { Printer } from "./printers/printer.js";
 
@@ -50,12 +52,7 @@ export async function openSession(
   const auth = await readAuth(flags, host);
   const { loadPrinter } = await import("./printers/printer.js");
   const write = (text: string | Uint8Array): void => host.out(text);
-  const printer = await loadPrinter(
-    flags.string("write-out"),
-    flags.bool("hex"),
-    write,
-    host.screen?.columns,
-  );
+  const printer = await loadPrinter(flags.text("write-out"), flags.bool("hex"), write, host.screen?.columns);
   const { connect, TlsError } = await import("../client/index.js");
   const open = (options: ConnectOptions): QuorateClient => {
     try {
@@ -113,7 +110,7 @@ export async function openSession(
 
 function answerMsOf(flags: FlagValues, usualMs = flags.durationMs("command-timeout")): number {
   const given = (name: string): number | undefined =>
-    flags.changed(name) ? flags.durationMs(name) : undefined;
+    flags.isGiven(name) ? flags.durationMs(name) : undefined;
   return Math.max(given("command-timeout") ?? usualMs, given("dial-timeout") ?? 0);
 }
 
@@ -134,47 +131,45 @@ function positive(value: bigint): number | undefined {
 
 function printSettings(flags: FlagValues, host: CliHost): void {
   for (const spec of globalFlags) {
-    host.error(`${environmentName(spec.name)}=${settingText(flags, spec)}\n`);
+    host.error(`${variableName("ETCDCTL_", spec.name)}=${settingText(flags, spec)}\n`);
   }
 }
 
 /** Returns the value of a flag without passwords and tokens. */
-function settingText(flags: FlagValues, spec: (typeof globalFlags)[number]): string {
+function settingText(flags: FlagValues, spec: FlagSpec): string {
   switch (spec.kind) {
     case "string": {
-      const text = flags.string(spec.name);
+      const text = flags.text(spec.name);
       if (spec.name === "user") return text.replace(/:.*/s, "");
       return text !== "" && spec.isSecret === true ? "(hidden)" : text;
     }
     case "bool":
       return String(flags.bool(spec.name));
-    case "int":
-    case "uint":
-    case "uint32":
-      return String(flags.int(spec.name));
     case "duration":
       return `${flags.durationMs(spec.name)}ms`;
     case "strings":
-      return `[${withoutCredentials(flags.strings(spec.name).join(","))}]`;
+      return `[${withoutCredentials(flags.list(spec.name).join(","))}]`;
+    default:
+      return String(flags.int(spec.name));
   }
 }
 
 /** Returns the TLS settings, or undefined if endpoints without a scheme use plain TCP. */
 export async function readTls(flags: FlagValues): Promise<TlsOptions | undefined> {
   for (const name of ["cert", "key", "cacert"]) {
-    if (flags.changed(name) && flags.string(name) === "") {
+    if (flags.isGiven(name) && flags.text(name) === "") {
       throw badArguments(`empty string is passed to --${name} option`);
     }
   }
-  const cert = flags.string("cert");
-  const key = flags.string("key");
-  const cacert = flags.string("cacert");
+  const cert = flags.text("cert");
+  const key = flags.text("key");
+  const cacert = flags.text("cacert");
   if ((cert === "") !== (key === "")) {
     throw badArguments(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
   }
   const skipVerify = flags.bool("insecure-skip-tls-verify");
   // Members from DNS prove that they belong to the domain.
-  const serverName = flags.bool("insecure-discovery") ? "" : flags.string("discovery-srv");
+  const serverName = flags.bool("insecure-discovery") ? "" : flags.text("discovery-srv");
   const isSecure = skipVerify || serverName !== "" || !flags.bool("insecure-transport");
   if (cert === "" && cacert === "" && !isSecure) return undefined;
   return {
@@ -206,7 +201,7 @@ async function readAuth(
   flags: FlagValues,
   host: CliHost,
 ): Promise<UserAndPassword | { readonly token: string } | undefined> {
-  const token = flags.string("auth-jwt-token");
+  const token = flags.text("auth-jwt-token");
   if (token !== "") return { token };
   const wanted = await readUser(flags, host);
   // Like etcdctl, do not log in without a name or a password. The server then says that the name is empty.
@@ -214,8 +209,8 @@ async function readAuth(
 }
 
 async function readUser(flags: FlagValues, host: CliHost): Promise<UserAndPassword> {
-  const user = flags.string("user");
-  const password = flags.string("password");
+  const user = flags.text("user");
+  const password = flags.text("password");
   if (user === "" || password !== "") return { user, password };
   const { askPassword, splitUser } = await import("./ask-password.js");
   return splitUser(user) ?? { user, password: await askPassword(host, "Password: ") };
@@ -223,8 +218,8 @@ async function readUser(flags: FlagValues, host: CliHost): Promise<UserAndPasswo
 
 /** The members that a command asks: those of --endpoints, or of DNS. Errors: CliFailure if DNS names none that it may use. */
 async function readEndpoints(flags: FlagValues, host: CliHost): Promise<readonly string[]> {
-  if (flags.string("discovery-srv") === "") {
-    const endpoints = flags.strings("endpoints").map((endpoint) => endpoint.trim());
+  if (flags.text("discovery-srv") === "") {
+    const endpoints = flags.list("endpoints").map((endpoint) => endpoint.trim());
     return endpoints.filter((endpoint) => endpoint !== "");
   }
   const { endpointsOf, findEndpoints } = await import("../extensions/proxy/endpoints.js");

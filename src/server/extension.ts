@@ -9,6 +9,8 @@ import type { Index } from "../base/brand.js";
 import type { DurationCounts } from "../base/collections/duration-counts.js";
 import type { MetricCatalogue } from "../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../base/etcd/metrics.js";
+import type { FlagGroup } from "../base/flags/flag-spec.js";
+import type { Environment } from "../base/flags/variables.js";
 import type { Logger } from "../base/logger.js";
 import type { Random } from "../base/prng.js";
 import type { AppliedRequest } from "../core/apply/applier.js";
@@ -28,9 +30,7 @@ import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
 import type { Checker } from "./check/checker.js";
 import type { StoredBackups } from "./data-dir/stored-backups.js";
-import type { Environment } from "./flags/environment.js";
-import type { FlagGroup } from "./flags/flag-spec.js";
-import type { FlagValues } from "./flags/flag-values.js";
+import type { MemberSettings } from "./flags/member-settings.js";
 import type { ServerUrl } from "./flags/urls.js";
 import type { CertificateInventory } from "./tls/certificate-inventory.js";
 
@@ -41,21 +41,21 @@ export interface Extension {
   /** Called once in a process that a member has to itself, before the member starts. Errors: ConfigError. */
   readonly prepareProcess?: (environment: Environment, log: Logger) => Promise<unknown>;
   /** Reads its settings. Errors: ConfigError. */
-  readonly configure: (values: FlagValues) => OpenExtension;
+  readonly configure: (values: MemberSettings) => OpenExtension;
   /**
    * --check-config calls it after `configure`. It judges the files and addresses that `open` and `join` would use. It neither writes nor
    * connects. Errors: ConfigError.
    */
-  readonly check?: (values: FlagValues, checker: Checker) => unknown;
+  readonly check?: (values: MemberSettings, checker: Checker) => unknown;
   /** Gives access to backups in a process that has no member yet. One extension at most has it. */
-  readonly storedBackups?: (values: FlagValues) => StoredBackups;
+  readonly storedBackups?: (values: MemberSettings) => StoredBackups;
 }
 
 /** Errors: ConfigError, and those of the system. The member then does not start. */
 export type OpenExtension = (context: ExtensionContext) => ExtensionInstance | Promise<ExtensionInstance>;
 
 /** Returns how to open an extension with the settings of the flags. Its metrics are shown also if these switch it off. Errors: ConfigError. */
-export function opener({ configure, metrics = {} }: Extension, values: FlagValues): OpenExtension {
+export function opener({ configure, metrics = {} }: Extension, values: MemberSettings): OpenExtension {
   const open = configure(values);
   return (context) => {
     context.registry.with(metrics);

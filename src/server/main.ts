@@ -1,7 +1,6 @@
 /** Entry point of `etcd …` and `quorate server …`. Each way to start loads only what it needs. */
 import { existsSync, realpathSync } from "node:fs";
 
-import { exactArguments } from "../base/text/argument-bytes.js";
 import { nameProcess, shownArguments } from "../base/text/shown-arguments.js";
 import { versionText } from "./process/version-text.js";
 import { programs } from "./programs.js";
@@ -12,20 +11,18 @@ export async function main(args: readonly string[]): Promise<void> {
     process.stdout.write(versionText());
     return;
   }
-  // The title replaces the command line that `exactArguments` reads.
-  const exact = exactArguments(args);
   const program = programs.find(({ name }) => name === args[0]);
   const flags = program ? await program.flags() : (await import("./run-server.js")).memberFlags();
   const shown = shownArguments(args, flags);
   if (process.env.QUORATE_ARGV0 === "quorate") nameProcess("quorate", ["server", ...shown]);
   else nameProcess("etcd", shown);
-  if (program !== undefined) return program.run(exact.slice(1));
+  if (program !== undefined) return program.run(args.slice(1));
   // Not by the parser, so that a check also reports a command line that it refuses.
   const has = (flag: RegExp): boolean => args.some((argument) => flag.test(argument));
   if (has(/^--?check-config(?:=(?:1|t|true))?$/i) && !has(/^--?(?:h|help|version)$/))
-    return (await import("./check/run-check.js")).runCheck(exact);
+    return (await import("./check/run-check.js")).runCheck(args);
   const { runServer } = await import("./run-server.js");
-  await runServer(exact);
+  await runServer(args);
 }
 
 /** Loads the entry point for programs that embed a member (src/embedded/). */

@@ -1,11 +1,11 @@
 /** Programs beside the member, `etcd <name> …`. Like extensions.ts, this file alone knows them. Each is loaded when it starts. */
-import type { DeclaredFlag } from "../base/text/shown-arguments.js";
+import type { FlagSpec } from "../base/flags/flag-spec.js";
 
 interface Program {
   readonly name: string;
   /** The text for `etcd --help`. */
   readonly help: string;
-  flags(): Promise<readonly DeclaredFlag[]>;
+  flags(): Promise<readonly FlagSpec[]>;
   /** `args` follow the name. */
   run(args: readonly string[]): Promise<void>;
 }

@@ -2,12 +2,12 @@
 
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
-import { shadowedMessage } from "../base/go/flags.js";
+import type { FlagSpec } from "../base/flags/flag-spec.js";
+import { shadowedMessage } from "../base/flags/variables.js";
 import { optimizeEarly } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
-import { exactEnvironment } from "../base/text/argument-bytes.js";
-import { type DeclaredFlag, shownArguments } from "../base/text/shown-arguments.js";
+import { shownArguments } from "../base/text/shown-arguments.js";
 import { DataGuard } from "../memory/data-guard.js";
 import type { Memory } from "../memory/memory.js";
 import type { RunningServer } from "./compose.js";
@@ -15,10 +15,10 @@ import { prepareDataDir } from "./data-dir/data-dir.js";
 import { extensions } from "./extensions.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import { FlagTable } from "./flags/flag-table.js";
-import type { Notice } from "./flags/flag-values.js";
 import { flagsText, usageText } from "./flags/help.js";
 import { loadConfig } from "./flags/load-config.js";
 import { defaultLogConfig } from "./flags/log-config.js";
+import type { Notice } from "./flags/member-settings.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { urlTexts, usesTls } from "./flags/urls.js";
 import type { Host } from "./host.js";
@@ -42,12 +42,7 @@ Buffer.poolSize = 64 * 1024;
 export async function runServer(args: readonly string[]): Promise<void> {
   const memory = memoryOfProcess("member");
   const defaultHost = findDefaultHost();
-  const loaded = await loadConfig({
-    args,
-    environment: exactEnvironment(process.env),
-    defaultHost,
-    extensions,
-  });
+  const loaded = await loadConfig({ args, environment: process.env, defaultHost, extensions });
   switch (loaded.kind) {
     case "help":
       process.stdout.write(`${usageText}${flagsText(new FlagTable(extensions))}`);
@@ -166,8 +161,8 @@ function openConfiguredLog(config: ServerConfig, memory: Memory): LogWriter {
   }
 }
 
-export function memberFlags(): readonly DeclaredFlag[] {
-  return [...new FlagTable(extensions).flags.values()];
+export function memberFlags(): readonly FlagSpec[] {
+  return new FlagTable(extensions).flags;
 }
 
 /** The first line of each log says which program wrote it. */

@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { fileErrorText } from "../base/file-error.js";
-import { toUtf8 } from "../base/text/given-text.js";
+import { decodeText } from "../base/text/given-text.js";
 
 /** The content of a file. Errors begin with its name. */
 export interface PemFile {
@@ -51,7 +51,7 @@ function openError(path: string, error: unknown): Error {
 
 /** Like Go, this skips blocks that are cut off or not in base64. */
 export function pemBlocks(bytes: Buffer): readonly PemBlock[] {
-  const parts = toUtf8(bytes).toString("latin1").split("-----BEGIN ").slice(1);
+  const parts = decodeText(bytes).text.split("-----BEGIN ").slice(1);
   return parts.flatMap((part) => {
     const [, label, body] = /^([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/.exec(part) ?? [];
     // Old keys begin with headers: "Proc-Type: 4,ENCRYPTED".
@@ -115,9 +115,7 @@ function missing(wanted: "certificate" | "private key", { name, bytes }: PemFile
     if (labels.length > 0) return `it has only: ${[...new Set(labels)].join(", ")}`;
     // The first bytes of a DER sequence that is longer than 127 bytes.
     if (bytes[0] === 0x30 && bytes[1]! > 0x80) return "it is in DER, not in PEM";
-    return toUtf8(bytes).toString("latin1").includes("-----BEGIN ")
-      ? "it is cut off or damaged"
-      : "it is not in PEM";
+    return decodeText(bytes).text.includes("-----BEGIN ") ? "it is cut off or damaged" : "it is not in PEM";
   };
   return new Error(`${name}: no ${wanted}: ${reason()}`);
 }

@@ -29,12 +29,12 @@ test("each flag that speaks of a secret is marked as one, or takes only a path o
     ...commands.flatMap(({ flags = [], sharedFlags = [] }) => [...flags, ...sharedFlags]),
     ...gateway.flags,
     ...grpcProxy.flags,
-    ...[...new FlagTable(extensions).flags.values()].map((flag) => ({ ...flag, usage: flag.help })),
+    ...new FlagTable(extensions).flags,
   ];
   const unmarked = flags
     .filter(({ kind, isSecret }) => ["string", "strings"].includes(kind) && isSecret !== true)
-    .filter(({ name, usage }) => suspect.test(`${name} ${usage}`))
-    .filter(({ name, usage }) => !name.endsWith("-file") && !/^file /i.test(usage));
+    .filter(({ name, help }) => suspect.test(`${name} ${help}`))
+    .filter(({ name, help }) => !name.endsWith("-file") && !/^file /i.test(help));
   const paths = ["auth-token", "discovery-key", "key", "restore-request-dir"];
   const names = ["discovery-token", "initial-cluster-token", "ssh-user"];
   expect(new Set(unmarked.map(({ name }) => name))).toEqual(new Set([...paths, ...names]));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { secretFlag, switchFlag, textFlag } from "../../src/base/go/flags.js";
+import { secretFlag, switchFlag, textFlag } from "../../src/base/flags/flag-spec.js";
 import { hidden, shownArguments } from "../../src/base/text/shown-arguments.js";
 
 const flags = [

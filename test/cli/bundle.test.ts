@@ -101,10 +101,10 @@ test("a password in the environment that is not UTF-8 is refused", async () => {
   }
 });
 
-test("a member reads the exact bytes of its arguments and variables", async () => {
+test("a member warns of arguments and variables that are not UTF-8", async () => {
   const latin1 = `"$(printf 'caf\\351')"`;
   // The last flag makes it exit after the warnings.
   const command = `ETCD_NAME=${latin1} exec "$0" server --standby-user=u:${latin1} --election-timeout=1`;
   const started = promisify(execFile)("sh", ["-c", command, join(repositoryRoot, "bin/quorate")]);
-  await expect(started).rejects.toThrow(/no login with it is possible.*--standby-user[\s\S]*U\+FFFD.*--name/);
+  await expect(started).rejects.toThrow(/U\+FFFD.*--standby-user[\s\S]*U\+FFFD.*--name/);
 });

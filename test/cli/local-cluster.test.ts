@@ -9,8 +9,8 @@ import {
 } from "../../src/cli/local-cluster/local-members.js";
 import { extensions } from "../../src/server/extensions.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../src/server/flags/flag-values.js";
-import { parseArguments } from "../../src/server/flags/parse-arguments.js";
+import { readArguments } from "../../src/server/flags/load-config.js";
+import { MemberSettings } from "../../src/server/flags/member-settings.js";
 
 describe("the local cluster", () => {
   const members = localMembers("/data");
@@ -28,8 +28,8 @@ describe("the local cluster", () => {
     );
     expect(distinct.size).toBe(15);
     for (const member of members) {
-      const values = new FlagValues(new FlagTable(extensions));
-      expect(parseArguments(memberArguments(member, members), values).rest).toEqual([]);
+      const values = new MemberSettings(new FlagTable(extensions));
+      expect(readArguments(memberArguments(member, members), values)).toBe("run");
       expect(values.text("initial-cluster")).toBe(
         "m1=http://127.0.0.1:2380,m2=http://127.0.0.1:22380,m3=http://127.0.0.1:32380",
       );

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
 import { quorateRelease } from "../../src/base/etcd/release.js";
-import { parseArguments } from "../../src/base/go/flags.js";
+import { parseArguments } from "../../src/base/flags/arguments.js";
 import { globalFlags } from "../../src/cli/global-flags.js";
 import type { CliHost } from "../../src/cli/host.js";
 import { openSession } from "../../src/cli/session.js";

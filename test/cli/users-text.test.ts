@@ -1,10 +1,9 @@
 /** Ids, names and prefixes come from other users of the cluster. If this fails, they can control an operator's terminal or shell. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { problemText } from "../../src/cli/top/plain-table.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import type { RealEtcd } from "../client/real-etcd.js";
 import { run } from "../support/fakes/fake-host.js";
-import { makeTempDir } from "../support/temp-dir.js";
 import { startQuorate } from "./one-quorate.js";
 
 const text = "a\x1b[2J\nb\x9b";
@@ -121,12 +120,4 @@ test("a variable from a file with Windows line ends is used, with a warning", as
   expect(error).toMatch(/"warn".*ends with a carriage return.*ETCDCTL_USER/);
   expect(error).not.toContain("secret");
   expect(exitCode).toBe(0);
-});
-
-test("a path that is not UTF-8 gets a warning, and a key does not", async () => {
-  const directory = await makeTempDir("paths");
-  onTestFinished(() => directory.remove());
-  const saved = await quorate("snapshot", "save", `${directory.path}/caf\udce9.db`);
-  expect(saved.error).toMatch(/Warning: .*caf\\xe9\.db: value is not UTF-8/);
-  expect((await quorate("put", "k\udce9", "v\udce9")).error).toBe("");
 });

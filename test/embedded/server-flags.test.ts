@@ -1,9 +1,9 @@
 /** Programs that embed a member set its flags as properties with a type. These are made from the table of flags. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import type { FlagKind, FlagSpec } from "../../src/base/flags/flag-spec.js";
 import { flagTexts } from "../../src/embedded/flag-texts.js";
 import { extensions } from "../../src/server/extensions.js";
-import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { repositoryRoot } from "../support/processes/server-binary.js";
 

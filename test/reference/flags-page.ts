@@ -1,9 +1,9 @@
 /** docs/reference/flags.md, from the flag tables of the member and of the proxies. */
-import { type FlagSpec as CommandFlag, defaultValueText } from "../../src/base/go/flags.js";
+import type { FlagKind, FlagSpec } from "../../src/base/flags/flag-spec.js";
+import { defaultValueText } from "../../src/base/flags/usages.js";
 import { gateway, grpcProxy } from "../../src/extensions/proxy/flags.js";
 import { extensions } from "../../src/server/extensions.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "../../src/server/flags/feature-gates.js";
-import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { hiddenFlags } from "../../src/server/flags/table/operation.js";
 import { fileSettings } from "../../src/server/flags/table/security.js";
@@ -30,7 +30,7 @@ function memberFlagTable(specs: readonly FlagSpec[], dashes = "--"): string {
 }
 
 /** For the flags of commands and proxies. */
-export function commandFlagTable(specs: readonly CommandFlag[]): string {
+export function commandFlagTable(specs: readonly FlagSpec[]): string {
   return table(
     columns,
     specs
@@ -39,7 +39,7 @@ export function commandFlagTable(specs: readonly CommandFlag[]): string {
         codeList([...(spec.short === undefined ? [] : [`-${spec.short}`]), `--${spec.name}`]),
         spec.kind === "strings" ? "list" : spec.kind,
         code(defaultValueText(spec).replace(/^"(.*)"$|^\[(.*)\]$/, "$1$2")),
-        plain(spec.usage),
+        plain(spec.help),
       ]),
   );
 }

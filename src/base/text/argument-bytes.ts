@@ -1,20 +1,15 @@
 /**
- * Arguments, environment variables and passwords that are not UTF-8. Node.js replaces their bytes by U+FFFD, so that another key would be
+ * A command's arguments, variables and passwords that are not UTF-8. Node.js replaces their bytes by U+FFFD, so that another key would be
  * written, or another password would log in. Here such a byte is a lone surrogate, U+DC80 for 0x80 to U+DCFF for 0xff, as in Python.
- * A key or a value gets its bytes back. The client refuses to send such a name or password. Anything else, such as a path, can only
- * have U+FFFD, and gets a warning.
+ * A key or a value gets its bytes back, and the client refuses to send such a name or password. A path gets U+FFFD from Node.js.
  */
 import { readFileSync } from "node:fs";
 import { concatBytes, utf8Bytes } from "../bytes.js";
 import { utf8Length } from "../go/format.js";
+import { hasReplacement } from "./given-text.js";
 
-const replacement = "\ufffd";
 const surrogateOfZero = 0xdc00;
 const rawByte = /([\udc80-\udcff])/u;
-/** The texts with such bytes that were used unchanged, or reported. */
-const accounted = new Set<string>();
-
-export const notUtf8Text = "value is not UTF-8; its invalid bytes are replaced by U+FFFD";
 
 /** Returns the arguments of this process, of which Node.js gives `decoded`. */
 export function exactArguments(decoded: readonly string[]): readonly string[] {
@@ -28,14 +23,14 @@ export function exactEnvironment(decoded: NodeJS.ProcessEnv): NodeJS.ProcessEnv 
   const exact = { ...decoded };
   for (const word of exactWords("environ", Object.values(exact)) ?? []) {
     const [name = ""] = word.split("=", 1);
-    if (exact[name]?.includes(replacement)) exact[name] = word.slice(name.length + 1);
+    if (hasReplacement(exact[name] ?? "")) exact[name] = word.slice(name.length + 1);
   }
   return exact;
 }
 
 /** Undefined if `decoded` has lost nothing, or if the bytes are unknown: only Linux has them. */
 function exactWords(file: string, decoded: readonly (string | undefined)[]): readonly string[] | undefined {
-  if (!decoded.some((text) => text?.includes(replacement))) return undefined;
+  if (!decoded.some((text) => hasReplacement(text ?? ""))) return undefined;
   try {
     return exactText(readFileSync(`/proc/self/${file}`))
       .split("\0")
@@ -64,27 +59,12 @@ export function isNotUtf8(text: string): boolean {
 }
 
 /** Returns an argument as Node.js has decoded it. */
-export function withReplacements(text: string): string {
-  return isNotUtf8(text) ? Buffer.from(bytesOf(text)).toString() : text;
+function withReplacements(text: string): string {
+  return Buffer.from(argumentBytes(text)).toString();
 }
 
 /** Returns the bytes of an argument as they were typed. */
 export function argumentBytes(text: string): Uint8Array {
-  if (isNotUtf8(text)) accounted.add(text);
-  return bytesOf(text);
-}
-
-/** Returns those of `words` that are not UTF-8, and that `argumentBytes` has not restored. Returns each only once. */
-export function takeChanged(words: readonly string[]): readonly string[] {
-  const restored = [...accounted];
-  const changed = words.filter(
-    (word) => isNotUtf8(word) && !restored.some((text) => word === text || word.endsWith(`=${text}`)),
-  );
-  for (const word of changed) accounted.add(word);
-  return changed;
-}
-
-function bytesOf(text: string): Uint8Array {
   const parts = text.split(rawByte);
   if (parts.length === 1) return utf8Bytes(text);
   // Every second part is such a byte.

@@ -1,15 +1,8 @@
 /** Command lines without their secrets: for logs, the title of the process, and /debug/vars, which anybody can read. */
 import { writeFileSync } from "node:fs";
+import { type FlagSpec, standsAlone } from "../flags/flag-spec.js";
 
 export const hidden = "(not shown)";
-
-/** What the flags of a member and those of a command have in common. */
-export interface DeclaredFlag {
-  readonly name: string;
-  readonly short?: string;
-  readonly kind: string;
-  readonly isSecret?: boolean;
-}
 
 /** The start of an age private key. */
 export const privateKeyPrefix = /AGE-SECRET-KEY-/i;
@@ -32,7 +25,7 @@ export function withoutCredentials(text: string): string {
  */
 export function shownArguments(
   args: readonly string[],
-  flags: readonly DeclaredFlag[],
+  flags: readonly FlagSpec[],
   secretFrom = Number.POSITIVE_INFINITY,
 ): readonly string[] {
   const shown: string[] = [];
@@ -51,15 +44,15 @@ export function shownArguments(
       const isSecret = declared.some((flag) => flag.isSecret === true);
       const hasValue = head !== argument || head.endsWith("=");
       shown.push(hasValue ? head + show(argument.slice(head.length), isSecret) : head);
-      const standsAlone = hasValue || ["bool", "ignored"].includes(declared[0]!.kind);
-      if (!standsAlone && ++at < args.length) shown.push(show(args[at]!, isSecret));
+      if (!hasValue && !standsAlone(declared[0]!) && ++at < args.length)
+        shown.push(show(args[at]!, isSecret));
     } else shown.push(show(argument, positionals++ >= secretFrom));
   }
   return shown;
 }
 
 /** Reads `--name`, `--name=value`, the same with one dash, and `-nvalue`. `head` is the part before the value. */
-function findFlag(argument: string, flags: readonly DeclaredFlag[]) {
+function findFlag(argument: string, flags: readonly FlagSpec[]) {
   const [head, name] = /^--?([^=]*)=?/.exec(argument)!;
   const named = flags.filter((flag) => flag.name === name);
   const short = flags.filter((flag) => flag.short === argument[1]);

@@ -1,6 +1,6 @@
 /** All commands by name. Each is loaded only when needed. */
 
-import { durationFlag, type FlagSpec } from "../../base/go/flags.js";
+import { durationFlag, type FlagSpec } from "../../base/flags/flag-spec.js";
 import type { CommandEntry, CommandSpec } from "../command.js";
 import { globalFlags } from "../global-flags.js";
 import type { ProgramName } from "../host.js";
@@ -303,7 +303,7 @@ const descriptions: Readonly<Record<ProgramName, string>> = {
 };
 
 /** Scripts for etcd's etcdutl may set it. */
-const lockTimeoutFlag: FlagSpec = durationFlag("timeout", 10, "ignored: files are read without a lock");
+const lockTimeoutFlag: FlagSpec = durationFlag("timeout", "ignored: files are read without a lock", "10s");
 
 /** Returns the root command with the subcommands that exist under this program name. */
 export function rootCommand(program: ProgramName): CommandSpec {

@@ -1,6 +1,6 @@
 /** `options`: lists the global flags, which the help text of a command omits. */
 
-import { flagUsages } from "../../base/go/flags.js";
+import { flagUsages } from "../../base/flags/usages.js";
 import type { CommandSpec } from "../command.js";
 import { globalFlags } from "../global-flags.js";
 

@@ -9,10 +9,10 @@
  * The last argument is the word before the cursor. The last line says what else the shell should offer.
  */
 
-import { type FlagSpec, helpFlag } from "../../base/go/flags.js";
+import type { FlagSpec } from "../../base/flags/flag-spec.js";
 import type { CommandEntry } from "../command.js";
 import { rootCommand } from "../commands/index.js";
-import { type CommandPath, findCommand } from "../find-command.js";
+import { allFlags, findCommand } from "../find-command.js";
 import type { CliHost } from "../host.js";
 
 /** What a shell does if no word fits, in cobra's numbers. */
@@ -42,7 +42,7 @@ export async function answerShell(argv: readonly string[], host: CliHost): Promi
 async function complete(before: readonly string[], typed: string, host: CliHost): Promise<Answer> {
   const isHelp = before[0] === "help";
   const path = await findCommand(rootCommand(host.program), isHelp ? before.slice(1) : before);
-  const flags = flagsOf(path);
+  const flags = allFlags(path);
   const equals = typed.startsWith("-") ? typed.indexOf("=") : -1;
   const openFlag =
     equals < 0 ? flagWithoutValue(flags, before.at(-1)) : findFlag(flags, typed.slice(0, equals));
@@ -60,10 +60,6 @@ function wordOf({ name, summary }: CommandEntry): Word {
   return { text: name, summary };
 }
 
-function flagsOf({ spec, inheritedFlags, names }: CommandPath): readonly FlagSpec[] {
-  return [...(spec.flags ?? []), ...(spec.sharedFlags ?? []), ...inheritedFlags, helpFlag(names.at(-1)!)];
-}
-
 /** Returns the flag that an argument names: `--limit` or `-w`. */
 function findFlag(flags: readonly FlagSpec[], argument: string): FlagSpec | undefined {
   return flags.find(({ name, short }) => argument === `--${name}` || argument === `-${short}`);
@@ -75,14 +71,14 @@ function flagWithoutValue(flags: readonly FlagSpec[], argument: string | undefin
   return flag?.kind === "bool" ? undefined : flag;
 }
 
-function valuesOf({ values, kind }: FlagSpec, typed: string): Answer {
-  const all = values ?? (kind === "bool" ? ["true", "false"] : undefined);
+function valuesOf({ choices, kind }: FlagSpec, typed: string): Answer {
+  const all = choices ?? (kind === "bool" ? ["true", "false"] : undefined);
   const otherwise = all === undefined ? Otherwise.offerFiles : Otherwise.offerNothing;
   return { words: startingWith(typed, all?.map((text) => ({ text })) ?? []), otherwise };
 }
 
 function flagWords(flags: readonly FlagSpec[], typed: string): readonly Word[] {
-  const words = flags.flatMap(({ name, short, usage: summary }) => [
+  const words = flags.flatMap(({ name, short, help: summary }) => [
     { text: `--${name}`, summary },
     ...(short === undefined ? [] : [{ text: `-${short}`, summary }]),
   ]);

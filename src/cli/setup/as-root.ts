@@ -44,8 +44,8 @@ export async function asRoot<Result>(
         `${draft.pathOf(path)}.crt has expired; run "quorate setup renew"`,
       );
   const callMs = flags.durationMs("command-timeout");
-  const endMs = performance.now() + (flags.changed("command-timeout") ? callMs : patienceMs);
-  const endpoints = flags.changed("endpoints") ? flags.strings("endpoints") : endpointsOf(plan);
+  const endMs = performance.now() + (flags.isGiven("command-timeout") ? callMs : patienceMs);
+  const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : endpointsOf(plan);
   const client = connectAsRoot(draft, plan, { endpoints, callMs });
   const where = plan.isCompose ? ', which only "docker compose run --rm setup" reaches' : "";
   try {

@@ -16,9 +16,9 @@ export async function inDirectory(
   { flags }: CommandContext,
   work: (draft: Draft) => Promise<void>,
 ): Promise<void> {
-  if (flags.changed("dir") && flags.string("dir") === "") throw badArguments("--dir is empty");
+  if (flags.isGiven("dir") && flags.text("dir") === "") throw badArguments("--dir is empty");
   try {
-    await work(new Draft(flags.string("dir") || (existsSync(planFile) ? "." : "cluster")));
+    await work(new Draft(flags.text("dir") || (existsSync(planFile) ? "." : "cluster")));
   } catch (error) {
     const { syscall, path = "" } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;

@@ -15,15 +15,15 @@ const doublingsMax = 12;
 
 /** Errors: CliFailure. */
 export function planRestore({ flags, positional }: CommandContext, draft: Draft, plan: Plan): Plan {
-  const from = flags.changed("from") ? flags.string("from") : backupsOf(draft, plan);
+  const from = flags.isGiven("from") ? flags.text("from") : backupsOf(draft, plan);
   if (from === undefined)
     throw badArguments("this cluster saves no backups; name a snapshot file on the first host with --from");
   if (!/^(?:\/|s3:\/\/)\P{Cc}*$/u.test(from))
     throw badArguments("--from takes s3://bucket/prefix, or an absolute path on the first host");
-  if (!flags.changed("from") && plan.backups !== undefined) draft.read(backupKeyFile);
+  if (!flags.isGiven("from") && plan.backups !== undefined) draft.read(backupKeyFile);
   const until = targetOf(flags);
   const usualBump = firstBump * 2 ** Math.min(plan.generations.length, doublingsMax);
-  const bump = flags.changed("bump-revision") ? flags.int("bump-revision") : usualBump;
+  const bump = flags.isGiven("bump-revision") ? flags.int("bump-revision") : usualBump;
   if (bump < 1) throw badArguments("--bump-revision must be at least 1");
   const source = [
     from,
@@ -47,7 +47,7 @@ export function planRestore({ flags, positional }: CommandContext, draft: Draft,
     generations: [...earlier, newTag()],
     restore: {
       source,
-      ...(!flags.changed("from") && { isAssumed: true as const }),
+      ...(!flags.isGiven("from") && { isAssumed: true as const }),
       before: plan.restore?.before ?? plan.hosts,
     },
   };

@@ -1,5 +1,6 @@
 /** The audit log: a line for each change and each refused call, and a search in them. */
 
+import { choiceFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { limits } from "../../base/limits.js";
 import { RecordsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
@@ -7,7 +8,6 @@ import { generatedHeader } from "../../net/api/header.js";
 import { turnOf } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
-import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
 import { auditedMethod, logOwnChanges } from "./audit.js";
 import { searchAuditLog } from "./audit-reader.js";
 import { auditMetrics, openAudit } from "./audit-writer.js";
@@ -17,21 +17,15 @@ export const audit: Extension = {
   flags: {
     title: "Audit log",
     flags: [
-      flag(
-        "audit-log",
-        "string",
-        "",
-        "File that gets a line for each change and each refused call. Empty: none.",
-      ),
-      choiceFlag("audit-log-calls", ["changes", "all"], "changes", "changes, or all to log reads too."),
-      flag(
+      textFlag("audit-log", "File that gets a line for each change and each refused call. Empty: none."),
+      choiceFlag("audit-log-calls", "changes, or all to log reads too.", ["changes", "all"], "changes"),
+      uintFlag(
         "audit-log-key-bytes",
-        "uint",
-        "1024",
         "Maximum logged bytes per key. Longer keys are truncated; 0: log no keys.",
+        1_024,
       ),
-      flag("audit-log-file-bytes", "uint", "104857600", "Size at which the file is rotated."),
-      flag("audit-log-keep", "uint", "10", "Number of rotated files to keep."),
+      uintFlag("audit-log-file-bytes", "Size at which the file is rotated.", 104_857_600),
+      uintFlag("audit-log-keep", "Number of rotated files to keep.", 10),
     ],
   },
   metrics: auditMetrics,

@@ -1,5 +1,6 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
+import { durationFlag, textFlag, uintFlag } from "../../base/flags/flag-spec.js";
 import { silentLogger } from "../../base/logger.js";
 import { parseTime } from "../../base/text/parse-time.js";
 import { BackupsDefinition } from "../../gen/quorate.js";
@@ -8,7 +9,6 @@ import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
-import { flag } from "../../server/flags/flag-spec.js";
 import { bundleSource } from "../../server/tls/certificate-files.js";
 import type { Backups } from "./backups.js";
 import { openBackups } from "./open-backups.js";
@@ -20,31 +20,23 @@ export const archives: Extension = {
   flags: {
     title: "Backups",
     flags: [
-      flag(
+      textFlag(
         "backup-dir",
-        "string",
-        "",
         "Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups.",
       ),
-      flag("backup-interval", "duration", "24h", "Time between two snapshots."),
-      flag("backup-keep", "uint", "7", "Number of snapshots to keep, with the log after them."),
-      flag(
+      durationFlag("backup-interval", "Time between two snapshots.", "24h"),
+      uintFlag("backup-keep", "Number of snapshots to keep, with the log after them.", 7),
+      durationFlag(
         "backup-max-age",
-        "duration",
-        "0s",
         "Also keep the backups that restore any state up to this age. 0: only --backup-keep counts.",
       ),
-      flag("backup-recipients-file", "string", "", "Encrypt backups to the age public keys in this file."),
-      flag(
+      textFlag("backup-recipients-file", "Encrypt backups to the age public keys in this file."),
+      textFlag(
         "backup-identity-file",
-        "string",
-        "",
         "File with the age private keys that read encrypted backups. Saving them needs none.",
       ),
-      flag(
+      textFlag(
         "backup-ignore-restores-until",
-        "string",
-        "",
         "Serve although a cluster that was restored until this time (2026-12-19T18:04:05Z) has taken over --backup-dir.",
       ),
     ],
@@ -74,7 +66,7 @@ export const archives: Extension = {
     const location = values.text("backup-dir");
     const recipientsFile = values.text("backup-recipients-file");
     const options = {
-      ageMsMax: values.number("backup-max-age"),
+      ageMsMax: values.durationMs("backup-max-age"),
       intervalMs: values.positive("backup-interval"),
       kept: values.positive("backup-keep"),
       name: values.text("name"),

@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { builtFile } from "../../base/built-file.js";
+import { choiceFlag, switchFlag } from "../../base/flags/flag-spec.js";
 import { ungatedEndpoints } from "../../net/api/http/gated.js";
 import type { Extension } from "../../server/extension.js";
-import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
 import { LoadHistory } from "./load-history.js";
 import { dashboardEndpoints } from "./pages.js";
 
@@ -12,12 +12,12 @@ export const dashboard: Extension = {
   flags: {
     title: "Dashboard",
     flags: [
-      flag("enable-dashboard", "bool", "false", "Serve the web dashboard at /dashboard/. Not in etcd."),
+      switchFlag("enable-dashboard", "Serve the web dashboard at /dashboard/. Not in etcd."),
       choiceFlag(
         "dashboard",
+        "Like --enable-dashboard; read-only hides everything that changes the cluster. Not in etcd.",
         ["off", "full", "read-only"],
         "off",
-        "Like --enable-dashboard; read-only hides everything that changes the cluster. Not in etcd.",
       ),
     ],
   },

@@ -1,8 +1,8 @@
 /** The flags of the DNS server. */
 import { isIP } from "node:net";
+import { type FlagGroup, listFlag, textFlag } from "../../base/flags/flag-spec.js";
 import { ConfigError } from "../../server/flags/config-error.js";
-import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
-import type { FlagValues } from "../../server/flags/flag-values.js";
+import type { MemberSettings } from "../../server/flags/member-settings.js";
 import { isHostName } from "./service-record.js";
 
 export interface DnsSettings {
@@ -17,19 +17,14 @@ export interface DnsSettings {
 export const dnsFlags: FlagGroup = {
   title: "DNS server",
   flags: [
-    flag(
-      "dns-listen",
-      "strings",
-      "",
-      "IP:PORT, comma-separated, to answer DNS at, over UDP and TCP. Empty: none.",
-    ),
-    flag("dns-zones", "strings", "skydns.local", "Domains to answer for. Other names are refused."),
-    flag("dns-prefix", "string", "/skydns", "Prefix of the keys with the records, in SkyDNS's schema."),
+    listFlag("dns-listen", "IP:PORT, comma-separated, to answer DNS at, over UDP and TCP. Empty: none."),
+    listFlag("dns-zones", "Domains to answer for. Other names are refused.", "skydns.local"),
+    textFlag("dns-prefix", "Prefix of the keys with the records, in SkyDNS's schema.", "/skydns"),
   ],
 };
 
 /** Returns undefined without --dns-listen. Errors: ConfigError. */
-export function readDnsSettings(values: FlagValues): DnsSettings | undefined {
+export function readDnsSettings(values: MemberSettings): DnsSettings | undefined {
   const listen = values.list("dns-listen").map(listenAddress);
   const zones = values.list("dns-zones").map((zone) => zone.toLowerCase().replace(/\.$/, ""));
   if (listen.length === 0) return undefined;

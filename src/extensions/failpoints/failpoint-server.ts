@@ -9,9 +9,9 @@
  *     DELETE /name          clears a failpoint
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Environment } from "../../base/flags/variables.js";
 import type { Logger } from "../../base/logger.js";
 import { ConfigError } from "../../server/flags/config-error.js";
-import type { Environment } from "../../server/flags/environment.js";
 import {
   type FailpointEffects,
   FailpointError,

@@ -1,7 +1,7 @@
 /** The checked configuration of `etcd grpc-proxy`. */
 
 import type { X509Certificate } from "node:crypto";
-import { FlagValues } from "../../base/go/flags.js";
+import type { FlagValues } from "../../base/flags/flag-values.js";
 import { limits } from "../../base/limits.js";
 import { commonNameOf } from "../../http2/tls/certificate-name.js";
 import { ConfigError } from "../../server/flags/config-error.js";
@@ -19,18 +19,18 @@ export type ClusterConfig = ProxyConfig["cluster"];
 export function buildProxyConfig(flags: FlagValues) {
   const listenTls = {
     ...noTls,
-    certFile: flags.string("cert-file"),
-    keyFile: flags.string("key-file"),
-    trustedCaFile: flags.string("trusted-ca-file"),
-    crlFile: flags.string("client-crl-file"),
+    certFile: flags.text("cert-file"),
+    keyFile: flags.text("key-file"),
+    trustedCaFile: flags.text("trusted-ca-file"),
+    crlFile: flags.text("client-crl-file"),
   };
   const givesTls = [listenTls.certFile, listenTls.keyFile, listenTls.trustedCaFile].some(
     (path) => path !== "",
   );
   const autoTls = flags.bool("auto-tls") && !givesTls;
   const scheme = givesTls || autoTls ? "https" : "http";
-  const metricsText = flags.string("metrics-addr");
-  const listenUrl = parseEndpointUrl(flags.string("listen-addr"), scheme);
+  const metricsText = flags.text("metrics-addr");
+  const listenUrl = parseEndpointUrl(flags.text("listen-addr"), scheme);
   const metricsUrl = metricsText === "" ? undefined : parseServerUrl(metricsText);
   const hasTlsUrl = usesTls(listenUrl) || (metricsUrl !== undefined && usesTls(metricsUrl));
   if ((scheme === "https" || listenTls.crlFile !== "") && !hasTlsUrl && isExposed(listenUrl)) {
@@ -43,35 +43,29 @@ export function buildProxyConfig(flags: FlagValues) {
     metricsUrl,
     listenTls: { ...listenTls, autoTls },
     policy: tlsPolicy({
-      minVersion: flags.string("tls-min-version"),
-      maxVersion: flags.string("tls-max-version"),
-      cipherSuites: flags.strings("listen-cipher-suites"),
-      selfSignedValidityYears: Number(flags.int("self-signed-cert-validity")),
+      minVersion: flags.text("tls-min-version"),
+      maxVersion: flags.text("tls-max-version"),
+      cipherSuites: flags.list("listen-cipher-suites"),
+      selfSignedValidityYears: flags.number("self-signed-cert-validity"),
     }),
     /** The directory for the certificate of --auto-tls. */
-    dataDir: flags.string("data-dir"),
+    dataDir: flags.text("data-dir"),
     connections: {
-      concurrentStreamsMax: positive(flags, "max-concurrent-streams"),
+      concurrentStreamsMax: flags.positive("max-concurrent-streams"),
       keepaliveMinTimeMs: flags.durationMs("grpc-keepalive-min-time"),
       limitsPingsOverTls: true,
       keepaliveIntervalMs: orNever(flags.durationMs("grpc-keepalive-interval")),
       keepaliveTimeoutMs: orNever(flags.durationMs("grpc-keepalive-timeout")),
     },
     /** Largest message from a client. */
-    requestBytesMax: positive(flags, "max-send-bytes") + limits.requestOverheadBytesMax,
+    requestBytesMax: flags.positive("max-send-bytes") + limits.requestOverheadBytesMax,
     cluster: buildCluster(flags),
-    namespace: flags.string("namespace"),
+    namespace: flags.text("namespace"),
     /** "": clients get the member list of the cluster. */
-    advertisedAddress: flags.string("advertise-client-url"),
+    advertisedAddress: flags.text("advertise-client-url"),
     register: buildRegister(flags),
     debug: flags.bool("debug"),
   };
-}
-
-/** Reads an integer flag. Zero or less means the default, as in etcd. */
-function positive(flags: FlagValues, name: string): number {
-  const given = flags.int(name);
-  return Number(given > 0n ? given : new FlagValues(flags.specs).int(name));
 }
 
 function orNever(ms: number): number {
@@ -81,11 +75,7 @@ function orNever(ms: number): number {
 function buildCluster(flags: FlagValues) {
   const endpoints = endpointsOf(flags);
   if (endpoints.endpoints.length === 0) throw new ConfigError("--endpoints must have an address");
-  const [certFile, keyFile, trustedCaFile] = [
-    flags.string("cert"),
-    flags.string("key"),
-    flags.string("cacert"),
-  ];
+  const [certFile, keyFile, trustedCaFile] = [flags.text("cert"), flags.text("key"), flags.text("cacert")];
   checkCertificate(certFile);
   // With `autoTls`, the certificates of the members are not verified.
   const autoTls = flags.bool("insecure-skip-tls-verify");
@@ -94,7 +84,7 @@ function buildCluster(flags: FlagValues) {
     /** True: also endpoints without a scheme use TLS. */
     usesTls: autoTls || [certFile, keyFile, trustedCaFile].some((path) => path !== ""),
     tls: { ...noTls, certFile, keyFile, trustedCaFile, autoTls },
-    receiveBytesMax: positive(flags, "max-recv-bytes"),
+    receiveBytesMax: flags.positive("max-recv-bytes"),
     keepaliveIntervalMs: orNever(flags.durationMs("dial-keepalive-time")),
     keepaliveTimeoutMs: orNever(flags.durationMs("dial-keepalive-timeout")),
     pingsOnlyInCalls: !flags.bool("permit-without-stream"),
@@ -125,11 +115,11 @@ export function checkNameless(certificate: X509Certificate, certFile: string): v
 
 /** Reads the flags of the proxy's registration; undefined if it does not register. */
 function buildRegister(flags: FlagValues) {
-  const prefix = flags.string("resolver-prefix");
-  const ttlSeconds = Number(flags.int("resolver-ttl"));
+  const prefix = flags.text("resolver-prefix");
+  const ttlSeconds = flags.number("resolver-ttl");
   if (prefix === "" && ttlSeconds < 1) return undefined;
   if (ttlSeconds < 1) throw new ConfigError(`invalid resolver-ttl ${ttlSeconds}`);
   if (prefix === "") throw new ConfigError(`invalid resolver-prefix ${JSON.stringify(prefix)}`);
-  if (flags.string("advertise-client-url") === "") throw new ConfigError('invalid advertise-client-url ""');
+  if (flags.text("advertise-client-url") === "") throw new ConfigError('invalid advertise-client-url ""');
   return { prefix, ttlSeconds };
 }

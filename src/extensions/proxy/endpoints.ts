@@ -1,6 +1,6 @@
 /** Finds the members that the proxy begins with. */
 
-import type { FlagValues } from "../../base/go/flags.js";
+import type { FlagValues } from "../../base/flags/flag-values.js";
 import type { Logger } from "../../base/logger.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { type DnsLookups, srvUrls } from "../../server/start/discovery/dns-discovery.js";
@@ -20,10 +20,10 @@ export interface EndpointConfig {
 }
 
 export function endpointsOf(flags: FlagValues): EndpointConfig {
-  const endpoints = flags.strings("endpoints").filter((address) => address !== "");
-  const domain = flags.string("discovery-srv");
+  const endpoints = flags.list("endpoints").filter((address) => address !== "");
+  const domain = flags.text("discovery-srv");
   if (domain === "") return { endpoints, discovery: undefined };
-  const [name, allowsPlain] = [flags.string("discovery-srv-name"), flags.bool("insecure-discovery")];
+  const [name, allowsPlain] = [flags.text("discovery-srv-name"), flags.bool("insecure-discovery")];
   return { endpoints, discovery: { domain, name, allowsPlain } };
 }
 

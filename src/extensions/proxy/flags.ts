@@ -1,18 +1,22 @@
 /** The flags of `etcd gateway` and `etcd grpc-proxy`: those of etcd, with its defaults. */
 
+import { parseArguments } from "../../base/flags/arguments.js";
 import {
   durationFlag,
   type FlagSpec,
-  type FlagValues,
-  flagUsages,
   helpFlag,
   helpFlagName,
-  parseArguments,
+  intFlag,
+  listFlag,
   switchFlag,
   textFlag,
-} from "../../base/go/flags.js";
+  uint32Flag,
+  uintFlag,
+} from "../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../base/flags/flag-values.js";
+import { flagUsages } from "../../base/flags/usages.js";
 import type { Logger } from "../../base/logger.js";
-import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/text/argument-bytes.js";
+import { hasReplacement, notUtf8Text } from "../../base/text/given-text.js";
 import { shownArguments } from "../../base/text/shown-arguments.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { ExitStatus } from "../../server/process/process-life.js";
@@ -20,14 +24,14 @@ import { ExitStatus } from "../../server/process/process-life.js";
 const commonFlags: readonly FlagSpec[] = [
   textFlag("discovery-srv", "domain whose SRV records name the members, instead of --endpoints"),
   textFlag("discovery-srv-name", "suffix of the service in these records"),
-  { name: "endpoints", kind: "strings", default: ["127.0.0.1:2379"], usage: "addresses of the members" },
+  listFlag("endpoints", "addresses of the members", "127.0.0.1:2379"),
   switchFlag("insecure-discovery", "use also the records of members without TLS"),
   textFlag("listen-addr", "address for clients", "127.0.0.1:23790"),
 ];
 
 const gatewayFlags: readonly FlagSpec[] = [
   ...commonFlags,
-  durationFlag("retry-delay", 60, "time before a failed endpoint is used like the others again"),
+  durationFlag("retry-delay", "time before a failed endpoint is used like the others again", "1m"),
   textFlag("trusted-ca-file", "no effect: only clients check the certificates of members"),
 ];
 
@@ -47,38 +51,32 @@ const proxyFlags: readonly FlagSpec[] = [
   switchFlag("debug", "log more"),
   durationFlag(
     "dial-keepalive-time",
-    10,
     "ping a silent member after this time while it has calls (0: never)",
+    "10s",
   ),
   durationFlag(
     "dial-keepalive-timeout",
-    20,
     "disconnect from a member that does not answer a ping within this time",
+    "20s",
   ),
   durationFlag(
     "endpoints-auto-sync-interval",
-    0,
     "read the addresses of the members from the cluster this often (0: never)",
   ),
-  durationFlag("grpc-keepalive-interval", 7_200, "ping a silent client after this time (0: never)"),
-  durationFlag("grpc-keepalive-min-time", 5, "shortest time between the pings of a client"),
+  durationFlag("grpc-keepalive-interval", "ping a silent client after this time (0: never)", "2h"),
+  durationFlag("grpc-keepalive-min-time", "shortest time between the pings of a client", "5s"),
   durationFlag(
     "grpc-keepalive-timeout",
-    20,
     "close the connection of a client that does not answer a ping within this time",
+    "20s",
   ),
   switchFlag("insecure-skip-tls-verify", "accept any certificate of a member (for tests only)"),
   textFlag("key", "private key (PEM) for --cert"),
   textFlag("key-file", "private key (PEM) for --cert-file"),
-  { name: "listen-cipher-suites", kind: "strings", default: [], usage: "cipher suites for clients" },
-  {
-    name: "max-concurrent-streams",
-    kind: "uint32",
-    default: 4_294_967_295n,
-    usage: "streams that a client can open at once",
-  },
-  { name: "max-recv-bytes", kind: "int", default: 2_147_483_647n, usage: "largest message of a member" },
-  { name: "max-send-bytes", kind: "int", default: 1_572_864n, usage: "largest request of a client" },
+  listFlag("listen-cipher-suites", "cipher suites for clients"),
+  uint32Flag("max-concurrent-streams", "streams that a client can open at once", 4_294_967_295),
+  intFlag("max-recv-bytes", "largest message of a member", 2_147_483_647),
+  intFlag("max-send-bytes", "largest request of a client", 1_572_864),
   textFlag("metrics-addr", "URL for /metrics and /health beside those at the address for clients"),
   textFlag("namespace", "prefix of all keys, which clients do not see"),
   switchFlag("permit-without-stream", "ping members also without calls"),
@@ -86,18 +84,8 @@ const proxyFlags: readonly FlagSpec[] = [
     "resolver-prefix",
     "prefix of the keys with which proxies register; clients then get all their addresses",
   ),
-  {
-    name: "resolver-ttl",
-    kind: "int",
-    default: 0n,
-    usage: "seconds after which a proxy that is gone is forgotten",
-  },
-  {
-    name: "self-signed-cert-validity",
-    kind: "uint",
-    default: 1n,
-    usage: "years for which the certificate of --auto-tls is valid",
-  },
+  intFlag("resolver-ttl", "seconds after which a proxy that is gone is forgotten"),
+  uintFlag("self-signed-cert-validity", "years for which the certificate of --auto-tls is valid", 1),
   textFlag("tls-max-version", "TLS1.2 or TLS1.3, for clients"),
   textFlag("tls-min-version", "TLS1.2 or TLS1.3, for clients", "TLS1.2"),
   textFlag("trusted-ca-file", "CA bundle (PEM) that verifies clients, which then need a certificate"),
@@ -136,16 +124,16 @@ interface StartFlags {
  */
 export function parseStart(start: StartCommand, args: readonly string[]): StartFlags | undefined {
   const specs = [...start.flags, ...start.missing, helpFlag("start")];
-  const { flags, positional } = parseArguments(specs, args.map(withReplacements));
+  const { flags, positional } = parseArguments(specs, args);
   const [command, ...ignored] = positional;
   if (flags.bool(helpFlagName) || command === undefined) return undefined;
   if (command !== "start") throw new Error(`unknown command "${command}"`);
   const missing = start.missing.find(({ name, kind }) =>
-    kind === "bool" ? flags.bool(name) : flags.string(name),
+    kind === "bool" ? flags.bool(name) : flags.text(name),
   );
   if (missing !== undefined)
     throw new ConfigError(`--${missing.name} is not supported: this proxy does not have the feature`);
-  return { flags, ignored, changed: shownArguments(args, specs).filter(isNotUtf8) };
+  return { flags, ignored, changed: shownArguments(args, specs).filter(hasReplacement) };
 }
 
 function startUsage({ program, flags }: StartCommand): string {

@@ -7,7 +7,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
 import { performance } from "node:perf_hooks";
 import { pipeline } from "node:stream";
 import { dial, whenConnected } from "../../base/dial.js";
-import type { FlagValues } from "../../base/go/flags.js";
+import type { FlagValues } from "../../base/flags/flag-values.js";
 import type { Logger } from "../../base/logger.js";
 import { http2Limits } from "../../http2/limits.js";
 import { defaultLogConfig } from "../../server/flags/log-config.js";
@@ -38,7 +38,7 @@ export function runGateway(args: readonly string[]): Promise<void> {
     warnOfWords(words, log);
     const endpoints = await findAddresses(flags, log);
     const options = { endpoints, retryDelayMs: flags.durationMs("retry-delay") };
-    const server = startGateway(parseAddress(flags.string("listen-addr")), options, log);
+    const server = startGateway(parseAddress(flags.text("listen-addr")), options, log);
     server.once("listening", () => void notifySystemd(process.env, log));
     server.once("error", (error) => {
       log.fatal(caller, "the gateway can not listen", { error: error.message });

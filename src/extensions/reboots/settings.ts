@@ -1,7 +1,8 @@
 /** The flags for reboots of machines. */
+
+import { type FlagGroup, listFlag, textFlag, urlsFlag } from "../../base/flags/flag-spec.js";
 import { ConfigError } from "../../server/flags/config-error.js";
-import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
-import type { FlagValues } from "../../server/flags/flag-values.js";
+import type { MemberSettings } from "../../server/flags/member-settings.js";
 import { checkListenUrls, type ServerUrl, usesTls } from "../../server/flags/urls.js";
 import { rebootLimits } from "./limits.js";
 import { readMachineIds } from "./machine-ids.js";
@@ -20,35 +21,27 @@ export interface RebootSettings {
 export const rebootFlags: FlagGroup = {
   title: "Reboot coordination (not in etcd)",
   flags: [
-    flag(
+    listFlag(
       "fleetlock-groups",
-      "strings",
-      "",
       "Groups of machines, with the number that may reboot at once: default=1,workers=2.",
     ),
-    flag(
+    textFlag(
       "fleetlock-user",
-      "string",
-      "",
       "The user whose permissions FleetLock requests have. They are refused without one while authentication is on.",
     ),
-    flag(
+    textFlag(
       "fleetlock-machine-id",
-      "string",
-      "",
       "The id that this machine sends in FleetLock requests. Default: derived from /etc/machine-id, as in Zincati.",
     ),
-    flag(
+    urlsFlag(
       "listen-fleetlock-urls",
-      "urls",
-      "",
       "Additional URLs for FleetLock alone. The client URLs serve it under /fleetlock/.",
     ),
   ],
 };
 
 /** Errors: ConfigError. */
-export function readRebootSettings(values: FlagValues): RebootSettings {
+export function readRebootSettings(values: MemberSettings): RebootSettings {
   const listenUrls = values.urls("listen-fleetlock-urls");
   checkListenUrls(listenUrls);
   const hasCertificate = values.text("cert-file") !== "" || values.bool("auto-tls");

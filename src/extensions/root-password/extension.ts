@@ -1,9 +1,10 @@
 /** --root-password-file: the member enables authentication, and serves no client while that is off. */
+
 import { isStoreError, StoreError } from "../../base/etcd/errors.js";
+import { textFlag } from "../../base/flags/flag-spec.js";
 import { withCheck } from "../../net/api/service.js";
 import type { Extension, ExtensionInstance } from "../../server/extension.js";
 import { bcryptCost } from "../../server/flags/build-config.js";
-import { flag } from "../../server/flags/flag-spec.js";
 import { AuthSetup, notEnabledYet } from "./auth-setup.js";
 import { type RootSecret, readRootSecret } from "./password-file.js";
 
@@ -11,10 +12,8 @@ export const rootPassword: Extension = {
   flags: {
     title: "Root password (not in etcd)",
     flags: [
-      flag(
+      textFlag(
         "root-password-file",
-        "string",
-        "",
         "Enable authentication before serving clients. A new user root gets the password or bcrypt hash in this file.",
       ),
     ],

@@ -1,9 +1,8 @@
 /** Reads --root-password-file. No error shows its content. */
-import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { fileErrorText } from "../../base/file-error.js";
 import { limits } from "../../base/limits.js";
-import { toUtf8 } from "../../base/text/given-text.js";
+import { decodeText } from "../../base/text/given-text.js";
 import { rootName } from "../../core/auth/auth-store.js";
 import { bcryptHash } from "../../net/api/auth/passwords.js";
 import { ConfigError } from "../../server/flags/config-error.js";
@@ -32,12 +31,9 @@ export function readRootSecret(path: string): RootSecret {
 /** The file has one line: a password, whose spaces count, or a bcrypt hash. Errors: ConfigError, which begins with `name`. */
 export function rootSecretIn(name: string, content: Buffer): RootSecret {
   const invalid = (reason: string) => new ConfigError(`${name}: ${reason}`);
-  const bytes = toUtf8(content);
-  if (!isUtf8(bytes) || bytes.includes(0)) throw invalid("the file is not text; save it as UTF-8");
-  const [line, ...others] = bytes
-    .toString()
-    .split(/[\r\n]/)
-    .filter((each) => each.trim() !== "");
+  const { text, isDamaged } = decodeText(content);
+  if (isDamaged || text.includes("\0")) throw invalid("the file is not text; save it as UTF-8");
+  const [line, ...others] = text.split("\n").filter((each) => each.trim() !== "");
   if (others.length > 0) throw invalid("the file has more than one line");
   if (line === undefined) throw invalid("the file is empty");
   const colon = line.indexOf(":");

@@ -1,10 +1,10 @@
 /** The flags of a standby. */
 import { join } from "node:path";
+import { type FlagGroup, listFlag, secretFlag, switchFlag, textFlag } from "../../base/flags/flag-spec.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
-import { type FlagGroup, flag, secretFlag } from "../../server/flags/flag-spec.js";
-import type { FlagValues } from "../../server/flags/flag-values.js";
+import type { MemberSettings } from "../../server/flags/member-settings.js";
 import {
   type CertificateSource,
   sourceOf,
@@ -37,33 +37,27 @@ export interface StandbySettings {
 export const standbyFlags: FlagGroup = {
   title: "Standby and failover (not in etcd)",
   flags: [
-    flag(
+    listFlag(
       "standby-of",
-      "strings",
-      "",
       "Client URLs of the primary that this cluster replicates, or the directory or s3:// URL with its backups.",
     ),
     secretFlag("standby-user", "Login (name:password) at the other site, of a user with the role root."),
-    flag("standby-trusted-ca-file", "string", "", "CA bundle that verifies the other site's certificates."),
-    flag("standby-cert-file", "string", "", "Client certificate for the other site."),
-    flag("standby-key-file", "string", "", "Private key of --standby-cert-file."),
-    flag(
+    textFlag("standby-trusted-ca-file", "CA bundle that verifies the other site's certificates."),
+    textFlag("standby-cert-file", "Client certificate for the other site."),
+    textFlag("standby-key-file", "Private key of --standby-cert-file."),
+    switchFlag(
       "standby-forward",
-      "bool",
-      "false",
       "While this cluster is not the primary, forward to it the calls that only it can answer.",
     ),
-    flag(
+    switchFlag(
       "standby-practice",
-      "bool",
-      "false",
       "This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it.",
     ),
   ],
 };
 
 /** Errors: ConfigError. */
-export function readStandbySettings(values: FlagValues): StandbySettings {
+export function readStandbySettings(values: MemberSettings): StandbySettings {
   const urls = values.list("standby-of");
   const dataDir = dataDirOf(values);
   const user = values.text("standby-user");

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
+import { UsageError } from "../../base/flags/arguments.js";
 import { silentLogger } from "../../base/logger.js";
 import { withoutCredentials } from "../../base/text/shown-arguments.js";
 import { stateOfDataDir } from "../data-dir/data-dir.js";
@@ -14,11 +15,10 @@ import { unknownKeyMessage } from "../flags/config-file.js";
 import { dataDirOf, separateWalDirOf } from "../flags/data-dir-flag.js";
 import { shadowedVariables } from "../flags/environment.js";
 import { FlagTable } from "../flags/flag-table.js";
-import { FlagValues, type Notice } from "../flags/flag-values.js";
 import { configFileOf, type LoadSources, readArguments, readSettings } from "../flags/load-config.js";
 import { buildLogConfig } from "../flags/log-config.js";
+import { MemberSettings, type Notice } from "../flags/member-settings.js";
 import { listenFlags } from "../flags/open-ports.js";
-import { UsageError } from "../flags/parse-arguments.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { isUnix, usesTls } from "../flags/urls.js";
 import { nodeClock } from "../process/node-clock.js";
@@ -49,7 +49,7 @@ export async function checkConfig(sources: LoadSources): Promise<readonly string
 
 async function findProblems(sources: LoadSources, problems: Set<string>): Promise<void> {
   const { environment } = sources;
-  const given = new FlagValues(new FlagTable(sources.extensions));
+  const given = new MemberSettings(new FlagTable(sources.extensions));
   readArguments(sources.args, given);
   const fromFile = configFileOf(given, environment) !== "";
   for (const variable of fromFile ? [] : shadowedVariables(environment, given))
@@ -68,7 +68,7 @@ function unknownKeyText({ fields }: Notice): string {
 }
 
 async function checkSettings(
-  values: FlagValues,
+  values: MemberSettings,
   context: LoadSources & { readonly fromFile: boolean },
 ): Promise<ReadonlySet<string>> {
   const checker = new Checker(dataDirOf(values));
@@ -91,7 +91,7 @@ async function checkSettings(
 }
 
 /** Returns true if the member is known to have no data. */
-async function checkDirectories(values: FlagValues, checker: Checker): Promise<boolean> {
+async function checkDirectories(values: MemberSettings, checker: Checker): Promise<boolean> {
   const [dataDir, walDir] = [dataDirOf(values), separateWalDirOf(values)];
   let isNew = false;
   if (checker.directory("data-dir", dataDir))
@@ -120,7 +120,7 @@ async function checkBootstrap(config: ServerConfig, isNew: boolean): Promise<voi
 
 /** First each file by itself, so that all are reported; then together, as the ports use them. Errors: ConfigError. */
 function checkTls(
-  values: FlagValues,
+  values: MemberSettings,
   context: { readonly fromFile: boolean; readonly side: "client" | "peer" },
   checker: Checker,
 ): void {

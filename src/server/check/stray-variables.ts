@@ -1,7 +1,10 @@
 /** Finds environment variables that look like settings of a member, and have no effect. */
+
+import type { FlagSpec } from "../../base/flags/flag-spec.js";
+import type { Environment } from "../../base/flags/variables.js";
 import { editCount, similarName } from "../../base/text/similar-name.js";
-import { type Environment, variablesOf } from "../flags/environment.js";
-import type { FlagValues } from "../flags/flag-values.js";
+import { variablesOf } from "../flags/environment.js";
+import type { MemberSettings } from "../flags/member-settings.js";
 
 /** Each matches "NAME=value". */
 const harmless = [
@@ -20,9 +23,9 @@ const commonNames =
   /^(?:[^_]*|LOG_\w+|(?:DATA|BACKUP)_DIR|(?:CERT|KEY|CONFIG)_FILE|AUTH_TOKEN|FEATURE_GATES)$/;
 
 /** One sentence for each. None has a value, which may be a secret. */
-export function strayVariables(environment: Environment, values: FlagValues): readonly string[] {
+export function strayVariables(environment: Environment, values: MemberSettings): readonly string[] {
   const flags = variablesOf(values.table);
-  const usable = [...flags].filter(([, name]) => values.table.flags.get(name)!.kind !== "ignored");
+  const usable = [...flags].filter(([, { kind }]) => kind !== "ignored");
   const known = usable.map(([variable]) => variable);
   return Object.keys(environment)
     .sort()
@@ -53,10 +56,10 @@ function withMistypedPrefix(variable: string, known: readonly string[]): string 
 /** If the flag is set, a script or a manifest has most likely passed the variable on. */
 function withMissingPrefix(
   variable: string,
-  flags: ReadonlyMap<string, string>,
-  values: FlagValues,
+  flags: ReadonlyMap<string, FlagSpec>,
+  values: MemberSettings,
 ): string | undefined {
   const name = variable.toUpperCase().replace(/^QUORATE_/, "");
-  const flag = flags.get(`ETCD_${name}`);
+  const flag = flags.get(`ETCD_${name}`)?.name;
   return flag === undefined || commonNames.test(name) || values.isGiven(flag) ? undefined : `ETCD_${name}`;
 }

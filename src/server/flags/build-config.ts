@@ -7,8 +7,8 @@ import { type Extension, opener } from "../extension.js";
 import { buildTls, buildTlsPolicy } from "./build-tls.js";
 import { ConfigError } from "./config-error.js";
 import { dataDirOf, separateWalDirOf, usualWalDir } from "./data-dir-flag.js";
-import type { FlagValues } from "./flag-values.js";
 import { buildLogConfig } from "./log-config.js";
+import type { MemberSettings } from "./member-settings.js";
 import { noTls } from "./no-tls.js";
 import { refuseOpenPort } from "./open-ports.js";
 import { checkListenUrls, type ServerUrl, urlTexts, usesTls } from "./urls.js";
@@ -31,7 +31,7 @@ export interface BuildContext {
 }
 
 /** Errors: ConfigError with etcd's message for the first invalid setting. */
-export function buildServerConfig(values: FlagValues, context: BuildContext) {
+export function buildServerConfig(values: MemberSettings, context: BuildContext) {
   const name = values.text("name");
   if (name === "default")
     values.advise("it isn't recommended to use default name, please set a value for --name", { name });
@@ -48,8 +48,8 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     throw new ConfigError("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
   const autoCompaction = buildAutoCompaction(values);
-  if (values.number("compact-hash-check-time") <= 0) {
-    const given = formatDurationMs(values.number("compact-hash-check-time"));
+  if (values.durationMs("compact-hash-check-time") <= 0) {
+    const given = formatDurationMs(values.durationMs("compact-hash-check-time"));
     throw new ConfigError(`--compact-hash-check-time must be >0 (set to ${given})`);
   }
   const tlsPolicy = buildTlsPolicy(values, context);
@@ -103,7 +103,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     grpc: {
       // The default is the largest number, which means no limit.
       concurrentStreamsMax: values.positive("max-concurrent-streams"),
-      keepaliveMinTimeMs: values.number("grpc-keepalive-min-time"),
+      keepaliveMinTimeMs: values.durationMs("grpc-keepalive-min-time"),
       ...buildPings(values),
     },
     /** What is served over HTTP beside gRPC. */
@@ -128,17 +128,17 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     /** A compaction sleeps `sleepMs` each time that it has read `revisions` more. */
     compactionPace: {
       revisions: values.positive("compaction-batch-limit"),
-      sleepMs: values.number("compaction-sleep-interval"),
+      sleepMs: values.durationMs("compaction-sleep-interval"),
     },
     /** Bytes that a defragmentation at the start must free. 0: there is none. */
     startDefragBytes: values.number("bootstrap-defrag-threshold-megabytes") * 1024 * 1024,
     watchProgressNotifyMs: values.positive("watch-progress-notify-interval"),
-    warningApplyMs: values.number("warning-apply-duration"),
+    warningApplyMs: values.durationMs("warning-apply-duration"),
     warningUnaryRequestMs: values.positive("warning-unary-request-duration"),
   };
 }
 
-function clusterState(values: FlagValues): "new" | "existing" | "auto" {
+function clusterState(values: MemberSettings): "new" | "existing" | "auto" {
   const state = values.text("initial-cluster-state");
   if (state === "auto") return state;
   const needsAuto = [
@@ -154,9 +154,9 @@ function clusterState(values: FlagValues): "new" | "existing" | "auto" {
 }
 
 /** Without an interval or without a timeout, clients are not pinged. */
-function buildPings(values: FlagValues) {
-  const intervalMs = values.number("grpc-keepalive-interval");
-  const timeoutMs = values.number("grpc-keepalive-timeout");
+function buildPings(values: MemberSettings) {
+  const intervalMs = values.durationMs("grpc-keepalive-interval");
+  const timeoutMs = values.durationMs("grpc-keepalive-timeout");
   if (intervalMs <= 0 || timeoutMs <= 0) {
     return { keepaliveIntervalMs: Number.POSITIVE_INFINITY, keepaliveTimeoutMs: Number.POSITIVE_INFINITY };
   }
@@ -164,7 +164,7 @@ function buildPings(values: FlagValues) {
 }
 
 function checkUrls(
-  values: FlagValues,
+  values: MemberSettings,
   advertised: Readonly<Record<"advertisePeerUrls" | "advertiseClientUrls", readonly ServerUrl[]>>,
 ): void {
   for (const name of [
@@ -188,7 +188,7 @@ function checkHosts(flag: string, urls: readonly ServerUrl[], format: string): v
 }
 
 /** Refuses more than one way to form a cluster, and the discovery service of etcd 2. */
-function checkDiscovery(values: FlagValues): void {
+function checkDiscovery(values: MemberSettings): void {
   if (values.text("discovery-fallback") === "proxy") {
     throw new ConfigError('v2 proxy is deprecated, and --discovery-fallback can\'t be configured as "proxy"');
   }
@@ -218,7 +218,7 @@ function checkDiscovery(values: FlagValues): void {
 }
 
 /** Another etcd cluster, in which the members of a new cluster find each other. */
-function buildDiscovery(values: FlagValues) {
+function buildDiscovery(values: MemberSettings) {
   const endpoints = values.list("discovery-endpoints");
   if (endpoints.length === 0) return undefined;
   const certFile = values.text("discovery-cert");
@@ -231,10 +231,10 @@ function buildDiscovery(values: FlagValues) {
     token: values.text("discovery-token"),
     /** "host:port", or a URL. */
     endpoints,
-    dialTimeoutMs: values.number("discovery-dial-timeout"),
-    requestTimeoutMs: values.number("discovery-request-timeout"),
-    keepaliveIntervalMs: values.number("discovery-keepalive-time"),
-    keepaliveTimeoutMs: values.number("discovery-keepalive-timeout"),
+    dialTimeoutMs: values.durationMs("discovery-dial-timeout"),
+    requestTimeoutMs: values.durationMs("discovery-request-timeout"),
+    keepaliveIntervalMs: values.durationMs("discovery-keepalive-time"),
+    keepaliveTimeoutMs: values.durationMs("discovery-keepalive-timeout"),
     /** Also for endpoints without a scheme. */
     usesTls:
       isUnverified ||
@@ -249,7 +249,7 @@ function buildDiscovery(values: FlagValues) {
 type Election = Pick<AssembleOptions, "heartbeatMs" | "electionTicks">;
 
 function buildMember(
-  values: FlagValues,
+  values: MemberSettings,
   checked: Election & Pick<AssembleOptions, "autoCompaction">,
 ): AssembleOptions {
   const electionMs = checked.electionTicks * checked.heartbeatMs;
@@ -280,16 +280,16 @@ function buildMember(
     renewalTimeoutMs: 3 * electionMs,
     quotaBytes: values.number("quota-backend-bytes") || quotaBytesDefault,
     autoDisarm: values.bool("quota-auto-disarm"),
-    corruptCheckMs: values.number("corrupt-check-time"),
+    corruptCheckMs: values.durationMs("corrupt-check-time"),
     admissionControl: values.features().AdmissionControl,
     leaseCheckpoints: values.features().LeaseCheckpoint,
-    compactHashCheckMs: values.features().CompactHashCheck ? values.number("compact-hash-check-time") : 0,
+    compactHashCheckMs: values.features().CompactHashCheck ? values.durationMs("compact-hash-check-time") : 0,
     downgradeCheckMs: values.positive("downgrade-check-time"),
     sessionTtlMs: values.positive("auth-token-ttl") * 1_000,
   };
 }
 
-function buildElection(values: FlagValues): Election {
+function buildElection(values: MemberSettings): Election {
   const heartbeatMs = values.number("heartbeat-interval");
   const electionMs = values.number("election-timeout");
   if (heartbeatMs === 0) throw new ConfigError("--heartbeat-interval must be >0 (set to 0ms)");
@@ -307,7 +307,7 @@ function buildElection(values: FlagValues): Election {
   return { heartbeatMs, electionTicks: Math.floor(electionMs / heartbeatMs) };
 }
 
-function buildAutoCompaction(values: FlagValues): AutoCompaction {
+function buildAutoCompaction(values: MemberSettings): AutoCompaction {
   const mode = values.text("auto-compaction-mode");
   if (mode === "") throw new ConfigError("undefined auto-compaction-mode");
   if (mode !== "periodic" && mode !== "revision") {
@@ -341,7 +341,7 @@ function readRetention(text: string): number {
 }
 
 /** bcrypt allows no other costs. etcd then uses the default too. */
-export function bcryptCost(values: FlagValues): number {
+export function bcryptCost(values: MemberSettings): number {
   const given = values.number("bcrypt-cost");
   const { min, max, default: byDefault } = bcryptCosts;
   if (given >= min && given <= max) return given;
@@ -359,7 +359,7 @@ export function bcryptCost(values: FlagValues): number {
  * "localhost", it advertises the machine's address instead, with the port that it listens on.
  */
 function advertised(
-  values: FlagValues,
+  values: MemberSettings,
   context: BuildContext,
   side: "peer" | "client",
 ): readonly ServerUrl[] {
@@ -377,7 +377,11 @@ function advertised(
  * Returns the text of `--initial-cluster`. Without that flag, a member with its own name forms a cluster
  * alone.
  */
-function initialCluster(values: FlagValues, name: string, advertisePeerUrls: readonly ServerUrl[]): string {
+function initialCluster(
+  values: MemberSettings,
+  name: string,
+  advertisePeerUrls: readonly ServerUrl[],
+): string {
   const given = values.text("initial-cluster");
   const isDiscovered = values.text("discovery-srv") !== "" || values.list("discovery-endpoints").length > 0;
   if (isDiscovered) return "";

@@ -1,10 +1,10 @@
 /** Converts the values of the TLS flags to settings. */
 import { isHostOrAddress } from "../../http2/tls/certificate-name.js";
 import type { TlsPolicy } from "./config-parts.js";
-import type { FlagValues } from "./flag-values.js";
+import type { MemberSettings } from "./member-settings.js";
 import { isBroken, tlsPolicy } from "./tls-policy.js";
 
-export function buildTlsPolicy(values: FlagValues, context: { readonly fromFile: boolean }): TlsPolicy {
+export function buildTlsPolicy(values: MemberSettings, context: { readonly fromFile: boolean }): TlsPolicy {
   const validityYears = values.number("self-signed-cert-validity");
   const cipherSuites = values.list("cipher-suites");
   const broken = cipherSuites.filter(isBroken);
@@ -19,7 +19,7 @@ export function buildTlsPolicy(values: FlagValues, context: { readonly fromFile:
 }
 
 /** The flags for the two sides differ in these names alone. The path of a file is "" if it was not given. */
-export function buildTls(values: FlagValues, side: "client" | "peer") {
+export function buildTls(values: MemberSettings, side: "client" | "peer") {
   const prefix = side === "peer" ? "peer-" : "";
   const [certFile, keyFile] = [values.text(`${prefix}cert-file`), values.text(`${prefix}key-file`)];
   const wantsAutoTls = values.bool(`${prefix}auto-tls`);

@@ -3,14 +3,12 @@
  * etcd, this ignores the case of keys and passes over unknown ones, so that files for other versions of etcd work.
  */
 
-import { isUtf8 } from "node:buffer";
-import { toUtf8 } from "../../base/text/given-text.js";
+import type { FlagSpec } from "../../base/flags/flag-spec.js";
 import { hidden, withoutCredentials } from "../../base/text/shown-arguments.js";
 import { similarName } from "../../base/text/similar-name.js";
 import { ConfigError } from "./config-error.js";
-import type { FlagSpec } from "./flag-spec.js";
 import type { FlagTable } from "./flag-table.js";
-import type { FlagValues, Notice } from "./flag-values.js";
+import type { MemberSettings, Notice } from "./member-settings.js";
 
 /** The setting for each key. */
 type Keys = Readonly<Record<string, string>>;
@@ -41,7 +39,7 @@ function securityKeys(side: "client" | "peer"): Keys {
 const commandLineOnly = new Set(["config-file", "version", "check-config", "discovery-fallback"]);
 
 function topLevelKeys({ flags }: FlagTable): Keys {
-  const names = [...flags.values()]
+  const names = flags
     .filter(({ name, kind }) => kind !== "ignored" && !commandLineOnly.has(name))
     .map(({ name }) => name);
   return Object.fromEntries(names.map((name) => [name, name]));
@@ -77,13 +75,13 @@ const sections: ReadonlyMap<string, Keys> = new Map([
 ]);
 
 /** Applies the content of the file (config-yaml.ts) to `values`. Errors: ConfigError. */
-export function applyConfigDocument(content: unknown, values: FlagValues): readonly Notice[] {
+export function applyConfigDocument(content: unknown, values: MemberSettings): readonly Notice[] {
   if (content !== null) return applySection("", content, values);
   return [{ level: "warn", message: "the configuration file has no settings; using defaults", fields: {} }];
 }
 
 /** `path` is "" for the top level. */
-function applySection(path: string, content: unknown, values: FlagValues): readonly Notice[] {
+function applySection(path: string, content: unknown, values: MemberSettings): readonly Notice[] {
   if (content === null) return [];
   if (!isMapping(content)) {
     throw new ConfigError(
@@ -103,23 +101,29 @@ function applySection(path: string, content: unknown, values: FlagValues): reado
   return notices;
 }
 
-function applyKey(shownKey: string, setting: string, value: unknown, values: FlagValues): void {
-  const spec = values.table.settings.get(setting)!;
+function applyKey(shownKey: string, setting: string, value: unknown, values: MemberSettings): void {
+  const spec = values.spec(setting);
   if (value === null) return;
   if (Array.isArray(value)) {
     if (!value.every((item) => item instanceof ConfigScalar)) throw invalidValue(shownKey);
     const items = value.map((item) => withSetting(shownKey, spec, item, () => textOf(item)));
     // An item of a list may contain a comma, for example the common name "Example, Inc.".
     if (spec.kind === "strings") values.setList(setting, items);
-    else values.set(setting, items.join(","));
+    else set(values, setting, items.join(","));
     return;
   }
   if (!(value instanceof ConfigScalar)) throw invalidValue(shownKey);
   withSetting(shownKey, spec, value, () => {
     const text = commandLineText(spec, value);
     // etcd's sample files have empty choices, which mean the default.
-    if (spec.kind !== "choice" || text !== "") values.set(setting, text);
+    if (spec.kind !== "choice" || text !== "") set(values, setting, text);
   });
+}
+
+/** Errors: ConfigError with only the reason. */
+function set(values: MemberSettings, setting: string, text: string): void {
+  const reason = values.trySet(setting, text);
+  if (reason !== undefined) throw new ConfigError(reason);
 }
 
 /** Adds the setting to the message of an error. */
@@ -217,24 +221,4 @@ export function textOf({ value, text }: ConfigScalar): string {
   if (typeof value === "string") return value;
   if (String(value) === text) return text;
   throw new ConfigError("YAML does not read this as a text; put it in quotes");
-}
-
-/** Decodes a configuration file. Editors on Windows and old programs save other encodings and line ends than Linux. */
-export interface ConfigText {
-  /** Without a byte-order mark. Each line ends with "\n". */
-  readonly text: string;
-  /** True if the file has another encoding. `undecodable` then replaces each byte that is not valid. */
-  readonly isDamaged: boolean;
-}
-
-export const undecodable = "\ufffd";
-
-/** Reads UTF-8, and UTF-16 with a byte-order mark. Errors: ConfigError. */
-export function decodeConfigText(bytes: Buffer): ConfigText {
-  const utf8 = toUtf8(bytes);
-  const text = utf8.toString("utf8").replace(/\r\n?/g, "\n");
-  if (text.includes("\0")) {
-    throw new ConfigError("the file has zero bytes, like UTF-16 without a byte-order mark; save it as UTF-8");
-  }
-  return { text, isDamaged: !isUtf8(utf8) };
 }

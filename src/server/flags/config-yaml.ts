@@ -1,8 +1,9 @@
 /** Parses the YAML of a configuration file. Loaded only if needed: the parser takes 20 ms, and most starts need none. */
 import { type ErrorCode, isCollection, LineCounter, type Node, parseDocument, visit } from "yaml";
+import { decodeText, hasReplacement } from "../../base/text/given-text.js";
 import { ConfigError } from "./config-error.js";
-import { ConfigScalar, type ConfigText, undecodable } from "./config-file.js";
-import type { Notice } from "./flag-values.js";
+import { ConfigScalar } from "./config-file.js";
+import type { Notice } from "./member-settings.js";
 
 export interface ConfigDocument {
   /** Objects and arrays. Each value in them is null or a ConfigScalar. */
@@ -17,7 +18,10 @@ const ignoredErrors: Partial<Readonly<Record<ErrorCode, string>>> = {
 };
 
 /** Errors: ConfigError. */
-export function parseConfigYaml({ text, isDamaged }: ConfigText): ConfigDocument {
+export function parseConfigYaml(file: Uint8Array): ConfigDocument {
+  const { text, isDamaged } = decodeText(file);
+  if (text.includes("\0"))
+    throw new ConfigError("the file has zero bytes, like UTF-16 without a byte-order mark; save it as UTF-8");
   const lines = new LineCounter();
   const document = parseDocument(text, { merge: true, lineCounter: lines });
   const refuse = (node: Node, reason: string): never => {
@@ -40,7 +44,7 @@ export function parseConfigYaml({ text, isDamaged }: ConfigText): ConfigDocument
     },
     Scalar: (place, node) => {
       // Comments may have any encoding. In a setting, a lost letter would lead to another path or name.
-      if (isDamaged && node.source?.includes(undecodable))
+      if (isDamaged && hasReplacement(node.source ?? ""))
         refuse(node, "is not UTF-8; save the file as UTF-8");
       if (place === "key" || node.value === null) return;
       const isPlain = node.type === "PLAIN" && node.tag === undefined;

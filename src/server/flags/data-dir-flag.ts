@@ -1,6 +1,6 @@
 /** The directories of a member. Each gets one spelling here, because their paths are compared, and get suffixes. */
 import { join, resolve } from "node:path";
-import type { FlagValues } from "./flag-values.js";
+import type { FlagValues } from "../../base/flags/flag-values.js";
 
 type Flags = Pick<FlagValues, "text">;
 

@@ -1,5 +1,5 @@
 /** The flags of a member and of its extensions. */
-import type { FlagGroup, FlagSpec } from "./flag-spec.js";
+import type { FlagGroup, FlagSpec } from "../../base/flags/flag-spec.js";
 import { clusteringFlags } from "./table/clustering.js";
 import { memberFlags } from "./table/member.js";
 import {
@@ -35,10 +35,10 @@ const addedToEtcd = [
 export class FlagTable {
   /** In the order of the help text. */
   readonly groups: readonly FlagGroup[];
-  /** All flags by name, without the leading dashes. */
-  readonly flags: ReadonlyMap<string, FlagSpec>;
+  /** All flags, also those that the help text omits. */
+  readonly flags: readonly FlagSpec[];
   /** All flags, and the settings that only a configuration file can have. */
-  readonly settings: ReadonlyMap<string, FlagSpec>;
+  readonly settings: readonly FlagSpec[];
   /** The names of the flags that etcd does not have. */
   readonly notInEtcd: ReadonlySet<string>;
 
@@ -49,13 +49,7 @@ export class FlagTable {
       ...addedToEtcd,
       ...added.flatMap(({ flags }) => flags.map(({ name }) => name)),
     ]);
-    const flags = [...this.groups.flatMap((group) => group.flags), ...hiddenFlags];
-    this.flags = new Map(flags.map((spec) => [spec.name, spec]));
-    this.settings = new Map([...flags, ...fileSettings].map((spec) => [spec.name, spec]));
+    this.flags = [...this.groups.flatMap((group) => group.flags), ...hiddenFlags];
+    this.settings = [...this.flags, ...fileSettings];
   }
-}
-
-/** Returns the environment variable of a flag, for example ETCD_DATA_DIR for `data-dir`. */
-export function environmentName(flagName: string): string {
-  return `ETCD_${flagName.toUpperCase().replaceAll("-", "_")}`;
 }

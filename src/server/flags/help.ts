@@ -1,7 +1,8 @@
 /** The texts for `--help` and for an invalid command line. */
+
+import type { FlagSpec } from "../../base/flags/flag-spec.js";
 import { programs } from "../programs.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "./feature-gates.js";
-import type { FlagSpec } from "./flag-spec.js";
 import type { FlagTable } from "./flag-table.js";
 
 export const usageText = `Usage:

@@ -1,18 +1,19 @@
 /** Turns the command line and the environment into a result: a member to run, a text to print, or an error. */
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
+import { applyArguments, goFlag, UsageError } from "../../base/flags/arguments.js";
+import type { Environment } from "../../base/flags/variables.js";
 import { limits } from "../../base/limits.js";
 import type { Extension } from "../extension.js";
 import { programs } from "../programs.js";
 import { buildServerConfig } from "./build-config.js";
 import { ConfigError } from "./config-error.js";
-import { applyConfigDocument, decodeConfigText } from "./config-file.js";
+import { applyConfigDocument } from "./config-file.js";
 import type { ConfigDocument } from "./config-yaml.js";
-import { applyEnvironment, type Environment, shadowedVariables } from "./environment.js";
+import { applyEnvironment, shadowedVariables } from "./environment.js";
 import { FlagTable } from "./flag-table.js";
-import { FlagValues, type Notice } from "./flag-values.js";
+import { MemberSettings, type Notice } from "./member-settings.js";
 import { protectingFlags } from "./open-ports.js";
-import { parseArguments, UsageError } from "./parse-arguments.js";
 import type { ServerConfig } from "./server-config.js";
 
 export type LoadedConfig =
@@ -36,7 +37,7 @@ export interface LoadSources {
 }
 
 export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
-  const given = new FlagValues(new FlagTable(sources.extensions));
+  const given = new MemberSettings(new FlagTable(sources.extensions));
   const notices: Notice[] = [];
   try {
     const request = readArguments(sources.args, given);
@@ -62,9 +63,15 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
 }
 
 /** Applies the command line to `given`, and returns what it asks for. Errors: UsageError, ConfigError. */
-export function readArguments(args: readonly string[], given: FlagValues): "run" | "help" | "version" {
-  const { help, rest } = parseArguments(args, given);
-  if (help) return "help";
+export function readArguments(args: readonly string[], given: MemberSettings): "run" | "help" | "version" {
+  let rest: readonly string[];
+  try {
+    rest = applyArguments(goFlag, given.table.flags, args, given).positional;
+  } catch (error) {
+    // As in Go, these two are not declared, so the arguments after them are not read.
+    if (error instanceof UsageError && ["help", "h"].includes(error.unknownFlag ?? "")) return "help";
+    throw error;
+  }
   if (rest.length > 0) {
     const text = `${JSON.stringify(rest[0])} is not a valid flag`;
     const names = programs.map(({ name }) => JSON.stringify(name)).join(" and ");
@@ -74,7 +81,7 @@ export function readArguments(args: readonly string[], given: FlagValues): "run"
 }
 
 /** "" if there is none. */
-export function configFileOf(given: FlagValues, environment: Environment): string {
+export function configFileOf(given: MemberSettings, environment: Environment): string {
   return given.text("config-file") || environment.ETCD_CONFIG_FILE || "";
 }
 
@@ -83,23 +90,23 @@ export function configFileOf(given: FlagValues, environment: Environment): strin
  * that is wrong or would be lost. Errors: ConfigError for a file that cannot be used.
  */
 export async function readSettings(
-  given: FlagValues,
+  given: MemberSettings,
   environment: Environment,
   notices: Notice[],
   refuse: (error: ConfigError) => void,
-): Promise<FlagValues> {
+): Promise<MemberSettings> {
   const path = configFileOf(given, environment);
   if (path === "") {
     notices.push(...applyEnvironment(environment, given, refuse));
     return given;
   }
-  const values = new FlagValues(given.table);
+  const values = new MemberSettings(given.table);
   notices.push(...(await applyConfigFile(path, values)));
   // As in etcd, a wrong value of a variable does not matter beside a file.
   applyEnvironment(environment, given, () => {});
-  const lost = given.givenNames().filter((name) => mustTakeEffect(given, name) && values.isDefault(name));
+  const lost = given.givenFlags().filter(({ name }) => mustTakeEffect(given, name) && values.isDefault(name));
   if (lost.length > 0) {
-    const names = lost.map((name) => `--${name}`).join(", ");
+    const names = lost.map(({ name }) => `--${name}`).join(", ");
     const remedy = `move each such flag or variable into ${path}, or remove it`;
     refuse(new ConfigError(`beside a configuration file, ${names} would have no effect; ${remedy}`));
   }
@@ -107,12 +114,12 @@ export async function readSettings(
 }
 
 /** Beside a file, etcd ignores all its flags, and units rely on that. Nobody wants to lose protection or a feature of quorate that way. */
-function mustTakeEffect(given: FlagValues, name: string): boolean {
+function mustTakeEffect(given: MemberSettings, name: string): boolean {
   if (name === "initial-cluster-state") return given.text(name) === "auto";
   return (given.table.notInEtcd.has(name) || protectingFlags.includes(name)) && !given.isDefault(name);
 }
 
-async function applyConfigFile(path: string, values: FlagValues): Promise<readonly Notice[]> {
+async function applyConfigFile(path: string, values: MemberSettings): Promise<readonly Notice[]> {
   let bytes: Buffer;
   try {
     // Reads one byte more than the limit. The file may be a pipe, whose size is unknown.
@@ -138,17 +145,16 @@ async function applyConfigFile(path: string, values: FlagValues): Promise<readon
 async function parseConfigFile(path: string, bytes: Buffer): Promise<ConfigDocument> {
   const { parseConfigYaml } = await import("./config-yaml.js");
   try {
-    return parseConfigYaml(decodeConfigText(bytes));
+    return parseConfigYaml(bytes);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     throw new ConfigError(`${path}: ${error.message}`);
   }
 }
 
-function inertNotices(values: FlagValues): readonly Notice[] {
+function inertNotices(values: MemberSettings): readonly Notice[] {
   const notices: Notice[] = [];
-  for (const name of values.givenNames()) {
-    const { noEffect: reason, notice } = values.table.settings.get(name)!;
+  for (const { name, noEffect: reason, notice } of values.givenFlags()) {
     if (reason === undefined) continue;
     notices.push({
       level: "warn",

@@ -2,7 +2,7 @@
 import { type LogLevel, logLevels } from "../../base/logger.js";
 import { ConfigError } from "./config-error.js";
 import type { LogConfig, LogRotation } from "./config-parts.js";
-import type { FlagValues } from "./flag-values.js";
+import type { MemberSettings } from "./member-settings.js";
 
 /** Used until the configuration is known, and if it is invalid. */
 export const defaultLogConfig: LogConfig = {
@@ -13,7 +13,7 @@ export const defaultLogConfig: LogConfig = {
 };
 
 /** Errors: ConfigError. */
-export function buildLogConfig(values: FlagValues): LogConfig {
+export function buildLogConfig(values: MemberSettings): LogConfig {
   const logger = values.text("logger");
   if (logger === "capnslog") throw new ConfigError("--logger=capnslog is removed in v3.5");
   if (logger !== "zap") throw new ConfigError(`unknown logger option ${JSON.stringify(logger)}`);
@@ -41,7 +41,7 @@ function resolveOutputs(given: readonly string[]): readonly string[] {
 
 const rotationKeys = ["maxsize", "maxage", "maxbackups", "localtime", "compress", "filename"];
 
-function buildRotation(outputs: readonly string[], values: FlagValues): LogRotation {
+function buildRotation(outputs: readonly string[], values: MemberSettings): LogRotation {
   const files = outputs.filter((output) => !["default", "stderr", "stdout"].includes(output));
   if (files.length !== 1) {
     throw new ConfigError(

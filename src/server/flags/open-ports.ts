@@ -4,7 +4,7 @@
  */
 import { isIPv4 } from "node:net";
 import { ConfigError } from "./config-error.js";
-import type { FlagValues } from "./flag-values.js";
+import type { MemberSettings } from "./member-settings.js";
 import { isUnix, type ServerUrl, usesTls } from "./urls.js";
 
 type Side = "client" | "peer";
@@ -25,10 +25,10 @@ export const protectingFlags: readonly string[] = (["client", "peer"] as const).
 );
 
 /** The flags with the URLs at which a member or its extensions listen. All but the peers' use the TLS flags for clients. */
-export function listenFlags({ table }: FlagValues, side: Side): readonly string[] {
-  return [...table.flags.keys()].filter(
-    (name) => /^listen-.*urls$/.test(name) && (name === "listen-peer-urls") === (side === "peer"),
-  );
+export function listenFlags({ table }: MemberSettings, side: Side): readonly string[] {
+  return table.flags
+    .map(({ name }) => name)
+    .filter((name) => /^listen-.*urls$/.test(name) && (name === "listen-peer-urls") === (side === "peer"));
 }
 
 /** True if other hosts can reach it. */
@@ -38,7 +38,7 @@ export function isExposed(url: ServerUrl): boolean {
 }
 
 /** `autoTls`: as in `TlsConfig`. Errors: ConfigError. */
-export function refuseOpenPort(values: FlagValues, side: Side, autoTls: boolean): void {
+export function refuseOpenPort(values: MemberSettings, side: Side, autoTls: boolean): void {
   const flags = tlsFlags(side);
   const firstSet = (...names: (readonly string[])[]) => names.flat().find((name) => !values.isDefault(name));
   const [authFlag, caFlag] = flags.requiringCertificates;

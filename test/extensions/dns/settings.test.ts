@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { dnsFlags, readDnsSettings } from "../../../src/extensions/dns/settings.js";
 import { ConfigError } from "../../../src/server/flags/config-error.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../../src/server/flags/flag-values.js";
-import { parseArguments } from "../../../src/server/flags/parse-arguments.js";
+import { readArguments } from "../../../src/server/flags/load-config.js";
+import { MemberSettings } from "../../../src/server/flags/member-settings.js";
 
 function settingsOf(...args: readonly string[]): ReturnType<typeof readDnsSettings> {
-  const values = new FlagValues(new FlagTable([{ flags: dnsFlags }]));
-  parseArguments(args, values);
+  const values = new MemberSettings(new FlagTable([{ flags: dnsFlags }]));
+  readArguments(args, values);
   return readDnsSettings(values);
 }
 

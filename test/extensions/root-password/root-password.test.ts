@@ -81,6 +81,7 @@ describe("the file", () => {
     ["longer than 72 bytes", "é".repeat(37)],
     ["not text", Buffer.from("sécret", "latin1")],
     ["not text", Buffer.from("secret", "utf16le")],
+    ["not text", Buffer.from("\ufeffsecr\ud800t", "utf16le")],
     ["only bcrypt", `$6$salt$${"a".repeat(86)}`],
     ["malformed", hash.slice(0, -1)],
   ])("is refused with %j", (reason, content) => {

@@ -10,10 +10,10 @@ import type { ServiceMethod } from "../../../src/net/api/service.js";
 import { opener } from "../../../src/server/extension.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../../src/server/flags/flag-values.js";
+import { MemberSettings } from "../../../src/server/flags/member-settings.js";
 import { testContext } from "../../support/fakes/extension-context.js";
 
-const flags = new FlagValues(new FlagTable(extensions));
+const flags = new MemberSettings(new FlagTable(extensions));
 const instances = await Promise.all(extensions.map((extension) => opener(extension, flags)(testContext())));
 
 export function everyMethod(member: Member): readonly ServiceMethod[] {

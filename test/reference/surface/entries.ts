@@ -6,11 +6,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { failures } from "../../../src/base/etcd/errors.js";
-import type { FlagSpec as CommandFlag } from "../../../src/base/go/flags.js";
+import type { FlagSpec } from "../../../src/base/flags/flag-spec.js";
+import { variableName } from "../../../src/base/flags/variables.js";
 import type { CommandSpec } from "../../../src/cli/command.js";
 import { rootCommand } from "../../../src/cli/commands/index.js";
 import { ExitCode } from "../../../src/cli/failure.js";
-import { environmentName as commandVariable, globalFlags } from "../../../src/cli/global-flags.js";
+import { globalFlags } from "../../../src/cli/global-flags.js";
 import { reasons } from "../../../src/core/start/reasons.js";
 import { gateway, grpcProxy } from "../../../src/extensions/proxy/flags.js";
 import type { Member } from "../../../src/member/contract.js";
@@ -19,8 +20,8 @@ import { ConfigError } from "../../../src/server/flags/config-error.js";
 import { applyConfigDocument } from "../../../src/server/flags/config-file.js";
 import { variablesOf } from "../../../src/server/flags/environment.js";
 import { featureNames } from "../../../src/server/flags/feature-gates.js";
-import { environmentName, FlagTable } from "../../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../../src/server/flags/flag-values.js";
+import { FlagTable } from "../../../src/server/flags/flag-table.js";
+import { MemberSettings } from "../../../src/server/flags/member-settings.js";
 import { ExitStatus } from "../../../src/server/process/process-life.js";
 import { routes } from "../../access/routes.js";
 import { everyJsonPath, everyMethod } from "../../net/api/every-method.js";
@@ -31,10 +32,10 @@ const read = (file: string): string => readFileSync(join(import.meta.dirname, ".
 const table = new FlagTable(extensions);
 
 function* memberFlags(): Generator<string> {
-  for (const { name, kind, choices = [] } of table.flags.values()) {
+  for (const { name, kind, choices = [] } of table.flags) {
     yield `flag etcd --${name}: ${kind}`;
     for (const choice of choices) yield `flag etcd --${name}=${choice}`;
-    if (variablesOf(table).has(environmentName(name))) yield `variable ${environmentName(name)}`;
+    if (variablesOf(table).has(variableName("ETCD_", name))) yield `variable ${variableName("ETCD_", name)}`;
   }
   for (const gate of featureNames) yield `gate ${gate}`;
 }
@@ -42,8 +43,8 @@ function* memberFlags(): Generator<string> {
 /** The parser keeps its table to itself, so this offers it each flag and each word of its source as a key. */
 function* configKeys(): Generator<string> {
   const words = read("src/server/flags/config-file.ts").match(/[a-z][a-z-]*/g)!;
-  const candidates = new Set([...table.settings.keys(), ...words]);
-  const values = new FlagValues(table);
+  const candidates = new Set([...table.settings.map(({ name }) => name), ...words]);
+  const values = new MemberSettings(table);
   const apply = (path: readonly string[], value: unknown) =>
     applyConfigDocument(
       path.reduceRight((inner, key) => ({ [key]: inner }), value),
@@ -63,11 +64,11 @@ function* configKeys(): Generator<string> {
     }
 }
 
-function* commandFlags(command: string, flags: readonly CommandFlag[]): Generator<string> {
-  for (const { name, kind, short, values = [] } of flags) {
+function* commandFlags(command: string, flags: readonly FlagSpec[]): Generator<string> {
+  for (const { name, kind, short, choices = [] } of flags) {
     yield `flag ${command} --${name}: ${kind}`;
     if (short !== undefined) yield `flag ${command} -${short} for --${name}`;
-    for (const value of values) yield `flag ${command} --${name}=${value}`;
+    for (const value of choices) yield `flag ${command} --${name}=${value}`;
   }
 }
 
@@ -75,7 +76,7 @@ function* commandFlags(command: string, flags: readonly CommandFlag[]): Generato
 async function subcommands(
   parent: string,
   { children = [] }: CommandSpec,
-  inherited: readonly CommandFlag[] = [],
+  inherited: readonly FlagSpec[] = [],
 ): Promise<readonly string[]> {
   const entries: string[] = [];
   for (const child of children) {
@@ -88,7 +89,7 @@ async function subcommands(
 }
 
 async function commands(): Promise<readonly string[]> {
-  const entries = globalFlags.map(({ name }) => `variable ${commandVariable(name)}`);
+  const entries = globalFlags.map(({ name }) => `variable ${variableName("ETCDCTL_", name)}`);
   for (const program of ["quorate", "etcdctl", "etcdutl"] as const) {
     const root = rootCommand(program);
     entries.push(...commandFlags(program, root.sharedFlags!), ...(await subcommands(program, root)));

@@ -6,8 +6,8 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "../../../src/server/flags/feature-gates.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../../src/server/flags/flag-values.js";
 import { loadConfig } from "../../../src/server/flags/load-config.js";
+import { MemberSettings } from "../../../src/server/flags/member-settings.js";
 import { memberLocalAddress } from "../../../src/server/network/local-address.js";
 import { configOf, warningsOf } from "./loaded.js";
 
@@ -39,8 +39,8 @@ const situations: readonly (readonly string[])[] = [
 ];
 
 test("each flag is read, or warns that it has no effect", async () => {
-  const readers = (["text", "bool", "number", "list", "urls"] as const).map((name) =>
-    vi.spyOn(FlagValues.prototype, name),
+  const readers = (["text", "bool", "number", "durationMs", "positive", "list", "urls"] as const).map(
+    (name) => vi.spyOn(MemberSettings.prototype, name),
   );
   onTestFinished(() => void vi.restoreAllMocks());
   for (const args of situations)
@@ -48,7 +48,7 @@ test("each flag is read, or warns that it has no effect", async () => {
       "run",
     );
   const read = new Set(["feature-gates", ...readers.flatMap(({ mock }) => mock.calls.map(([name]) => name))]);
-  const specs = [...new FlagTable(extensions).settings.values()];
+  const specs = new FlagTable(extensions).settings;
   expect(
     specs.filter(({ name, noEffect }) => noEffect === undefined && !read.has(name)).map(({ name }) => name),
   ).toEqual([]);

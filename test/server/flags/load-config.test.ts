@@ -3,7 +3,6 @@ import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { fitsPeerFlags } from "../../../src/server/compose.js";
 import { urlTexts } from "../../../src/server/flags/urls.js";
-import { EtcdDiscoveryService } from "../../../src/server/start/discovery/discovery-service.js";
 import { configOf, load, mistakeOf, warningsOf } from "./loaded.js";
 
 describe("defaults are etcd's", () => {
@@ -281,22 +280,10 @@ test.each(["client", "peer"])(
 );
 
 // U+DCE9 stands for the byte 0xe9 on the command line and in the environment.
-describe("bytes that are not UTF-8", () => {
-  test("in a path give the directory that earlier releases used, and a warning", async () => {
-    const args = ["--data-dir=caf\udce2\udc82"];
-    expect((await configOf(args)).dataDir).toBe("caf\ufffd");
-    expect(await warningsOf(args)).toContainEqual(expect.stringMatching(/not UTF-8.*--data-dir/));
-  });
-
-  test.each([
-    { ETCD_DISCOVERY_USER: "caf\udce9:pw" },
-    { ETCD_DISCOVERY_USER: "u", ETCD_DISCOVERY_PASSWORD: "caf\udce9" },
-  ])("in a login do not stop a restart, and are never sent: %j", async (environment) => {
-    const args = ["--discovery-token=t", "--discovery-endpoints=http://127.0.0.1:1"];
-    const { bootstrap, tlsPolicy } = await configOf(args, environment);
-    expect(() => new EtcdDiscoveryService(bootstrap.discovery as never, tlsPolicy)).toThrow("must be UTF-8");
-    const warnings = (await warningsOf(args, environment)).join();
-    expect(warnings).toMatch(/no login with it is possible.*--discovery-/);
-    expect(warnings).not.toContain("caf");
-  });
+test("a value in which Node.js has replaced bytes gets a warning that does not show it", async () => {
+  const warnings = (
+    await warningsOf(["--data-dir=caf\ufffd"], { ETCD_DISCOVERY_USER: "u:caf\ufffd" })
+  ).join();
+  expect(warnings).toMatch(/not UTF-8.*--data-dir.*not UTF-8.*--discovery-user/);
+  expect(warnings).not.toContain("caf");
 });

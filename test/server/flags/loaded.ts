@@ -1,5 +1,5 @@
 /** Loads a configuration from flags and the environment, as a member does at its start. */
-import type { Environment } from "../../../src/server/flags/environment.js";
+import type { Environment } from "../../../src/base/flags/variables.js";
 import { type LoadedConfig, loadConfig } from "../../../src/server/flags/load-config.js";
 import type { ServerConfig } from "../../../src/server/flags/server-config.js";
 

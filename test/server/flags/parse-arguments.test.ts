@@ -1,18 +1,17 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { applyArguments, goFlag, UsageError } from "../../../src/base/flags/arguments.js";
 import { extensions } from "../../../src/server/extensions.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
-import { FlagValues } from "../../../src/server/flags/flag-values.js";
-import { parseArguments, UsageError } from "../../../src/server/flags/parse-arguments.js";
+import { readArguments } from "../../../src/server/flags/load-config.js";
+import { MemberSettings } from "../../../src/server/flags/member-settings.js";
 import { etcdFlagNames } from "./etcd-flag-names.js";
 
 const table = new FlagTable(extensions);
 
-function parsed(...args: readonly string[]): FlagValues {
-  const values = new FlagValues(table);
-  parseArguments(args, values);
-  return values;
-}
+const apply = (...args: readonly string[]) =>
+  applyArguments(goFlag, table.flags, args, new MemberSettings(table));
+const parsed = (...args: readonly string[]) => apply(...args).flags;
 
 function usageErrorOf(...args: readonly string[]): string {
   try {
@@ -31,7 +30,7 @@ describe("a script written for etcd works with the same command line", () => {
   });
 
   test.each(etcdFlagNames.map((name) => [name]))("--%s accepts its own default in both forms", (name) => {
-    const spec = table.flags.get(name)!;
+    const spec = new MemberSettings(table).spec(name);
     expect(parsed(`--${name}=${spec.defaultText}`).isGiven(name)).toBe(true);
     if (spec.kind !== "bool") expect(parsed(`-${name}`, spec.defaultText).isGiven(name)).toBe(true);
   });
@@ -65,15 +64,12 @@ describe("a script written for etcd works with the same command line", () => {
   });
 
   test("--help stops parsing, so that later mistakes do not matter", () => {
-    expect(parseArguments(["--name=a", "-h", "--nonsense"], new FlagValues(table)).help).toBe(true);
+    expect(readArguments(["--name=a", "-h", "--nonsense"], new MemberSettings(table))).toBe("help");
   });
 
   test("the first word that is not a flag ends the flags", () => {
-    expect(parseArguments(["--name=a", "rest", "--name=b"], new FlagValues(table)).rest).toEqual([
-      "rest",
-      "--name=b",
-    ]);
-    expect(parseArguments(["--", "--name=b"], new FlagValues(table)).rest).toEqual(["--name=b"]);
+    expect(apply("--name=a", "rest", "--name=b").positional).toEqual(["rest", "--name=b"]);
+    expect(apply("--", "--name=b").positional).toEqual(["--name=b"]);
   });
 });
 
@@ -86,6 +82,7 @@ describe("mistakes are reported with etcd's messages", () => {
       ["--experimental-initial-corrupt-check=true"],
       "flag provided but not defined: -experimental-initial-corrupt-check",
     ],
+    [["--client-cert-allowed-cn=a"], expect.stringMatching(/^flag provided but not defined/)],
     [["---x"], "bad flag syntax: ---x"],
     [["--=x"], "bad flag syntax: --=x"],
     [["--heartbeat-interval"], "flag needs an argument: -heartbeat-interval"],
@@ -108,7 +105,7 @@ describe("mistakes are reported with etcd's messages", () => {
       'invalid value "ftp://x" for flag -listen-peer-urls: URL scheme must be http, https, unix, or unixs: ftp://x',
     ],
   ])("%j", (args, message) => {
-    expect(usageErrorOf(...args)).toBe(message);
+    expect(usageErrorOf(...args)).toEqual(message);
   });
 
   test("no command line causes any error other than a usage error", () => {
@@ -120,7 +117,7 @@ describe("mistakes are reported with etcd's messages", () => {
     fc.assert(
       fc.property(fc.array(word, { maxLength: 6 }), (args) => {
         try {
-          parseArguments(args, new FlagValues(table));
+          apply(...args);
         } catch (error) {
           expect(error).toBeInstanceOf(UsageError);
         }

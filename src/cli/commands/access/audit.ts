@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { bytesToLatin1 } from "../../../base/bytes.js";
 import { keyAlone, prefixRange } from "../../../base/collections/key-interval.js";
 import { fileErrorText } from "../../../base/file-error.js";
-import { listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { parseDurationMs } from "../../../base/go/values.js";
 import { rotatedFiles, stampOf } from "../../../base/rotated-files.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
@@ -29,9 +29,9 @@ export const auditCommand: CommandSpec = {
     switchFlag("all", "also refused calls, and reads if they were logged"),
   ],
   async run({ host, flags, positional }) {
-    const paths = flags.strings("audit-log");
+    const paths = flags.list("audit-log");
     if (paths.length === 0) throw badArguments("audit requires the flag --audit-log");
-    const print = printerFor(flags.string("write-out"));
+    const print = printerFor(flags.text("write-out"));
     const query = queryOf({ flags, positional });
     const search = new AuditSearch(query);
     const sources = paths.map((path) => found(readAuditLog(path, query.sinceMs), search));
@@ -49,10 +49,10 @@ function queryOf({
   if (key === undefined && flags.bool("prefix")) throw badArguments("--prefix needs a key");
   const named = bytesToLatin1(argumentBytes(key ?? ""));
   const keys = flags.bool("prefix") ? prefixRange(named) : keyAlone(named);
-  const sinceMs = readSince(flags.string("since"));
+  const sinceMs = readSince(flags.text("since"));
   return {
     keys: key === undefined ? undefined : keys,
-    user: flags.changed("user") ? flags.string("user") : undefined,
+    user: flags.isGiven("user") ? flags.text("user") : undefined,
     sinceMs,
     since: sinceMs === 0 ? "" : new Date(sinceMs).toISOString().slice(0, -1),
     all: flags.bool("all"),

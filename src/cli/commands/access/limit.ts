@@ -1,6 +1,7 @@
 /** `limit`: sets, lists and removes what users and prefixes may use. */
 
-import { type FlagSpec, type FlagValues, intFlag, textFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, intFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { bytesAsText } from "../../../base/text/printed-text.js";
 import type { LimitSubject, LimitUse } from "../../../client/index.js";
@@ -30,7 +31,7 @@ function readBytes(text: string): bigint {
 
 /** Returns undefined if the flag is not given. Errors: CliFailure. */
 function readCount(values: FlagValues, name: string): bigint | undefined {
-  if (!values.changed(name)) return undefined;
+  if (!values.isGiven(name)) return undefined;
   const count = values.int(name);
   if (count < 0n) throw badArguments(`--${name} must not be negative`);
   return count;
@@ -60,7 +61,7 @@ $ quorate limit set user app --requests 100`,
     const { flags: values } = context;
     const maxima = {
       keys: readCount(values, "keys"),
-      bytes: values.changed("bytes") ? readBytes(values.string("bytes")) : undefined,
+      bytes: values.isGiven("bytes") ? readBytes(values.text("bytes")) : undefined,
       requestsPerSecond: readCount(values, "requests"),
     };
     if (Object.values(maxima).every((max) => max === undefined))

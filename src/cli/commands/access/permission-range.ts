@@ -1,7 +1,8 @@
 /** The keys of a permission on the command line: `<key> [endkey]`, --prefix, --from-key. */
 
 import { zeroByte } from "../../../base/bytes.js";
-import { type FlagSpec, type FlagValues, switchFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, switchFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { type KeyRange, toKeyRange } from "../../../client/bytes.js";
 import { badArguments } from "../../failure.js";

@@ -1,6 +1,7 @@
 /** `user`: manages users, their passwords and their roles. */
 
-import { type FlagSpec, type FlagValues, secretFlag, switchFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, secretFlag, switchFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import type { NewUserOptions } from "../../../client/index.js";
 import { givenPassword, newPassword, splitUser } from "../../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
@@ -35,7 +36,7 @@ async function readNewUser(
   argument: string,
 ): Promise<{ readonly user: string; readonly options: NewUserOptions }> {
   if (flags.bool("no-password")) return { user: argument, options: { noPassword: true } };
-  const fromFlag = flags.string("new-user-password");
+  const fromFlag = flags.text("new-user-password");
   if (fromFlag !== "") return { user: argument, options: { password: fromFlag } };
   const both = splitUser(argument);
   if (both?.user === "") throw badArguments("empty user name is not allowed");

@@ -1,6 +1,6 @@
 /** `backup`: shows and checks continuous backups. It needs no running member. */
 
-import { durationFlag, textFlag } from "../../../base/go/flags.js";
+import { durationFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { listRestorable, type SeriesRanges } from "../../../extensions/backups/restorable-ranges.js";
 import { findRestore } from "../../../extensions/backups/restore.js";
 import type { RestorePoint, RoughInterval } from "../../../extensions/backups/rough-times.js";
@@ -48,8 +48,8 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     textFlag("backup-identity-file", "file with the age private keys of encrypted backups"),
     durationFlag(
       "max-age",
-      backupAgeMsMax / 1_000,
       "fail if the backups end longer ago than this; 0: any age",
+      `${backupAgeMsMax}ms`,
     ),
   ],
   async run(context) {
@@ -57,7 +57,7 @@ $ quorate backup verify s3://bucket/prefix --backup-identity-file key.txt`,
     const location = onlyArgument(positional, "backup verify requires one directory or URL");
     const print = await printerOf(context);
     const options = {
-      identityFile: flags.string("backup-identity-file"),
+      identityFile: flags.text("backup-identity-file"),
       logger: loggerOf(host),
       checksHashes: true,
     };
@@ -130,7 +130,7 @@ function cellsOf(point: RestorePoint): readonly string[] {
 }
 
 async function printerOf({ host, flags }: CommandContext): Promise<(rows: Rows, data: object) => void> {
-  const printer = await loadPrinter(flags.string("write-out"), false, (text) => host.out(text));
+  const printer = await loadPrinter(flags.text("write-out"), false, (text) => host.out(text));
   return (rows, data) => printer.print({ kind: "rows", ...rows, data });
 }
 

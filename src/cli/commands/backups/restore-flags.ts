@@ -1,6 +1,7 @@
 /** The flags that choose a state in a snapshot file or in backups: for `snapshot restore` and `export`. */
 
-import { type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { parseTime } from "../../../base/text/parse-time.js";
 import type { RestoreTarget } from "../../../extensions/backups/find-state.js";
 import { badArguments } from "../../failure.js";
@@ -30,18 +31,18 @@ export interface RestoreChoices {
 export function restoreChoicesOf(flags: FlagValues): RestoreChoices {
   return {
     until: targetOf(flags),
-    identityFile: flags.string("backup-identity-file"),
+    identityFile: flags.text("backup-identity-file"),
     skipHashCheck: flags.bool("skip-hash-check"),
   };
 }
 
 /** Errors: CliFailure. */
 export function targetOf(flags: FlagValues): RestoreTarget {
-  const revision = Number(flags.int("to-revision"));
-  const time = flags.string("to-time");
-  if (time !== "" && flags.changed("to-revision"))
+  const revision = flags.number("to-revision");
+  const time = flags.text("to-time");
+  if (time !== "" && flags.isGiven("to-revision"))
     throw badArguments("--to-revision and --to-time exclude each other");
-  if (flags.changed("to-revision")) {
+  if (flags.isGiven("to-revision")) {
     if (revision < 1) throw badArguments("--to-revision must be at least 1");
     return { kind: "revision", revision };
   }

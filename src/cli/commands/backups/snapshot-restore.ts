@@ -1,7 +1,7 @@
 /** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
 
 import type { Revision } from "../../../base/brand.js";
-import { intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { findRestore, isBackupLocation, isRestoreFailure } from "../../../extensions/backups/restore.js";
 import { isUrl } from "../../../extensions/backups/storage/object-store.js";
 import { backupThread } from "../../../extensions/backups/storage/thread/backup-thread.js";
@@ -69,7 +69,7 @@ export const snapshotRestoreCommand: CommandSpec = {
   ],
   async run({ flags, host, positional }) {
     const path = onlyArgument(positional, "snapshot restore requires exactly one argument");
-    const revisionBump = Number(flags.int("bump-revision"));
+    const revisionBump = flags.number("bump-revision");
     if (revisionBump < 0 || revisionBump > revisionBumpMax) {
       throw badArguments(`--bump-revision is not between 0 and ${revisionBumpMax}`);
     }
@@ -77,17 +77,16 @@ export const snapshotRestoreCommand: CommandSpec = {
       throw badArguments("--mark-compacted required if --revision-bump > 0");
     }
     const { until, identityFile, skipHashCheck } = restoreChoicesOf(flags);
-    const name = flags.string("name");
-    const values = { text: (flag: string) => flags.string(flag) };
-    const dataDir = dataDirOf(values);
+    const name = flags.text("name");
+    const dataDir = dataDirOf(flags);
     const fields = { path, "data-dir": dataDir };
     const member: RestoreFlags = {
       name,
       dataDir,
-      walDir: separateWalDirOf(values),
-      initialCluster: flags.string("initial-cluster"),
-      initialClusterToken: flags.string("initial-cluster-token"),
-      advertisePeerUrls: flags.string("initial-advertise-peer-urls").split(","),
+      walDir: separateWalDirOf(flags),
+      initialCluster: flags.text("initial-cluster"),
+      initialClusterToken: flags.text("initial-cluster-token"),
+      advertisePeerUrls: flags.text("initial-advertise-peer-urls").split(","),
       revisionBump,
       skipHashCheck,
     };

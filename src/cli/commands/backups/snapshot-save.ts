@@ -39,7 +39,7 @@ export const snapshotSaveCommand: CommandSpec = {
       throw new CliFailure(ExitCode.Interrupted, text);
     }
     // No timeout by default, because a large store may take long.
-    const callOptions = flags.changed("command-timeout") ? session.startClock() : () => ({});
+    const callOptions = flags.isGiven("command-timeout") ? session.startClock() : () => ({});
     const version = await save(session.client(), session.endpoints[0]!, path, callOptions, host);
     host.out(`Snapshot saved at ${path}\n`);
     if (version !== "") host.out(`Server version ${version}\n`);

@@ -5,7 +5,8 @@ import type { IncomingMessage } from "node:http";
 import { performance } from "node:perf_hooks";
 import { text } from "node:stream/consumers";
 import { concatBytes, utf8Bytes } from "../../../base/bytes.js";
-import { type FlagSpec, type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { shell } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import { parseEndpoint } from "../../../client/connection/endpoint.js";
@@ -59,8 +60,8 @@ const perfCommand: Subcommand = {
 keys are deleted afterwards.`,
   flags: checkFlags("/etcdctl-check-perf/", "writes a second: s (150), m (1,000), l (8,000) or xl (15,000)"),
   async run({ flags, host, session: open }) {
-    const load = loadNamed(flags.string("load"), loads);
-    const prefix = flags.string("prefix");
+    const load = loadNamed(flags.text("load"), loads);
+    const prefix = flags.text("prefix");
     const session = await open();
     const client = session.client();
     await refuseUsedPrefix(client, prefix);
@@ -136,7 +137,7 @@ export function judgeLoad(
 /** The flags shared by `check perf` and `check datascale`, which both write keys below a prefix and remove them. */
 export function checkFlags(prefix: string, loadUsage: string): readonly FlagSpec[] {
   return [
-    { name: "load", kind: "string", default: "s", usage: loadUsage, values: loadNames },
+    { ...textFlag("load", loadUsage, "s"), choices: loadNames },
     textFlag("prefix", "prefix of the written keys", prefix),
     switchFlag("auto-compact", "compact the history afterwards"),
     switchFlag("auto-defrag", "defragment the endpoints afterwards"),
@@ -161,7 +162,7 @@ async function refuseUsedPrefix(client: QuorateClient, prefix: string): Promise<
 async function tidyUp(session: Session, host: CliHost, flags: FlagValues): Promise<void> {
   const client = session.client();
   const options = { timeoutMs: cleanupMs };
-  const { header } = await client.kv.delete(flags.string("prefix"), { prefix: true, ...options });
+  const { header } = await client.kv.delete(flags.text("prefix"), { prefix: true, ...options });
   if (flags.bool("auto-compact")) {
     host.out(`Compacting with revision ${header!.revision}\n`);
     await client.kv.compact(header!.revision, { physical: true, ...options });
@@ -204,8 +205,8 @@ Other clients notice the load.`,
     "keys: s (10,000), m (100,000), l (1,000,000) or xl (3,000,000)",
   ),
   async run({ flags, host, session: open }) {
-    const scale = loadNamed(flags.string("load"), scales);
-    const prefix = flags.string("prefix");
+    const scale = loadNamed(flags.text("load"), scales);
+    const prefix = flags.text("prefix");
     const session = await open();
     const client = session.client();
     await refuseUsedPrefix(client, prefix);

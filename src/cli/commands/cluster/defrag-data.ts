@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { RefusalError, StoreError } from "../../../base/etcd/errors.js";
-import { requiredFlag } from "../../../base/go/flags.js";
+import { requiredFlag } from "../../../base/flags/flag-spec.js";
 import { silentLogger } from "../../../base/logger.js";
 import { defragmentClosedStore } from "../../../server/data-dir/closed-store.js";
 import type { CommandSpec } from "../../command.js";
@@ -14,7 +14,7 @@ export const defragDataCommand: CommandSpec = {
   use: "defrag --data-dir {directory}",
   flags: [requiredFlag("data-dir", "data directory of the member")],
   async run({ flags, host }) {
-    const dataDir = flags.string("data-dir");
+    const dataDir = flags.text("data-dir");
     const directory = join(dataDir, "member", "store");
     try {
       // Opening it would create an empty store.

@@ -1,5 +1,5 @@
 /** `hashkv`: prints the hash of the keys in a snapshot, which `endpoint hashkv` prints for a running member. */
-import { intFlag } from "../../../base/go/flags.js";
+import { intFlag } from "../../../base/flags/flag-spec.js";
 import { snapshotHash } from "../../../storage/etcd/snapshot-hash.js";
 import type { CommandSpec } from "../../command.js";
 import { CliFailure, ExitCode } from "../../failure.js";
@@ -14,7 +14,7 @@ export const hashKvCommand: CommandSpec = {
     if (path === undefined || positional.length !== 1) {
       throw new CliFailure(ExitCode.Error, `accepts 1 arg(s), received ${positional.length}`);
     }
-    const revision = Number(flags.int("rev"));
+    const revision = flags.number("rev");
     await printFromFile(context, path, (file) => ({
       kind: "fileHash",
       result: snapshotHash(file, revision),

@@ -1,6 +1,6 @@
 /** `member`: lists and changes the members of the cluster. */
 
-import { switchFlag, textFlag } from "../../../base/go/flags.js";
+import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { assignment } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import type { MemberAddResponse, QuorateClient } from "../../../client/index.js";
@@ -27,7 +27,7 @@ const memberListCommand: Subcommand = {
 With -w simple, prints one line per member: ID, status, name, peer addresses, client addresses, is learner.`,
   flags: [textFlag("consistency", "l: linearizable, s: serializable (local data of the member)", "l")],
   async run(context) {
-    const serializable = isSerializable(context.flags.string("consistency"));
+    const serializable = isSerializable(context.flags.text("consistency"));
     const session = await context.session();
     const response = await session.client().cluster.memberList({ serializable, ...session.startClock()() });
     session.printer.print({ kind: "memberList", response });
@@ -44,7 +44,7 @@ const memberAddCommand: Subcommand = {
   ],
   async run({ flags, host, positional, session: open }) {
     const name = readName(positional);
-    const peerUrls = flags.string("peer-urls");
+    const peerUrls = flags.text("peer-urls");
     if (peerUrls === "") throw badArguments("member peer urls not provided");
     const session = await open();
     checkPeerUrls(peerUrls);
@@ -111,7 +111,7 @@ old member, which is removed in the same step.`,
   ],
   async run({ flags, host, positional, session: open }) {
     const text = readMember(positional);
-    const peerUrls = flags.string("peer-urls");
+    const peerUrls = flags.text("peer-urls");
     if (peerUrls === "") throw badArguments("member peer urls not provided");
     checkPeerUrls(peerUrls);
     const session = await open();
@@ -120,7 +120,7 @@ old member, which is removed in the same step.`,
     const response = await client.cluster.memberReplace(id, peerUrls.split(","), clock());
     session.printer.print({ kind: "memberAdd", response });
     if (session.printer.format !== "simple") return;
-    const name = flags.string("name") || successorName(id, response.members);
+    const name = flags.text("name") || successorName(id, response.members);
     host.out(settingsText(response, name, peerUrls));
   },
 };
@@ -218,7 +218,7 @@ const memberUpdateCommand: Subcommand = {
   flags: [textFlag("peer-urls", "new peer URLs of the member, comma-separated")],
   async run(context) {
     const text = readMember(context.positional);
-    const peerUrls = context.flags.string("peer-urls");
+    const peerUrls = context.flags.text("peer-urls");
     if (peerUrls === "") throw badArguments("member peer urls not provided");
     checkPeerUrls(peerUrls);
     const session = await context.session();

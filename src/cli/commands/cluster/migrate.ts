@@ -7,7 +7,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { etcdVersion } from "../../../base/etcd/version.js";
 import { fileErrorText } from "../../../base/file-error.js";
-import { requiredFlag, switchFlag } from "../../../base/go/flags.js";
+import { requiredFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments, CliFailure, ExitCode } from "../../failure.js";
 import { log } from "../../global-flags.js";
@@ -27,9 +27,9 @@ itself are left alone: they need the etcdutl of etcd.`,
     switchFlag("force", "accept a version that is not known"),
   ],
   async run({ flags, host }) {
-    const version = flags.string("target-version");
+    const version = flags.text("target-version");
     const { major, minor } = parseVersion(version);
-    const dataDir = flags.string("data-dir");
+    const dataDir = flags.text("data-dir");
     checkDataDir(dataDir);
     const [ourMajor, ourMinor] = etcdVersion.split(".").map(Number);
     if (!flags.bool("force")) {

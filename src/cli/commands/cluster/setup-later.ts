@@ -1,5 +1,5 @@
 /** The commands of `setup` for the days after the first: they change the directory, and `apply` takes that to the hosts. */
-import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { intFlag, listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { CommandContext, Subcommand } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, onlyArgument } from "../../failure.js";
 import {

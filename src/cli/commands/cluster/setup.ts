@@ -1,5 +1,5 @@
 /** `setup`: writes the files of a production cluster, and keeps them current. `src/cli/setup/layout.ts` describes them. */
-import { listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../../failure.js";
@@ -79,7 +79,7 @@ function wantedPlan({ flags, positional }: CommandContext): Plan {
     ? (positional.length === 0 ? ["m1", "m2", "m3"] : positional).map(parseService)
     : positional.map((text, at) => parseHost(text, `m${at + 1}`));
   const [bucket, directory] = ["bucket", "backup-dir"].map((name) =>
-    flags.changed(name) ? flags.string(name) : undefined,
+    flags.isGiven(name) ? flags.text(name) : undefined,
   );
   if (bucket !== undefined && directory !== undefined)
     throw badArguments("--bucket and --backup-dir exclude each other");
@@ -154,7 +154,7 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       const { flags, host, positional } = context;
       const name = onlyArgument(positional, "setup app needs the name of one application");
       checkAppName(name);
-      const prefixes = flags.changed("prefix") ? flags.strings("prefix") : [`${name}/`];
+      const prefixes = flags.isGiven("prefix") ? flags.list("prefix") : [`${name}/`];
       if (prefixes.length === 0 || prefixes.includes(""))
         throw badArguments("an empty --prefix would permit all keys");
       if (prefixes.some(isNotUtf8)) throw badArguments("--prefix is not UTF-8");
@@ -163,7 +163,7 @@ It calls the cluster of the directory as root, and waits up to a minute for it, 
       const hadCertificate = hasHadCertificate(draft, plan, name);
       if (flags.bool("json")) plan = { ...plan, jsonApps: [...new Set([...plan.jsonApps, name])] };
       addApp(draft, plan, name);
-      let keepsRole = flags.bool("json") && app.isKnown && !flags.changed("prefix");
+      let keepsRole = flags.bool("json") && app.isKnown && !flags.isGiven("prefix");
       const isGranted = await asRoot(context, { draft, plan }, async (client) => {
         const users = await usersOf(client.auth, plan, name);
         if (users.length === 0) await requireOwnUsers(client, "set the application up there first");

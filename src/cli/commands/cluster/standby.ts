@@ -1,5 +1,5 @@
 /** `standby`: replication status, failover, switchover and failback. */
-import { switchFlag, textFlag } from "../../../base/go/flags.js";
+import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import { writesAfter } from "../../../core/timelines/timelines.js";
 import type { StandbyStatusResponse } from "../../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
@@ -159,7 +159,7 @@ $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
     const session = await context.session();
     const { standby } = session.client();
     // A standby of a directory first reads a whole snapshot. So by default, the timeout only applies until the member answers.
-    const isLimited = context.flags.changed("command-timeout");
+    const isLimited = context.flags.isGiven("command-timeout");
     if (!isLimited) await standby.status();
     const response = await standby.begin(endpoints, isLimited ? {} : { timeoutMs: Number.POSITIVE_INFINITY });
     session.printer.print({ kind: "done", text: `Follows ${endpoints.join(",")}`, response });
@@ -186,7 +186,7 @@ $ quorate put payment/17 done && quorate standby wait`,
     // Only the member that the standby reads from can answer.
     const client = session.client([...new Set([...session.endpoints, ...urls])]);
     const { revision } = await client.standby.wait(BigInt(text), {
-      standby: context.flags.string("standby"),
+      standby: context.flags.text("standby"),
     });
     session.printer.print({
       kind: "rows",

@@ -1,6 +1,7 @@
 /** `takeover`: replaces the members of a running etcd cluster by ours, one after the other. etcd has no such command. */
 
-import { type FlagValues, listFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { humanBytes } from "../../../base/go/format.js";
 import { shell } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
@@ -67,11 +68,11 @@ A new member can reuse the host and peer URL of an old one. The old one then lea
 };
 
 function readPlan(flags: FlagValues): Plan {
-  const etcdRelease = flags.string("etcd-release");
+  const etcdRelease = flags.text("etcd-release");
   if (etcdRelease !== "" && !/^3\.\d+/.test(etcdRelease))
     throw badArguments(`--etcd-release needs a release like 3.5, not ${JSON.stringify(etcdRelease)}`);
   return {
-    comers: readComers(flags.strings("members")),
+    comers: readComers(flags.list("members")),
     isBack: flags.bool("back"),
     etcdRelease: etcdRelease || undefined,
   };

@@ -1,6 +1,6 @@
 /** `top`: shows how the cluster does, as the first screen of the dashboard. */
 
-import { durationFlag, switchFlag } from "../../../base/go/flags.js";
+import { durationFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import { endText, firstRenewalNotes, renewalAdvice } from "../../../diagnosis/certificate-problems.js";
@@ -32,7 +32,11 @@ export const topCommand: CommandSpec = {
 Into a file or a pipe, it prints one table.`,
   flags: [
     switchFlag("once", "print one table"),
-    durationFlag("interval", intervalSeconds, "refresh interval; into a pipe, prints a new table each time"),
+    durationFlag(
+      "interval",
+      "refresh interval; into a pipe, prints a new table each time",
+      `${intervalSeconds}s`,
+    ),
   ],
   reportsLogIn: true,
   drawsScreen: true,
@@ -50,7 +54,7 @@ Into a file or a pipe, it prints one table.`,
       await showTop(host, screen, { intervalMs, look, interrupted });
       return;
     }
-    const repeats = flags.changed("interval") && !flags.bool("once");
+    const repeats = flags.isGiven("interval") && !flags.bool("once");
     const repeatMs = repeats ? intervalMs : undefined;
     await untilDone(interrupted, (signal) => printTables(context, reader, { interrupted: signal, repeatMs }));
   },

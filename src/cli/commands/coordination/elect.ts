@@ -1,5 +1,6 @@
 /** `elect`: participates in an election or shows its leader. */
 
+import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { AuthError, type KeyValue, type QuorateClient, type ResponseHeader } from "../../../client/index.js";
 import { Election, openSession, RecipeError } from "../../../client/recipes/index.js";
@@ -13,7 +14,7 @@ export const electCommand: CommandSpec = {
   use: "elect <election-name> [proposal]",
   description: `With a proposal: waits for the leadership, prints the key and the proposal, and leads until interrupted.
 With -l: prints the current leader and every later leader until interrupted.`,
-  flags: [{ name: "listen", short: "l", kind: "bool", default: false, usage: "show the leader" }],
+  flags: [{ ...switchFlag("listen", "show the leader"), short: "l" }],
   hasNoDeadline: true,
   async run(context) {
     const [name, proposal] = context.positional;

@@ -1,5 +1,5 @@
 /** `lease`: creates, renews and revokes leases. */
-import { switchFlag } from "../../../base/go/flags.js";
+import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { hexId } from "../../../base/go/format.js";
 import { parseInteger } from "../../../base/go/values.js";
 import { GrpcCode, isClientError } from "../../../client/errors.js";

@@ -1,6 +1,6 @@
 /** `lock`: holds a lock while a program runs or until interrupted. */
 import { onAbort } from "../../../base/async/on-abort.js";
-import { intFlag } from "../../../base/go/flags.js";
+import { intFlag } from "../../../base/flags/flag-spec.js";
 import {
   type HeldLock,
   type Session as LockSession,
@@ -36,7 +36,7 @@ $ lock <lockname> -- ls -l`,
     }
     const interrupted = context.host.untilInterrupted();
     const client = (await context.session()).client();
-    const ttlSeconds = Number(context.flags.int("ttl"));
+    const ttlSeconds = context.flags.number("ttl");
     const session = await openSession(client, ttlSeconds > 0 ? { ttlSeconds } : {});
     try {
       const held = await acquire(session, name, interrupted);

@@ -1,13 +1,7 @@
 /** `reboot group`: the groups of FleetLock and their rules. */
 
-import {
-  durationFlag,
-  type FlagValues,
-  intFlag,
-  listFlag,
-  switchFlag,
-  textFlag,
-} from "../../../base/go/flags.js";
+import { durationFlag, intFlag, listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { formatDurationMs } from "../../../base/go/values.js";
 import { changeSettings, deleteGroup } from "../../../extensions/reboots/rules/change-settings.js";
 import {
@@ -67,15 +61,14 @@ const setCommand: Subcommand = {
   examples: `quorate reboot group set workers --slots 2 --pause 5m --window "Mon-Fri 22:00-04:00" --time-zone Europe/Berlin`,
   flags: [
     intFlag("slots", "machines that may reboot at once", BigInt(newSlots)),
-    durationFlag("pause", 0, "time after a machine came back"),
+    durationFlag("pause", "time after a machine came back"),
     listFlag("window", 'times at which machines may reboot, like "Sat-Sun 00:00-24:00"; empty: any time'),
     textFlag("time-zone", "time zone of the windows", defaultSettings.timeZone),
-    {
-      name: "overdue",
-      kind: "duration",
-      default: defaultSettings.overdueMs,
-      usage: "report a machine that has not come back after this time",
-    },
+    durationFlag(
+      "overdue",
+      "report a machine that has not come back after this time",
+      `${defaultSettings.overdueMs}ms`,
+    ),
     switchFlag(
       "free-overdue",
       "give the slot of such a machine to the next one",
@@ -99,14 +92,12 @@ const setCommand: Subcommand = {
 function changedSettings({ settings }: Group, flags: FlagValues): GroupSettings {
   return {
     // Without the flag, those of the members' --fleetlock-groups still count.
-    slots: flags.changed("slots") ? Number(flags.int("slots")) : settings.slots,
-    pauseMs: flags.changed("pause") ? flags.durationMs("pause") : settings.pauseMs,
-    windows: flags.changed("window")
-      ? flags.strings("window").filter((text) => text !== "")
-      : settings.windows,
-    timeZone: flags.changed("time-zone") ? flags.string("time-zone") : settings.timeZone,
-    overdueMs: flags.changed("overdue") ? flags.durationMs("overdue") : settings.overdueMs,
-    freeOverdue: flags.changed("free-overdue") ? flags.bool("free-overdue") : settings.freeOverdue,
+    slots: flags.isGiven("slots") ? flags.number("slots") : settings.slots,
+    pauseMs: flags.isGiven("pause") ? flags.durationMs("pause") : settings.pauseMs,
+    windows: flags.isGiven("window") ? flags.list("window").filter((text) => text !== "") : settings.windows,
+    timeZone: flags.isGiven("time-zone") ? flags.text("time-zone") : settings.timeZone,
+    overdueMs: flags.isGiven("overdue") ? flags.durationMs("overdue") : settings.overdueMs,
+    freeOverdue: flags.isGiven("free-overdue") ? flags.bool("free-overdue") : settings.freeOverdue,
   };
 }
 
@@ -147,7 +138,7 @@ export const rebootSetMaxCommand: CommandSpec = {
     if (positional.length !== 1 || !/^\d{1,9}$/.test(positional[0]!))
       throw badArguments("set-max needs the number of slots");
     const client = (await session()).client();
-    const name = flags.string("group");
+    const name = flags.text("group");
     const { old } = await (flags.bool("locksmith")
       ? commitChange(client, locksmithPrefix, (pairs) => {
           const group = readLocksmith(name, pairs);

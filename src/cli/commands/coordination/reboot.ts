@@ -1,6 +1,6 @@
 /** `reboot`: which machines may reboot, for people and scripts. etcd has no such command. */
 
-import { switchFlag } from "../../../base/go/flags.js";
+import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import type { QuorateClient } from "../../../client/index.js";
@@ -64,7 +64,7 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
     const id = machineOf(context);
     const { flags, host } = context;
     const session = await context.session();
-    const group = flags.string("group");
+    const group = flags.text("group");
     const take = (): Promise<Pick<Plan, "refusal">> =>
       flags.bool("locksmith")
         ? takeFromLocksmith(session.client(), group, id)
@@ -179,7 +179,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
     const around = { ...(await loadSlotContext(session)), pairs };
     const { groups, problems } = readGroups(pairs);
     const locksmith = locksmithStatus(await readIfAllowed(client, locksmithPrefix));
-    const wanted = flags.string("group");
+    const wanted = flags.text("group");
     const all = [...groups.map((group) => fleetLockStatus(group, around)), ...locksmith.groups];
     const shown = all.filter(({ name }) => wanted === "" || name === wanted);
     session.printer.print({
@@ -245,7 +245,7 @@ const rebootHistoryCommand: Subcommand = {
   flags: [groupFlag],
   async run({ flags, session: open }) {
     const session = await open();
-    const wanted = flags.string("group");
+    const wanted = flags.text("group");
     const { groups } = readGroups(await clusterStore(session.client()).read(everyGroup));
     const events = groups
       .filter(({ name }) => wanted === "" || name === wanted)

@@ -2,14 +2,8 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  durationFlag,
-  type FlagValues,
-  intFlag,
-  listFlag,
-  secretFlag,
-  textFlag,
-} from "../../../base/go/flags.js";
+import { durationFlag, intFlag, listFlag, secretFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
 import { GrpcCode, isClientError, TlsError } from "../../../client/errors.js";
@@ -36,10 +30,10 @@ async function withServices(
   const client = (await session()).client();
   try {
     const services = new Services(client, {
-      formats: flags.strings("formats") as readonly ServiceFormatName[],
-      domain: flags.string("domain"),
-      dnsPrefix: flags.string("dns-prefix"),
-      registratorPrefix: flags.string("registrator-prefix"),
+      formats: flags.list("formats") as readonly ServiceFormatName[],
+      domain: flags.text("domain"),
+      dnsPrefix: flags.text("dns-prefix"),
+      registratorPrefix: flags.text("registrator-prefix"),
       onUnreadable: (key) =>
         host.error(`left out, because it is no entry of a service: ${escapeControls(key)}\n`),
     });
@@ -60,8 +54,8 @@ returns with the connection. The store may start later than this command.`,
   flags: [
     secretFlag("check", "shell command; the service is healthy if it exits with status 0"),
     secretFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
-    durationFlag("check-interval", 5, "time between two checks"),
-    durationFlag("check-timeout", 3, "a check that takes longer has failed"),
+    durationFlag("check-interval", "time between two checks", "5s"),
+    durationFlag("check-timeout", "a check that takes longer has failed", "3s"),
     intFlag("ttl", "seconds after which the address disappears if this process dies", 10n),
   ],
   hasNoDeadline: true,
@@ -77,7 +71,7 @@ returns with the connection. The store may start later than this command.`,
     const interrupted = host.untilInterrupted();
     const options: RegisterOptions = {
       check,
-      ttlSeconds: Number(flags.int("ttl")),
+      ttlSeconds: flags.number("ttl"),
       checkIntervalMs: flags.durationMs("check-interval"),
       checkTimeoutMs: flags.durationMs("check-timeout"),
       onChange(problem) {
@@ -116,7 +110,7 @@ async function whenReached<Value>(
 
 /** Errors: CliFailure. */
 function readCheck(flags: FlagValues): HealthCheck | undefined {
-  const [command, url] = [flags.string("check"), flags.string("check-http")];
+  const [command, url] = [flags.text("check"), flags.text("check-http")];
   if (command !== "" && url !== "") throw badArguments("choose one of --check and --check-http");
   if (flags.int("ttl") < 1n) throw badArguments("--ttl must be at least 1 second");
   for (const name of ["check-interval", "check-timeout"]) {
@@ -230,10 +224,11 @@ function httpCheck(url: URL): HealthCheck {
 export const serviceCommand: CommandSpec = {
   use: "service <subcommand>",
   sharedFlags: [
-    listFlag("formats", "formats of the entries: grpc (Go's resolver), dns (SkyDNS, CoreDNS), registrator", [
-      "grpc",
-      "dns",
-    ]),
+    listFlag(
+      "formats",
+      "formats of the entries: grpc (Go's resolver), dns (SkyDNS, CoreDNS), registrator",
+      "grpc,dns",
+    ),
     textFlag("domain", "domain of the names in the format dns", "skydns.local"),
     textFlag("dns-prefix", "key prefix of the format dns", "/skydns"),
     textFlag("registrator-prefix", "key prefix of the format registrator", "/services"),

@@ -1,5 +1,5 @@
 /** `compaction`: removes old history. */
-import { switchFlag } from "../../../base/go/flags.js";
+import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { parseInteger } from "../../../base/go/values.js";
 import type { CommandSpec } from "../../command.js";
 import { CliFailure, ExitCode, onlyArgument } from "../../failure.js";

@@ -1,6 +1,7 @@
 /** `del`: deletes a key or a range of keys. */
 
-import { type FlagSpec, type FlagValues, switchFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, switchFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { quoteBytes } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { pause } from "../../../base/timers.js";

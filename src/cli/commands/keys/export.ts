@@ -5,7 +5,8 @@ import { utf8Bytes } from "../../../base/bytes.js";
 import { exportText } from "../../../base/exchange/export-text.js";
 import type { ExchangedPair, ExportFormat } from "../../../base/exchange/format.js";
 import { fileErrorText } from "../../../base/file-error.js";
-import { type FlagValues, intFlag, textFlag } from "../../../base/go/flags.js";
+import { intFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { toKeyRange } from "../../../client/bytes.js";
 import { replaceFile, unfinishedEnding } from "../../../storage/replace-file.js";
@@ -48,7 +49,7 @@ With --from, it reads a snapshot or continuous backups, and needs no member. TMP
     );
     checkSource(flags);
     const output = outputOf(flags);
-    const { format, isCompressed, note } = formatOfName(flags.string("output"));
+    const { format, isCompressed, note } = formatOfName(flags.text("output"));
     await withKeys(context, prefix, async (keys) => {
       const progress = new Progress(host, String);
       // On one terminal, the bar would be in the midst of the keys.
@@ -73,10 +74,10 @@ With --from, it reads a snapshot or continuous backups, and needs no member. TMP
 function checkSource(flags: FlagValues): void {
   if (flags.int("rev") < 0n) throw badArguments("--rev must not be negative");
   for (const name of ["from", "output", "to-time"])
-    if (flags.changed(name) && flags.string(name) === "") throw badArguments(`--${name} is empty`);
-  if (flags.changed("rev") && (flags.changed("to-revision") || flags.changed("to-time")))
+    if (flags.isGiven(name) && flags.text(name) === "") throw badArguments(`--${name} is empty`);
+  if (flags.isGiven("rev") && (flags.isGiven("to-revision") || flags.isGiven("to-time")))
     throw badArguments("--rev, --to-revision and --to-time exclude each other");
-  const needless = restoreFlags.find(({ name }) => flags.changed(name) && !flags.changed("from"));
+  const needless = restoreFlags.find(({ name }) => flags.isGiven(name) && !flags.isGiven("from"));
   if (needless !== undefined)
     throw badArguments(`--${needless.name} needs --from. For an earlier revision of the cluster, use --rev`);
 }
@@ -87,12 +88,12 @@ async function withKeys(
   use: (keys: ExportedKeys) => Promise<void>,
 ): Promise<void> {
   const revision = flags.int("rev");
-  if (!flags.changed("from")) return use(await clusterKeys((await session()).client(), prefix, revision));
+  if (!flags.isGiven("from")) return use(await clusterKeys((await session()).client(), prefix, revision));
   const choices = restoreChoicesOf(flags);
   const until = revision > 0n ? ({ kind: "revision", revision: Number(revision) } as const) : choices.until;
   const span = toKeyRange(prefix, { prefix: true });
   const { withStoredKeys } = await import("../backups/stored-keys.js");
-  return withStoredKeys({ ...choices, until, location: flags.string("from"), span }, host, use);
+  return withStoredKeys({ ...choices, until, location: flags.text("from"), span }, host, use);
 }
 
 async function* chunksOf(
@@ -123,12 +124,12 @@ const descriptorPath = /^\/(?:dev\/stdin|(?:dev|proc\/[^/]+)\/fd\/\d+)$/;
 
 /** A new file is private, because values are often secrets. Undefined for standard output. Errors: CliFailure. */
 function outputOf(flags: FlagValues): Output | undefined {
-  const path = flags.string("output");
+  const path = flags.text("output");
   if (path === "" || path === "-") return undefined;
   const existing = statsOf(path);
   if (existing === undefined) return { path };
   const isOutput = (other?: Stats): boolean => other?.ino === existing.ino && other.dev === existing.dev;
-  if (isOutput(statsOf(flags.string("from"))))
+  if (isOutput(statsOf(flags.text("from"))))
     throw badArguments("--output would replace the snapshot of --from");
   // /dev/stdout leads to a file that others write too, such as a log.
   if (isOutput(fstatSync(1))) return undefined;

@@ -1,6 +1,7 @@
 /** `get`: reads a key or a range of keys. */
 
-import { type FlagSpec, type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import type { GetOptions, RangeResponse } from "../../../client/index.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
@@ -17,20 +18,8 @@ const sortTargets: Readonly<Record<string, GetOptions["sortBy"]>> = {
 
 export const getFlags: readonly FlagSpec[] = [
   textFlag("consistency", "l: linearizable, s: serializable (local data of the member)", "l"),
-  {
-    name: "order",
-    kind: "string",
-    default: "",
-    usage: "ASCEND or DESCEND",
-    values: ["ASCEND", "DESCEND"],
-  },
-  {
-    name: "sort-by",
-    kind: "string",
-    default: "",
-    usage: "CREATE, KEY, MODIFY, VALUE or VERSION",
-    values: Object.keys(sortTargets),
-  },
+  { ...textFlag("order", "ASCEND or DESCEND"), choices: ["ASCEND", "DESCEND"] },
+  { ...textFlag("sort-by", "CREATE, KEY, MODIFY, VALUE or VERSION"), choices: Object.keys(sortTargets) },
   intFlag("limit", "maximum number of results (0: all)"),
   switchFlag("prefix", "all keys that start with <key>"),
   switchFlag("from-key", "all keys greater than or equal to <key>"),
@@ -71,7 +60,7 @@ export function readGetArguments(
   if (flags.bool("keys-only") && flags.bool("count-only")) {
     throw badArguments("`--keys-only` and `--count-only` cannot be set at the same time, choose one");
   }
-  const serializable = isSerializable(flags.string("consistency"));
+  const serializable = isSerializable(flags.text("consistency"));
   if (rangeEnd !== undefined && (prefix || fromKey)) {
     throw badArguments("too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
   }
@@ -81,8 +70,8 @@ export function readGetArguments(
     fromKey,
     limit: flags.int("limit"),
     revision: atLeastZero(flags.int("rev")),
-    order: readOrder(flags.string("order")),
-    sortBy: readSortTarget(flags.string("sort-by")),
+    order: readOrder(flags.text("order")),
+    sortBy: readSortTarget(flags.text("sort-by")),
     serializable,
     keysOnly: flags.bool("keys-only"),
     countOnly: flags.bool("count-only"),

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import { FormatError, readings } from "../../../base/exchange/format.js";
 import { readingTexts } from "../../../base/exchange/readings.js";
-import { type FlagValues, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
@@ -85,10 +86,10 @@ function refusalText({ message, choices }: FormatError): string {
 
 /** Errors: CliFailure. */
 function selectionOf(flags: FlagValues): Selection {
-  const keyOf = (name: string): string => bytesToLatin1(argumentBytes(flags.string(name)));
-  if (flags.changed("dest-prefix") && !flags.changed("prefix"))
+  const keyOf = (name: string): string => bytesToLatin1(argumentBytes(flags.text(name)));
+  if (flags.isGiven("dest-prefix") && !flags.isGiven("prefix"))
     throw badArguments("--dest-prefix needs --prefix, the beginning that it replaces. That may be empty");
-  const destination = keyOf(flags.changed("dest-prefix") ? "dest-prefix" : "prefix");
+  const destination = keyOf(flags.isGiven("dest-prefix") ? "dest-prefix" : "prefix");
   // A variable that a script has not set must not empty the store.
   if (flags.bool("delete") && destination === "")
     throw badArguments("--delete works only below a prefix that is not empty: name it with --prefix");
@@ -98,8 +99,8 @@ function selectionOf(flags: FlagValues): Selection {
     throw badArguments(
       "--delete would delete the keys of --prefix too, which is inside --dest-prefix: move them out of it first",
     );
-  const reading = readings.find((each) => each === flags.string("read-as"));
-  if (reading === undefined && flags.changed("read-as"))
+  const reading = readings.find((each) => each === flags.text("read-as"));
+  if (reading === undefined && flags.isGiven("read-as"))
     throw badArguments(`--read-as must be one of ${readings.join(", ")}`);
   return { prefix, destination, reading };
 }

@@ -1,14 +1,9 @@
 /** `make-mirror`: copies keys to another cluster, and then each change, until it is stopped. */
 
 import { concatBytes } from "../../../base/bytes.js";
-import {
-  type FlagValues,
-  intFlag,
-  parseArguments,
-  secretFlag,
-  switchFlag,
-  textFlag,
-} from "../../../base/go/flags.js";
+import { parseArguments } from "../../../base/flags/arguments.js";
+import { intFlag, secretFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { setInterval } from "../../../base/timers.js";
 import { del, put, type QuorateClient, type WatchEvent, type Watcher } from "../../../client/index.js";
@@ -44,12 +39,12 @@ changes every 30 seconds. Leases are not copied.`,
   async run({ flags, host, positional, session }) {
     const destination = onlyArgument(positional, "make-mirror takes one destination argument");
     const rename = renaming(flags);
-    const opsMax = Number(flags.int("max-txn-ops"));
+    const opsMax = flags.number("max-txn-ops");
     if (opsMax < 1) throw badArguments("--max-txn-ops must be at least 1");
     const source = (await session()).client();
     const other = await openSession(destinationFlags(flags, destination), { ...host, environment: {} });
     const mirror = new Mirror(source, other.client(), {
-      prefix: argumentBytes(flags.string("prefix")),
+      prefix: argumentBytes(flags.text("prefix")),
       rename,
       opsMax,
     });
@@ -70,17 +65,17 @@ changes every 30 seconds. Leases are not copied.`,
 /** Returns the flags of a session with the destination, from those that begin with `--dest-`. */
 function destinationFlags(flags: FlagValues, destination: string): FlagValues {
   const own = ["cacert", "cert", "key", "user", "password"]
-    .filter((name) => flags.changed(`dest-${name}`))
-    .map((name) => `--${name}=${flags.string(`dest-${name}`)}`);
+    .filter((name) => flags.isGiven(`dest-${name}`))
+    .map((name) => `--${name}=${flags.text(`dest-${name}`)}`);
   const transport = `--insecure-transport=${flags.bool("dest-insecure-transport")}`;
   return parseArguments(globalFlags, [...own, transport, `--endpoints=${destination}`]).flags;
 }
 
 /** Errors: CliFailure. */
 function renaming(flags: FlagValues): (key: Uint8Array) => Uint8Array {
-  const prefixLength = argumentBytes(flags.string("prefix")).length;
+  const prefixLength = argumentBytes(flags.text("prefix")).length;
   const isRemoved = flags.bool("no-dest-prefix");
-  const other = flags.string("dest-prefix");
+  const other = flags.text("dest-prefix");
   if (isRemoved && other !== "") {
     throw badArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
   }

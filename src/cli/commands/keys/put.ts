@@ -1,7 +1,8 @@
 /** `put`: writes a key. */
 
 import { emptyBytes } from "../../../base/bytes.js";
-import { type FlagSpec, type FlagValues, intFlag, switchFlag, textFlag } from "../../../base/go/flags.js";
+import { type FlagSpec, intFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { parseInteger } from "../../../base/go/values.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import type { PutOptions } from "../../../client/index.js";
@@ -48,7 +49,7 @@ export function readPutArguments(
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
   }
   const options: PutOptions = {
-    lease: readLease(flags.string("lease")),
+    lease: readLease(flags.text("lease")),
     ignoreValue,
     ignoreLease: flags.bool("ignore-lease"),
     prevKv: flags.bool("prev-kv"),
@@ -104,8 +105,8 @@ $ put <key> <value> --ttl 60`,
 };
 
 function readTtl(flags: FlagValues): bigint | undefined {
-  if (!flags.changed("ttl")) return undefined;
-  if (flags.changed("lease") || flags.bool("ignore-lease")) {
+  if (!flags.isGiven("ttl")) return undefined;
+  if (flags.isGiven("lease") || flags.bool("ignore-lease")) {
     throw badArguments("`--ttl` makes a lease: it cannot be set with `--lease` or `--ignore-lease`");
   }
   const ttlSeconds = flags.int("ttl");

@@ -1,6 +1,6 @@
 /** `size`: what fills the store, folder by folder. */
 
-import { intFlag } from "../../../base/go/flags.js";
+import { intFlag } from "../../../base/flags/flag-spec.js";
 import { humanBytes, printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { KeyListOrder } from "../../../gen/quorate.js";

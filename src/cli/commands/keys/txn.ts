@@ -1,7 +1,8 @@
 /** `txn`: executes a transaction from standard input. Each of its three parts ends with an empty line. */
 
 import { latin1ToBytes } from "../../../base/bytes.js";
-import { type FlagSpec, type ParsedArguments, parseArguments } from "../../../base/go/flags.js";
+import { type ParsedArguments, parseArguments } from "../../../base/flags/arguments.js";
+import { type FlagSpec, switchFlag } from "../../../base/flags/flag-spec.js";
 import { type Compare, del, get, put, type RequestOp } from "../../../client/index.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments } from "../../failure.js";
@@ -31,9 +32,7 @@ put key2 "another value"
 
 A condition has the form target("key") operator "value".
 Targets: ver, create, mod, val, lease. Operators: =, !=, <, >.`,
-  flags: [
-    { name: "interactive", short: "i", kind: "bool", default: false, usage: "print a prompt for each part" },
-  ],
+  flags: [{ ...switchFlag("interactive", "print a prompt for each part"), short: "i" }],
   hasNoDeadline: true,
   async run(context) {
     const { host } = context;

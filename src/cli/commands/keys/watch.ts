@@ -1,15 +1,9 @@
 /** `watch`: prints changes as they happen, and can run a program for each. */
 
 import { latin1ToBytes } from "../../../base/bytes.js";
-import {
-  FlagError,
-  type FlagSpec,
-  type FlagValues,
-  intFlag,
-  type ParsedArguments,
-  parseArguments,
-  switchFlag,
-} from "../../../base/go/flags.js";
+import { type ParsedArguments, parseArguments, UsageError } from "../../../base/flags/arguments.js";
+import { type FlagSpec, intFlag, switchFlag } from "../../../base/flags/flag-spec.js";
+import type { FlagValues } from "../../../base/flags/flag-values.js";
 import { quoteBytes, quoteText } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
 import { QuorateClientError, WatchCanceledError } from "../../../client/errors.js";
@@ -22,13 +16,7 @@ import { LineReader } from "../../standard-input.js";
 import { splitWords } from "../../txn-lines.js";
 
 const watchFlags: readonly FlagSpec[] = [
-  {
-    name: "interactive",
-    short: "i",
-    kind: "bool",
-    default: false,
-    usage: "read watch commands from standard input",
-  },
+  { ...switchFlag("interactive", "read watch commands from standard input"), short: "i" },
   switchFlag("prefix", "watch all keys that start with the key"),
   intFlag("rev", "start at this revision; 0: only new events"),
   switchFlag("prev-kv", "print the previous key-value pair"),
@@ -242,7 +230,7 @@ function parseLine(words: readonly string[]): ParsedArguments {
   try {
     return parseArguments(watchFlags, words);
   } catch (error) {
-    throw error instanceof FlagError ? badArguments(error.message) : error;
+    throw error instanceof UsageError ? badArguments(error.message) : error;
   }
 }
 

@@ -28,7 +28,7 @@ export async function apply(context: CommandContext, draft: Draft): Promise<void
     host.error(
       'Warning: --now has no effect, because no rotation is under way; "quorate setup rotate" begins one\n',
     );
-  if (flags.changed("package")) draft.set(packageFile, readPackage(flags.string("package")));
+  if (flags.isGiven("package")) draft.set(packageFile, readPackage(flags.text("package")));
   for (const note of cleanOwnSettings(draft, plan)) host.out(`${note}\n`);
   addFolders(draft, plan, "none");
   checkFolders(draft, plan);

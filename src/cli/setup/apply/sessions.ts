@@ -1,5 +1,5 @@
 /** Opens a session with each host, as the flags say. */
-import { durationFlag, listFlag, textFlag } from "../../../base/go/flags.js";
+import { durationFlag, listFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { CommandContext } from "../../command.js";
 import { badArguments } from "../../failure.js";
 import { type Host, parseHost } from "../plan.js";
@@ -11,7 +11,7 @@ export const sshFlags = [
     "user for SSH: root, or one who may run sudo without a password (default: as ssh is configured)",
   ),
   listFlag("ssh-name", "ADDRESS=NAME for each host that SSH knows by another name"),
-  durationFlag("wait", 600, "how long one step may take, such as a restore, or a member to become ready"),
+  durationFlag("wait", "how long one step may take, such as a restore, or a member to become ready", "10m"),
 ];
 
 /** The session with each host, or the error of opening it, by address. */
@@ -27,8 +27,8 @@ export async function withSessions<Result>(
   const shared = addresses.find((address, at) => address === addresses[at + 1]);
   if (shared !== undefined)
     throw badArguments(`two members have the address ${shared}, but a host has only one service`);
-  const names = new Map(flags.strings("ssh-name").map(parseSshName));
-  const [user, waitMs] = [flags.string("ssh-user"), flags.durationMs("wait")];
+  const names = new Map(flags.list("ssh-name").map(parseSshName));
+  const [user, waitMs] = [flags.text("ssh-user"), flags.durationMs("wait")];
   if (waitMs <= 0) throw badArguments("--wait must be positive");
   const sessions = new Map<string, Session | HostError>();
   try {

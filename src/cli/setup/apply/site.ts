@@ -134,11 +134,11 @@ export class Site {
       assumedBackups: restore?.isAssumed && restore.source[0],
       isCancelling: plan.isCancelling === true,
       isNew: plan.isNew,
-      package: digest === undefined ? undefined : { digest, isNamed: flags.changed("package") },
+      package: digest === undefined ? undefined : { digest, isNamed: flags.isGiven("package") },
       rotation: plan.rotation,
       dropsOldCa: flags.bool("now") ? "now" : flags.bool("drop-old-ca") ? "if unused" : "not yet",
       revokedUsers: revokedUsersOf(plan),
-      setAside: flags.strings("set-aside"),
+      setAside: flags.list("set-aside"),
     };
   }
 

@@ -1,153 +1,124 @@
-import { choiceFlag, type FlagGroup, flag, inertFlag, secretFlag } from "../flag-spec.js";
+import {
+  choiceFlag,
+  durationFlag,
+  type FlagGroup,
+  inertFlag,
+  listFlag,
+  secretFlag,
+  switchFlag,
+  textFlag,
+  urlsFlag,
+} from "../../../base/flags/flag-spec.js";
 
 export const clusteringFlags: FlagGroup = {
   title: "Clustering",
   flags: [
-    flag(
+    urlsFlag(
       "initial-advertise-peer-urls",
-      "urls",
-      "http://localhost:2380",
       "URLs at which other members reach this one.",
+      "http://localhost:2380",
     ),
-    flag(
+    textFlag(
       "initial-cluster",
-      "string",
-      "default=http://localhost:2380",
       "Members of a new cluster: name=url,name=url.",
+      "default=http://localhost:2380",
     ),
     choiceFlag(
       "initial-cluster-state",
+      "new: form a cluster; existing: join one; both are ignored if the member has data. auto (not in etcd): self-managed membership.",
       ["new", "existing", "auto"],
       "new",
-      "new: form a cluster; existing: join one; both are ignored if the member has data. auto (not in etcd): self-managed membership.",
     ),
-    flag(
+    urlsFlag(
       "peer-service-url",
-      "urls",
-      "",
       "With the state auto: a peer URL whose host name resolves to all members. Not in etcd.",
     ),
-    flag(
+    textFlag(
       "cluster-size-file",
-      "string",
-      "",
       "With the state auto: file with the wanted number of members. Not in etcd.",
     ),
-    flag(
+    textFlag(
       "restore-from",
-      "string",
-      "",
       "With the state auto: backup directory, URL or snapshot file to restore if all members are empty. Not in etcd.",
     ),
-    flag(
+    textFlag(
       "restore-accept-revision",
-      "string",
-      "",
       "Lets --restore-from restore the state of this revision, if the archived log is damaged or missing after it. Not in etcd.",
     ),
-    flag(
+    textFlag(
       "restore-as-primary",
-      "string",
-      "",
       "Lets --restore-from restore the state of this revision, although it names a standby or another primary. Not in etcd.",
     ),
-    flag(
+    textFlag(
       "restore-request-dir",
-      "string",
-      "",
       'Without --restore-from: directory whose files "from" and "identity" give a waiting member that location and its private key. Not in etcd.',
     ),
-    flag(
-      "initial-cluster-token",
-      "string",
-      "etcd-cluster",
-      "Distinguishes clusters that have the same URLs.",
-    ),
-    flag(
-      "advertise-client-urls",
-      "urls",
-      "http://localhost:2379",
-      "URLs at which clients reach this member.",
-    ),
-    flag("discovery", "string", "", "Discovery service of etcd 2. Not supported; must be empty."),
-    flag(
-      "discovery-token",
-      "string",
-      "",
-      "Token under which the new cluster registers with the v3 discovery service.",
-    ),
-    flag("discovery-endpoints", "strings", "", "Endpoints of the v3 discovery service."),
-    flag("discovery-dial-timeout", "duration", "2s", "Dial timeout for the discovery service."),
-    flag("discovery-request-timeout", "duration", "5s", "Request timeout for the discovery service."),
-    flag(
+    textFlag("initial-cluster-token", "Distinguishes clusters that have the same URLs.", "etcd-cluster"),
+    urlsFlag("advertise-client-urls", "URLs at which clients reach this member.", "http://localhost:2379"),
+    textFlag("discovery", "Discovery service of etcd 2. Not supported; must be empty."),
+    textFlag("discovery-token", "Token under which the new cluster registers with the v3 discovery service."),
+    listFlag("discovery-endpoints", "Endpoints of the v3 discovery service."),
+    durationFlag("discovery-dial-timeout", "Dial timeout for the discovery service.", "2s"),
+    durationFlag("discovery-request-timeout", "Request timeout for the discovery service.", "5s"),
+    durationFlag(
       "discovery-keepalive-time",
-      "duration",
-      "2s",
       "Idle time before a keepalive ping to the discovery service.",
+      "2s",
     ),
-    flag(
+    durationFlag(
       "discovery-keepalive-timeout",
-      "duration",
-      "6s",
       "Timeout for a keepalive ping to the discovery service.",
+      "6s",
     ),
-    flag(
+    switchFlag(
       "discovery-insecure-transport",
-      "bool",
-      "true",
       "Connect to the discovery service without TLS, unless a certificate is given.",
+      true,
     ),
-    flag(
+    switchFlag(
       "discovery-insecure-skip-tls-verify",
-      "bool",
-      "false",
       "Do not verify the discovery service's certificate. For tests only.",
     ),
-    flag("discovery-cert", "string", "", "Client certificate for the discovery service."),
-    flag("discovery-key", "string", "", "Private key of --discovery-cert."),
-    flag("discovery-cacert", "string", "", "CA bundle that verifies the discovery service."),
+    textFlag("discovery-cert", "Client certificate for the discovery service."),
+    textFlag("discovery-key", "Private key of --discovery-cert."),
+    textFlag("discovery-cacert", "CA bundle that verifies the discovery service."),
     secretFlag("discovery-user", "User at the discovery service: name or name:password."),
     secretFlag("discovery-password", "Password of --discovery-user."),
     choiceFlag(
       "discovery-fallback",
+      "What to do if discovery fails. Only exit is supported.",
       ["exit", "proxy"],
       "exit",
-      "What to do if discovery fails. Only exit is supported.",
     ),
-    flag("discovery-proxy", "string", "", "Discovery service of etcd 2. Not supported; must be empty."),
-    flag("discovery-srv", "string", "", "DNS domain whose SRV records list the members of a new cluster."),
-    flag("discovery-srv-name", "string", "", "Suffix of the service name in the DNS query."),
-    flag("strict-reconfig-check", "bool", "true", "Reject membership changes that would lose the quorum."),
+    textFlag("discovery-proxy", "Discovery service of etcd 2. Not supported; must be empty."),
+    textFlag("discovery-srv", "DNS domain whose SRV records list the members of a new cluster."),
+    textFlag("discovery-srv-name", "Suffix of the service name in the DNS query."),
+    switchFlag("strict-reconfig-check", "Reject membership changes that would lose the quorum.", true),
     choiceFlag(
       "cluster-version-max",
+      "Keep the cluster at this version, so that etcd members of that release can still join. Not in etcd.",
       ["3.5", "3.6", "3.7"],
       "3.7",
-      "Keep the cluster at this version, so that etcd members of that release can still join. Not in etcd.",
     ),
-    flag(
+    switchFlag(
       "allow-untested-etcd",
-      "bool",
-      "false",
       "Work with etcd members of a release that this one was not tested with. Not in etcd.",
     ),
-    flag(
+    switchFlag(
       "degraded-mitigation",
-      "bool",
-      "true",
       "While this member is degraded, move its leadership and its clients' calls to healthy members. Not in etcd.",
+      true,
     ),
-    flag("pre-vote", "bool", "true", "Run a pre-vote before increasing the term (Raft thesis, section 9.6)."),
-    flag(
+    switchFlag("pre-vote", "Run a pre-vote before increasing the term (Raft thesis, section 9.6).", true),
+    textFlag(
       "auto-compaction-retention",
-      "string",
-      "0",
       "History that auto-compaction keeps: a duration or a number of revisions; 0: no auto-compaction.",
+      "0",
     ),
-    flag(
+    textFlag(
       "auto-compaction-mode",
-      "string",
-      "periodic",
       "periodic: keep a duration (hours if no unit is given); revision: keep a number of revisions.",
+      "periodic",
     ),
     {
       ...inertFlag("v2-deprecation", "choice", "write-only", "there is no v2 store"),

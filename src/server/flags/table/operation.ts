@@ -1,4 +1,15 @@
-import { type FlagGroup, type FlagSpec, flag, inertFlag } from "../flag-spec.js";
+import {
+  durationFlag,
+  type FlagGroup,
+  type FlagSpec,
+  inertFlag,
+  intFlag,
+  listFlag,
+  switchFlag,
+  textFlag,
+  uintFlag,
+  urlsFlag,
+} from "../../../base/flags/flag-spec.js";
 
 const rotationDefault =
   '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}';
@@ -6,61 +17,42 @@ const rotationDefault =
 export const monitoringFlags: FlagGroup = {
   title: "Profiling and Monitoring",
   flags: [
-    flag(
-      "enable-pprof",
-      "bool",
-      "false",
-      "Serve profiles for `go tool pprof` at /debug/pprof/, to every client.",
-    ),
-    flag("metrics", "string", "basic", "basic, or extensive to add latency histograms of gRPC calls."),
-    flag("listen-metrics-urls", "urls", "", "Additional URLs for /metrics and the health endpoints."),
+    switchFlag("enable-pprof", "Serve profiles for `go tool pprof` at /debug/pprof/, to every client."),
+    textFlag("metrics", "basic, or extensive to add latency histograms of gRPC calls.", "basic"),
+    urlsFlag("listen-metrics-urls", "Additional URLs for /metrics and the health endpoints."),
   ],
 };
 
 export const loggingFlags: FlagGroup = {
   title: "Logging",
   flags: [
-    flag("logger", "string", "zap", "Log library whose format is used. Only zap is supported."),
-    flag("log-outputs", "strings", "default", "Log outputs: default, stderr, stdout or file paths."),
-    flag("log-level", "string", "info", "Lowest level to log: debug, info, warn, error, panic or fatal."),
-    flag("log-format", "string", "json", "json, or console for a human-readable format."),
-    flag("enable-log-rotation", "bool", "false", "Start a new log file when the current one is too large."),
-    flag(
+    textFlag("logger", "Log library whose format is used. Only zap is supported.", "zap"),
+    listFlag("log-outputs", "Log outputs: default, stderr, stdout or file paths.", "default"),
+    textFlag("log-level", "Lowest level to log: debug, info, warn, error, panic or fatal.", "info"),
+    textFlag("log-format", "json, or console for a human-readable format.", "json"),
+    switchFlag("enable-log-rotation", "Start a new log file when the current one is too large."),
+    textFlag(
       "log-rotation-config-json",
-      "string",
-      rotationDefault,
       "Limits (MB, days, files), time zone of names, gzip.",
+      rotationDefault,
     ),
-    flag("warning-unary-request-duration", "duration", "300ms", "Warn about requests that take longer."),
+    durationFlag("warning-unary-request-duration", "Warn about requests that take longer.", "300ms"),
   ],
 };
 
 export const tracingFlags: FlagGroup = {
   title: "Distributed tracing",
   flags: [
-    flag(
-      "enable-distributed-tracing",
-      "bool",
-      "false",
-      "Export traces of calls to an OpenTelemetry collector.",
-    ),
-    flag(
-      "distributed-tracing-address",
-      "string",
-      "localhost:4317",
-      "Address of the collector (OTLP over gRPC).",
-    ),
-    flag(
+    switchFlag("enable-distributed-tracing", "Export traces of calls to an OpenTelemetry collector."),
+    textFlag("distributed-tracing-address", "Address of the collector (OTLP over gRPC).", "localhost:4317"),
+    textFlag(
       "distributed-tracing-service-name",
-      "string",
-      "etcd",
       "Service name in the traces; the same for all members.",
+      "etcd",
     ),
-    flag("distributed-tracing-instance-id", "string", "", "Name of this member in the traces."),
-    flag(
+    textFlag("distributed-tracing-instance-id", "Name of this member in the traces."),
+    intFlag(
       "distributed-tracing-sampling-rate",
-      "int",
-      "0",
       "Calls to sample per million, in addition to those that the client has sampled.",
     ),
   ],
@@ -69,61 +61,48 @@ export const tracingFlags: FlagGroup = {
 export const featureFlags: FlagGroup = {
   title: "Features",
   flags: [
-    flag(
+    durationFlag(
       "corrupt-check-time",
-      "duration",
-      "0s",
       "Interval at which the leader compares the data of all members; 0: never.",
     ),
-    flag(
+    durationFlag(
       "compact-hash-check-time",
-      "duration",
-      "1m",
       "Interval at which the leader compares the members' hashes of compactions.",
+      "1m",
     ),
-    flag(
+    intFlag(
       "compaction-batch-limit",
-      "int",
-      "1000",
       "Revisions after which a compaction sleeps for --compaction-sleep-interval.",
+      1_000,
     ),
-    flag(
+    switchFlag(
       "peer-skip-client-san-verification",
-      "bool",
-      "false",
       "Do not check that a member's certificate matches its address.",
     ),
-    flag(
+    durationFlag(
       "watch-progress-notify-interval",
-      "duration",
-      "10m",
       "Interval of progress notifications for idle watches; 0: the default.",
+      "10m",
     ),
-    flag("warning-apply-duration", "duration", "100ms", "Warn if applying an entry takes longer."),
-    flag(
+    durationFlag("warning-apply-duration", "Warn if applying an entry takes longer.", "100ms"),
+    uintFlag(
       "bootstrap-defrag-threshold-megabytes",
-      "uint",
-      "0",
       "Defragment at startup if that frees at least this much space; 0: never.",
     ),
-    flag("max-learners", "int", "1", "Maximum number of learners in the cluster."),
-    flag(
+    intFlag("max-learners", "Maximum number of learners in the cluster.", 1),
+    durationFlag(
       "compaction-sleep-interval",
-      "duration",
-      "0s",
       "Pause between compaction batches, to reduce disk load. Requests are served between batches anyway.",
     ),
-    flag(
+    durationFlag(
       "downgrade-check-time",
-      "duration",
-      "5s",
       "Interval at which the leader checks whether a downgrade of the cluster is complete.",
+      "5s",
     ),
-    flag(
+    uintFlag(
       "snapshot-catchup-entries",
-      "uint",
-      "5000",
       "Number of entries kept in memory for slow followers when the log is truncated.",
+      5_000,
     ),
   ],
 };
@@ -131,32 +110,23 @@ export const featureFlags: FlagGroup = {
 export const unsafeFlags: FlagGroup = {
   title: "Unsafe feature",
   flags: [
-    flag(
+    switchFlag(
       "force-new-cluster",
-      "bool",
-      "false",
       "Start a new one-member cluster from this member's data, to recover from a lost quorum. A member at its stored peer URL exits instead if the others answer as a quorum, or with newer data. With the state auto, it ignores the flag if another one answers with intact data.",
     ),
-    flag(
+    listFlag(
       "discard-data",
-      "strings",
-      "",
       "Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd.",
     ),
-    flag("unsafe-no-fsync", "bool", "false", "Skip fsync: an acknowledged write can be lost."),
+    switchFlag("unsafe-no-fsync", "Skip fsync: an acknowledged write can be lost."),
   ],
 };
 
 /** Flags that the command line accepts but the help text omits. */
 export const hiddenFlags: readonly FlagSpec[] = [
-  flag("config-file", "string", "", "Path of a YAML file, which then is the only source of settings."),
-  flag(
-    "check-config",
-    "bool",
-    "false",
-    "Check the settings and the files that they name, and exit. Not in etcd.",
-  ),
-  flag("version", "bool", "false", "Print the version and exit."),
+  textFlag("config-file", "Path of a YAML file, which then is the only source of settings."),
+  switchFlag("check-config", "Check the settings and the files that they name, and exit. Not in etcd."),
+  switchFlag("version", "Print the version and exit."),
   ...[
     "cluster-active-size",
     "cluster-remove-delay",

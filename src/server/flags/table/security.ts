@@ -1,68 +1,61 @@
-import { type FlagGroup, type FlagSpec, flag } from "../flag-spec.js";
+import {
+  type FlagGroup,
+  type FlagSpec,
+  listFlag,
+  switchFlag,
+  textFlag,
+  uintFlag,
+} from "../../../base/flags/flag-spec.js";
 
 export const securityFlags: FlagGroup = {
   title: "Security",
   flags: [
-    flag("cert-file", "string", "", "Server certificate for client connections."),
-    flag("key-file", "string", "", "Private key of --cert-file."),
-    flag("client-cert-auth", "bool", "false", "Require a certificate from every client (mutual TLS)."),
-    flag(
+    textFlag("cert-file", "Server certificate for client connections."),
+    textFlag("key-file", "Private key of --cert-file."),
+    switchFlag("client-cert-auth", "Require a certificate from every client (mutual TLS)."),
+    switchFlag(
       "json-cert-auth",
-      "bool",
-      "false",
       "With --client-cert-auth, every certificate logs JSON calls in, also that of a proxy. Otherwise only those of setup app --json do. Not in etcd.",
     ),
-    flag(
-      "client-cert-file",
-      "string",
-      "",
-      "Certificate for this member's calls to itself. Default: --cert-file.",
-    ),
-    flag("client-key-file", "string", "", "Private key of --client-cert-file."),
-    flag("client-crl-file", "string", "", "Revocation list (CRL) for client certificates."),
-    flag("client-cert-allowed-hostname", "strings", "", "Allowed host names in client certificates."),
-    flag("trusted-ca-file", "string", "", "CA bundle that verifies client certificates."),
-    flag("auto-tls", "bool", "false", "Use TLS for clients, with a certificate created at start."),
-    flag("peer-cert-file", "string", "", "Server certificate for peer connections."),
-    flag("peer-key-file", "string", "", "Private key of --peer-cert-file."),
-    flag("peer-client-cert-auth", "bool", "false", "Require a certificate from every other member."),
-    flag(
-      "peer-client-cert-file",
-      "string",
-      "",
-      "Certificate for calls to other members. Default: --peer-cert-file.",
-    ),
-    flag("peer-client-key-file", "string", "", "Private key of --peer-client-cert-file."),
-    flag("peer-trusted-ca-file", "string", "", "CA bundle that verifies peer certificates."),
-    flag("peer-cert-allowed-cn", "strings", "", "Allowed common names in peer certificates."),
-    flag("peer-cert-allowed-hostname", "strings", "", "Allowed host names in peer certificates."),
-    flag("peer-auto-tls", "bool", "false", "Use TLS between members, with certificates created at start."),
-    flag("self-signed-cert-validity", "uint", "1", "Validity in years of certificates created at start."),
-    flag("peer-crl-file", "string", "", "Revocation list (CRL) for peer certificates."),
-    flag("cipher-suites", "strings", "", "TLS 1.2 cipher suites by IANA name. Default: those of Node.js."),
-    flag(
-      "cors",
-      "origins",
-      "",
-      "Origins of other websites whose pages may send requests (CORS), or * for all.",
-    ),
-    flag("host-whitelist", "strings", "*", "Allowed host names in requests without TLS."),
-    flag("tls-min-version", "string", "TLS1.2", "Lowest TLS version: TLS1.2 or TLS1.3."),
-    flag("tls-max-version", "string", "", "Highest TLS version: TLS1.2 or TLS1.3."),
+    textFlag("client-cert-file", "Certificate for this member's calls to itself. Default: --cert-file."),
+    textFlag("client-key-file", "Private key of --client-cert-file."),
+    textFlag("client-crl-file", "Revocation list (CRL) for client certificates."),
+    listFlag("client-cert-allowed-hostname", "Allowed host names in client certificates."),
+    textFlag("trusted-ca-file", "CA bundle that verifies client certificates."),
+    switchFlag("auto-tls", "Use TLS for clients, with a certificate created at start."),
+    textFlag("peer-cert-file", "Server certificate for peer connections."),
+    textFlag("peer-key-file", "Private key of --peer-cert-file."),
+    switchFlag("peer-client-cert-auth", "Require a certificate from every other member."),
+    textFlag("peer-client-cert-file", "Certificate for calls to other members. Default: --peer-cert-file."),
+    textFlag("peer-client-key-file", "Private key of --peer-client-cert-file."),
+    textFlag("peer-trusted-ca-file", "CA bundle that verifies peer certificates."),
+    listFlag("peer-cert-allowed-cn", "Allowed common names in peer certificates."),
+    listFlag("peer-cert-allowed-hostname", "Allowed host names in peer certificates."),
+    switchFlag("peer-auto-tls", "Use TLS between members, with certificates created at start."),
+    uintFlag("self-signed-cert-validity", "Validity in years of certificates created at start.", 1),
+    textFlag("peer-crl-file", "Revocation list (CRL) for peer certificates."),
+    listFlag("cipher-suites", "TLS 1.2 cipher suites by IANA name. Default: those of Node.js."),
+    {
+      ...textFlag("cors", "Origins of other websites whose pages may send requests (CORS), or * for all."),
+      kind: "origins",
+    },
+    listFlag("host-whitelist", "Allowed host names in requests without TLS.", "*"),
+    textFlag("tls-min-version", "Lowest TLS version: TLS1.2 or TLS1.3.", "TLS1.2"),
+    textFlag("tls-max-version", "Highest TLS version: TLS1.2 or TLS1.3."),
   ],
 };
 
 export const authFlags: FlagGroup = {
   title: "Auth",
   flags: [
-    flag("auth-token", "string", "simple", "Type of auth tokens and its options: simple, or jwt,…"),
-    flag("bcrypt-cost", "uint", "10", "Bcrypt cost of password hashes, 4 to 31."),
-    flag("auth-token-ttl", "uint", "300", "Seconds after which an unused simple token expires."),
+    textFlag("auth-token", "Type of auth tokens and its options: simple, or jwt,…", "simple"),
+    uintFlag("bcrypt-cost", "Bcrypt cost of password hashes, 4 to 31.", 10),
+    uintFlag("auth-token-ttl", "Seconds after which an unused simple token expires.", 300),
   ],
 };
 
 /** etcd has no flags for these keys of the section `client-transport-security`. */
 export const fileSettings: readonly FlagSpec[] = [
-  flag("client-cert-allowed-cn", "strings", "", "Allowed common names in client certificates."),
-  flag("client-skip-client-san-verification", "bool", "false", "The addresses of clients are never checked."),
+  listFlag("client-cert-allowed-cn", "Allowed common names in client certificates."),
+  switchFlag("client-skip-client-san-verification", "The addresses of clients are never checked."),
 ];

@@ -4,7 +4,6 @@ import { utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { prefixSpan } from "../../../base/collections/key-interval.js";
 import { silentLogger } from "../../../base/logger.js";
 import { newMessage } from "../../../base/protobuf/new-message.js";
-import { isNotUtf8 } from "../../../base/text/argument-bytes.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import {
   AuthDefinition,
@@ -17,7 +16,6 @@ import {
 import { connectGrpc, type GrpcChannel } from "../../../http2/client/client.js";
 import { pathOf } from "../../../http2/grpc/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import { ConfigError } from "../../flags/config-error.js";
 import type { TlsPolicy } from "../../flags/config-parts.js";
 import type { DiscoveryConfig } from "../../flags/server-config.js";
 import { certifiedName, parseEndpointUrl, socketAddress, usesTls } from "../../flags/urls.js";
@@ -49,10 +47,7 @@ export class EtcdDiscoveryService implements DiscoveryService {
   constructor(
     private readonly config: DiscoveryConfig,
     private readonly policy: TlsPolicy,
-  ) {
-    if (config.user !== "" && isNotUtf8(config.user + config.password))
-      throw new ConfigError("--discovery-user and --discovery-password must be UTF-8");
-  }
+  ) {}
 
   async list(prefix: string): Promise<readonly StoredPair[]> {
     const request = newMessage(RangeRequest, prefixSpan(utf8Bytes(prefix)));

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { fileErrorText } from "../../../../base/file-error.js";
-import { toUtf8 } from "../../../../base/text/given-text.js";
+import { decodeText } from "../../../../base/text/given-text.js";
 import { privateKeyPrefix } from "../../../../base/text/shown-arguments.js";
 import { backupThread } from "../thread/backup-thread.js";
 import type { KeyKind } from "../thread/jobs.js";
@@ -45,9 +45,8 @@ async function readKeys(file: string, keyKind: KeyKind): Promise<readonly string
       throw new BackupKeyError("expected the path of a key file, but got a private key");
     throw new BackupKeyError(`open ${file}: ${fileErrorText(error)}`);
   });
-  const lines = toUtf8(bytes)
-    .toString()
-    .split(/\r\n?|\n/)
+  const lines = decodeText(bytes)
+    .text.split("\n")
     .map((line, at) => ({ number: at + 1, key: line.split("#")[0]!.trim() }))
     .filter(({ key }) => key !== "");
   if (lines.length === 0) throw new BackupKeyError(`${file} has no ${expected[keyKind]}`);

@@ -1,14 +1,23 @@
 import { expect, test } from "vitest";
-import { type FlagSpec, flagUsages, parseArguments } from "../../../src/base/go/flags.js";
+import { parseArguments } from "../../src/base/flags/arguments.js";
+import {
+  durationFlag,
+  type FlagSpec,
+  intFlag,
+  listFlag,
+  switchFlag,
+  textFlag,
+} from "../../src/base/flags/flag-spec.js";
+import { flagUsages } from "../../src/base/flags/usages.js";
 
 const specs: readonly FlagSpec[] = [
-  { name: "write-out", short: "w", kind: "string", default: "simple", usage: "format" },
-  { name: "prefix", kind: "bool", default: false, usage: "all below" },
-  { name: "hex", short: "x", kind: "bool", default: false, usage: "in hexadecimal" },
-  { name: "interactive", short: "i", kind: "bool", default: false, usage: "ask" },
-  { name: "limit", kind: "int", default: 0n, usage: "how many" },
-  { name: "command-timeout", kind: "duration", default: 5_000, usage: "how long" },
-  { name: "endpoints", kind: "strings", default: ["127.0.0.1:2379"], usage: "where" },
+  { ...textFlag("write-out", "format", "simple"), short: "w" },
+  switchFlag("prefix", "all below"),
+  { ...switchFlag("hex", "in hexadecimal"), short: "x" },
+  { ...switchFlag("interactive", "ask"), short: "i" },
+  intFlag("limit", "how many"),
+  durationFlag("command-timeout", "how long", "5s"),
+  listFlag("endpoints", "where", "127.0.0.1:2379"),
 ];
 const parse = (...argv: string[]) => parseArguments(specs, argv);
 
@@ -33,10 +42,10 @@ test("flags may be anywhere before --, with = or a space before the value", () =
 
 test("short flags accept an attached value, = or the next word, and boolean ones can be combined", () => {
   for (const argv of [["-wjson"], ["-w=json"], ["-w", "json"]]) {
-    expect(parse(...argv).flags.string("write-out")).toBe("json");
+    expect(parse(...argv).flags.text("write-out")).toBe("json");
   }
   const { flags } = parse("-ix", "-wfields");
-  expect([flags.bool("interactive"), flags.bool("hex"), flags.string("write-out")]).toEqual([
+  expect([flags.bool("interactive"), flags.bool("hex"), flags.text("write-out")]).toEqual([
     true,
     true,
     "fields",
@@ -45,7 +54,7 @@ test("short flags accept an attached value, = or the next word, and boolean ones
 
 test("a boolean takes its value only after =, never from the next word", () => {
   const { flags, positional } = parse("--prefix", "false", "--hex=f");
-  expect([flags.bool("prefix"), flags.bool("hex"), flags.changed("hex"), positional]).toEqual([
+  expect([flags.bool("prefix"), flags.bool("hex"), flags.isGiven("hex"), positional]).toEqual([
     true,
     false,
     true,
@@ -54,9 +63,9 @@ test("a boolean takes its value only after =, never from the next word", () => {
 });
 
 test("a repeated list flag adds values, and its first use replaces the default", () => {
-  expect(parse().flags.strings("endpoints")).toEqual(["127.0.0.1:2379"]);
-  expect(parse("--endpoints", "a,b", "--endpoints=c").flags.strings("endpoints")).toEqual(["a", "b", "c"]);
-  expect(parse("--endpoints=").flags.strings("endpoints")).toEqual([]);
+  expect(parse().flags.list("endpoints")).toEqual(["127.0.0.1:2379"]);
+  expect(parse("--endpoints", "a,b", "--endpoints=c").flags.list("endpoints")).toEqual(["a", "b", "c"]);
+  expect(parse("--endpoints=").flags.list("endpoints")).toEqual([]);
 });
 
 test("a single dash is an argument, and the last of two equal flags wins", () => {
