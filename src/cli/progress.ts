@@ -1,6 +1,7 @@
 /** A progress bar on standard error, if that is a terminal. */
+
 import { performance } from "node:perf_hooks";
-import { humanBytes } from "../base/go/format.js";
+import { bytesText } from "../base/text/quantities.js";
 import type { CliHost } from "./host.js";
 
 const intervalMs = 100;
@@ -13,7 +14,7 @@ export class Progress {
   constructor(
     private readonly host: CliHost,
     /** Formats a count; as bytes by default. */
-    private readonly textOf: (count: number) => string = (bytes) => humanBytes(BigInt(bytes)),
+    private readonly textOf: (count: number) => string = bytesText,
     /** The name of the step, if the command has several. */
     private readonly step = "",
   ) {}

@@ -1,5 +1,5 @@
 /** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
-import { humanBytes } from "../base/go/format.js";
+import { bytesText } from "../base/text/quantities.js";
 import type { QuorateClient } from "../client/index.js";
 import { CliFailure, ExitCode } from "./failure.js";
 
@@ -29,9 +29,7 @@ export class QuotaGuard {
     // Others write too, and the size of a write in the store is an estimate.
     this.creditBytes = roomBytes / 2;
     if (bytes <= roomBytes) return;
-    const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) =>
-      humanBytes(BigInt(Math.floor(size))),
-    );
+    const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) => bytesText(size));
     throw new CliFailure(
       ExitCode.Error,
       `the store lacks space: this needs ${needed}, and ${room} are left below the quota. ` +

@@ -2,7 +2,7 @@
  * Certificates that end soon, and files with which the next start or connection would fail. Each member judges its own
  * (server/tls/certificate-inventory.ts), by its own clock.
  */
-import { ageText } from "../base/text/age-text.js";
+import { durationText } from "../base/text/quantities.js";
 import type { OwnCertificate } from "../gen/quorate.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 
@@ -143,6 +143,6 @@ export function dayOf(atMs: number): string {
 /** "expires in 12 days (2027-01-14 09:30 UTC)" */
 export function endText({ endMs, leftMs }: { readonly endMs: number; readonly leftMs: number }): string {
   const time = `${new Date(endMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
-  const span = ageText(Math.abs(leftMs) / 1_000);
+  const span = durationText(Math.abs(leftMs));
   return leftMs < 0 ? `expired ${span} ago (${time})` : `expires in ${span} (${time})`;
 }

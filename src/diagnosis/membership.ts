@@ -1,4 +1,5 @@
 /** What the members of a self-managed cluster report. Pure: the dashboard runs it in a browser. */
+import { timestampText } from "../base/text/quantities.js";
 import type { ReportedChange } from "../gen/trouble.js";
 import type { MemberView, Problem } from "./cluster-view.js";
 import { hasDividedQuorum } from "./link-problems.js";
@@ -22,5 +23,5 @@ export function automaticChanges(members: readonly MemberView[]): readonly strin
 }
 
 function lineOf({ atMs, text }: ReportedChange): string {
-  return `${new Date(atMs).toISOString().replace(/\.\d+/, "")} ${text}`;
+  return `${timestampText(atMs)} ${text}`;
 }

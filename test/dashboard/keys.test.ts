@@ -78,7 +78,7 @@ test("folders have counts and sizes, and the largest or the last changed come fi
   const first = () => page.locator(".entry").first().innerText();
   await expect.poll(first).toMatch(/^a\/\s+2\s+8 B$/);
   await page.getByText("Size", { exact: true }).click();
-  await expect.poll(first).toMatch(/^b\/\s+2\s+2.0 KB$/);
+  await expect.poll(first).toMatch(/^b\/\s+2\s+2.1 kB$/);
   await page.getByText("Last change", { exact: true }).click();
   await expect.poll(first).toMatch(/^a\/\s+2\s+revision \d+$/);
 });

@@ -1,6 +1,6 @@
 /** If these fail, a chart shows values or times that were not measured. */
+import { bytesText } from "../../src/base/text/quantities.js";
 import { expect, test } from "vitest";
-import { bytesText } from "../../dashboard/src/numbers.js";
 import { minutesBetween, pathOf, pointAt, ticksUpTo } from "../../dashboard/src/overview/plot-scale.js";
 
 test.each([
@@ -13,7 +13,7 @@ test.each([
 });
 
 test("the axis of sizes has round kilobytes and megabytes", () => {
-  expect(ticksUpTo(300 * 1_024, 1_024).map(bytesText)).toEqual(["0 B", "100 KB", "200 KB", "300 KB"]);
+  expect(ticksUpTo(300_000, 1_000).map(bytesText)).toEqual(["0 B", "100 kB", "200 kB", "300 kB"]);
 });
 
 test("the axis of an hour has quarters of an hour", () => {

@@ -15,8 +15,8 @@ test("old values and deleted keys are in the space of their prefix, and a compac
   const cellsOf = async (name: string) =>
     (await page.getByRole("row", { name }).getByRole("cell").allTextContents()).slice(0, 5);
   await page.getByRole("row", { name: "leaders/" }).waitFor();
-  expect(await cellsOf("leaders/")).toEqual(["leaders/", "", "1", "10.0 KB", "991 KB"]);
-  expect(await cellsOf("config/")).toEqual(["config/", "", "0", "0 B", "500 KB"]);
+  expect(await cellsOf("leaders/")).toEqual(["leaders/", "", "1", "10 kB", "1.0 MB"]);
+  expect(await cellsOf("config/")).toEqual(["config/", "", "0", "0 B", "512 kB"]);
   await page.getByText("would free about 1.5 MB").waitFor();
   // With them, the prefixes add up to what the store says.
   await page
@@ -58,7 +58,7 @@ test("20,000 keys are no problem for the tree, and large values are not read", a
     bytes += (await response.body().catch(() => Buffer.alloc(0))).length;
   });
   await page.keyboard.press("s");
-  await page.getByRole("row", { name: "images/" }).getByText("9.5 MB").first().waitFor();
+  await page.getByRole("row", { name: "images/" }).getByText("10 MB").first().waitFor();
   await page.keyboard.press("k");
   await page.getByRole("button", { name: "pods/" }).click();
   await page.getByRole("button", { name: "49/" }).waitFor();

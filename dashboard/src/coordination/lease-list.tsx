@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
+import { durationText } from "../../../src/base/text/quantities.js";
 import { shownKey } from "../api/bytes.js";
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
-import { secondsText } from "../numbers.js";
 import { AskFirst } from "../parts/dialog.js";
 import { Card, Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
@@ -35,7 +35,7 @@ export function LeaseList({ readOnly }: PanelProps) {
               isNumber: true,
               sortBy: ({ leftSeconds }) => leftSeconds,
               cell: ({ leftSeconds, grantedSeconds }) =>
-                `${secondsText(leftSeconds - passedSeconds)} of ${secondsText(grantedSeconds)}`,
+                `${durationText((leftSeconds - passedSeconds) * 1_000)} of ${durationText(grantedSeconds * 1_000)}`,
             },
             {
               title: "Keys",
@@ -113,8 +113,8 @@ function Revoke({ lease, onDone }: { readonly lease: LeaseView; readonly onDone:
       )}
       <p>
         {isRenewed(lease)
-          ? `A program still renews it, the last time ${secondsText(grantedSeconds - leftSeconds)} ago. It believes that it holds these keys.`
-          : `Nobody has renewed it for ${secondsText(grantedSeconds - leftSeconds)}. Otherwise it expires in ${secondsText(leftSeconds)}.`}
+          ? `A program still renews it, the last time ${durationText((grantedSeconds - leftSeconds) * 1_000)} ago. It believes that it holds these keys.`
+          : `Nobody has renewed it for ${durationText((grantedSeconds - leftSeconds) * 1_000)}. Otherwise it expires in ${durationText(leftSeconds * 1_000)}.`}
       </p>
     </AskFirst>
   );

@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks";
-import { ageText } from "../../../src/base/text/age-text.js";
+import { durationText } from "../../../src/base/text/quantities.js";
 import { Code, GatewayError } from "../api/gateway.js";
 import { useLiveEntries } from "../api/live-entries.js";
 import { usePolled } from "../api/polled.js";
-import { secondsText } from "../numbers.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded } from "../parts/states.js";
 import { Table } from "../parts/table.js";
@@ -158,7 +157,7 @@ function Instances({
       {instances.length > shownMax && <li>and {instances.length - shownMax} more</li>}
       {gone.slice(0, goneShownMax).map(({ key, address, sinceMs }) => (
         <li key={key} class="quiet">
-          {address} gone{sinceMs !== undefined && `, ${ageText((Date.now() - sinceMs) / 1_000)} ago`}
+          {address} gone{sinceMs !== undefined && `, ${durationText(Date.now() - sinceMs)} ago`}
         </li>
       ))}
       {gone.length > goneShownMax && <li class="quiet">and more that are gone</li>}
@@ -169,5 +168,5 @@ function Instances({
 function renewalText(lease: string, leases: ServiceExtras["leases"]): string {
   if (lease === "0") return "stays until somebody deletes it";
   const found = leases.get(lease);
-  return found ? `renewed ${secondsText(found.grantedSeconds - found.leftSeconds)} ago` : "";
+  return found ? `renewed ${durationText((found.grantedSeconds - found.leftSeconds) * 1_000)} ago` : "";
 }

@@ -8,10 +8,11 @@ import {
 } from "../../../src/base/exchange/format.js";
 import { readingTexts } from "../../../src/base/exchange/readings.js";
 import { tableFormat } from "../../../src/base/exchange/rows.js";
+import { countText } from "../../../src/base/text/quantities.js";
 import { joinBytes, prefixEnd } from "../api/bytes.js";
 import { range } from "../api/store.js";
 import { download } from "../download.js";
-import { countText, keysText } from "../numbers.js";
+import { keysText } from "../numbers.js";
 import { Dialog, Question } from "../parts/dialog.js";
 import { pairsOfFile } from "./import-file.js";
 import { type ImportPlan, planImport, writePlan } from "./import-plan.js";

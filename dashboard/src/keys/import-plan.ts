@@ -1,11 +1,13 @@
 /** Compares the pairs of a file with the cluster, and writes what differs, by the rules of `quorate import`. */
+
 import { compareBytes } from "../../../src/base/bytes.js";
 import type { ExchangedPair } from "../../../src/base/exchange/format.js";
 import { type Verdict, verdictOf } from "../../../src/base/exchange/verdict.js";
+import { countText } from "../../../src/base/text/quantities.js";
 import { toBase64 } from "../api/bytes.js";
 import { Code, call, GatewayError } from "../api/gateway.js";
 import { type JsonPair, pairOf } from "../api/store.js";
-import { countText, keysText } from "../numbers.js";
+import { keysText } from "../numbers.js";
 
 /** A transaction may have 128 operations, and a request 1.5 MB. */
 const batchPairs = 100;

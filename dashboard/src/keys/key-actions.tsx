@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { readableText, shownKey, utf8 } from "../api/bytes.js";
 import { copyPair, type Pair, remove } from "../api/store.js";
-import { bytesText } from "../numbers.js";
 import { AskFirst, Dialog } from "../parts/dialog.js";
 import { Notice } from "../parts/states.js";
 import { setDraft, useDrafts } from "./drafts.js";

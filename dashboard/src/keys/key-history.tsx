@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { readableText } from "../api/bytes.js";
 import { neverMs, usePolled } from "../api/polled.js";
 import { type Pair, putIfSame } from "../api/store.js";
-import { bytesText } from "../numbers.js";
 import { Loaded, Notice } from "../parts/states.js";
 import { Changes } from "./changes.js";
 import { historyOf } from "./history.js";

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
+import { bytesText, countText } from "../../../src/base/text/quantities.js";
 import { sameBytes, shownKey } from "../api/bytes.js";
 import { Code, GatewayError } from "../api/gateway.js";
-import { bytesText, countText } from "../numbers.js";
 import { Empty, Notice } from "../parts/states.js";
 import { afterEntry, type KeyEntry, type KeyList, type KeyOrder, listedMax, listKeys } from "./key-list.js";
 

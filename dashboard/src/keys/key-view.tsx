@@ -1,8 +1,8 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { shownKey } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { get, type Pair, range } from "../api/store.js";
-import { bytesText } from "../numbers.js";
 import { Loaded, Notice } from "../parts/states.js";
 import { DeletedKey } from "./deleted-key.js";
 import { useDrafts } from "./drafts.js";

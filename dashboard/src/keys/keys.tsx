@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { shownKey, utf8 } from "../api/bytes.js";
-import { bytesText, keysText } from "../numbers.js";
+import { keysText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Page } from "../parts/page.js";
 import { Empty, Notice } from "../parts/states.js";

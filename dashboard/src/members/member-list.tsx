@@ -1,7 +1,8 @@
 /** The members: who leads, who is connected to whom, and how far each one is. */
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { type ClusterView, type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
-import { bytesText, clockText } from "../numbers.js";
+import { clockText } from "../numbers.js";
 import { clusterEventsOf } from "../overview/events.js";
 import type { History } from "../overview/load-sample.js";
 import { Card } from "../parts/page.js";

@@ -1,8 +1,9 @@
 /** The confirmations before a member is removed or loses its data. */
+
 import { useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { successorName } from "../../../src/client/services/member-steps.js";
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
-import { bytesText } from "../numbers.js";
 import { AskFirst, Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";
 import { removeMember, repairMember, replaceMember, type StartSettings } from "./member-changes.js";

@@ -2,12 +2,12 @@
 
 import { useState } from "preact/hooks";
 import { assignment } from "../../../src/base/text/printed-text.js";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import type { ClusterView, MemberView } from "../../../src/diagnosis/cluster-view.js";
 import { toleranceOf } from "../../../src/diagnosis/link-problems.js";
 import { loadCluster } from "../api/cluster.js";
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
-import { bytesText } from "../numbers.js";
 import { AskFirst } from "../parts/dialog.js";
 import { Card, Page } from "../parts/page.js";
 import { Loaded, Notice } from "../parts/states.js";

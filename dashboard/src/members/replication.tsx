@@ -1,9 +1,8 @@
 /** The cluster's role among several sites, and the age of a standby's data. A cluster without another site shows nothing. */
 
-import { ageText } from "../../../src/base/text/age-text.js";
+import { durationText } from "../../../src/base/text/quantities.js";
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
-import { durationText } from "../numbers.js";
 
 interface JsonReplication {
   readonly member_role?: string;
@@ -32,5 +31,5 @@ function standbyText({ others = [], time_ms, age_ms }: JsonReplication): string 
   const role = others.length === 0 ? "standby" : `standby of ${others.join(", ")}`;
   if (time_ms === undefined) return `${role}; no data yet`;
   const ageMs = Number(age_ms ?? 0);
-  return `${role}; age of its data: ${ageMs < 60_000 ? durationText(ageMs) : ageText(ageMs / 1_000)}`;
+  return `${role}; age of its data: ${durationText(ageMs)}`;
 }

@@ -1,8 +1,9 @@
 /** The confirmation before a compaction: what it removes, for whom, and how much recent history stays. */
+
 import { useState } from "preact/hooks";
+import { bytesText, durationText } from "../../../src/base/text/quantities.js";
 import { call } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
-import { bytesText, secondsText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Question } from "../parts/dialog.js";
 import { Loaded } from "../parts/states.js";
@@ -66,7 +67,7 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
     recent !== undefined && recent.revision < beforeKept ? "recent" : "changes",
   );
   const options: Partial<Record<RetentionChoice, string>> = {
-    ...(recent && { recent: `The last ${secondsText((Date.now() - recent.atMs) / 1_000)}` }),
+    ...(recent && { recent: `The last ${durationText(Date.now() - recent.atMs)}` }),
     changes: `The last ${number(keptChanges)} changes`,
     nothing: "No history",
   };

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { fromBase64 } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
 import { call, stream } from "../api/gateway.js";
 import { download } from "../download.js";
 import { nameOf } from "../members/member-text.js";
-import { bytesText } from "../numbers.js";
 import { Card, Page } from "../parts/page.js";
 import { Notice } from "../parts/states.js";
 import type { PanelProps } from "../shell/panel-props";

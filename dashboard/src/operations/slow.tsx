@@ -1,11 +1,13 @@
 /** The slowest requests of the last minutes, at all members. */
+
 import { useState } from "preact/hooks";
+import { bytesText, durationText } from "../../../src/base/text/quantities.js";
 import { fromBase64, shownKey } from "../api/bytes.js";
 import { loadCluster } from "../api/cluster.js";
 import { Code, call, GatewayError } from "../api/gateway.js";
 import { usePolled } from "../api/polled.js";
 import { nameOf } from "../members/member-text.js";
-import { bytesText, clockText } from "../numbers.js";
+import { clockText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded } from "../parts/states.js";
@@ -110,7 +112,12 @@ export function Slow() {
 
 const columns: readonly Column<SlowRequest>[] = [
   { title: "Key", sortBy: ({ key }) => key, cell: ({ key }) => <span class="long">{key || "none"}</span> },
-  { title: "Took", isNumber: true, sortBy: ({ tookMs }) => tookMs, cell: ({ tookMs }) => timeText(tookMs) },
+  {
+    title: "Took",
+    isNumber: true,
+    sortBy: ({ tookMs }) => tookMs,
+    cell: ({ tookMs }) => durationText(tookMs),
+  },
   {
     title: "Kind",
     sortBy: ({ kind }) => kind,
@@ -168,7 +175,7 @@ function Groups({
           title: "Longest",
           isNumber: true,
           sortBy: ({ longestMs }) => longestMs,
-          cell: ({ longestMs }) => timeText(longestMs),
+          cell: ({ longestMs }) => durationText(longestMs),
         },
         {
           title: "Largest",
@@ -186,8 +193,4 @@ function groupOf({ key, kind, user }: SlowRequest, grouping: Grouping): string {
   if (grouping === "user") return user || "no user";
   // Up to the second slash that is not the first letter: "/registry/pods/".
   return /^\/?[^/]*\/(?:[^/]*\/)?/.exec(key)?.[0] ?? (key || "no key");
-}
-
-function timeText(ms: number): string {
-  return ms >= 1_000 ? `${(ms / 1_000).toFixed(1)} s` : `${Math.round(ms)} ms`;
 }

@@ -1,9 +1,9 @@
-import { ageText } from "../../../src/base/text/age-text.js";
+import { bytesText, countText, durationText } from "../../../src/base/text/quantities.js";
 import { shownKey } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
 import { addressOf, useKeyInAddress } from "../keys/key-address.js";
 import type { KeyEntry } from "../keys/key-list.js";
-import { bytesText, countText, keysText } from "../numbers.js";
+import { keysText } from "../numbers.js";
 import { Page } from "../parts/page.js";
 import { Empty, Loaded } from "../parts/states.js";
 import { type Column, Table } from "../parts/table.js";
@@ -155,7 +155,7 @@ function Prefixes({ list, prefix, before }: Space) {
 }
 
 function agoText({ atMs }: EarlierSize): string {
-  return ageText((Date.now() - atMs) / 1_000);
+  return durationText(Date.now() - atMs);
 }
 
 function percentText(part: number): string {

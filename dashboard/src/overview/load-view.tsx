@@ -1,10 +1,10 @@
 /** The charts of the first screen. */
+
 import { useMemo, useState } from "preact/hooks";
-import { ageText } from "../../../src/base/text/age-text.js";
+import { bytesText, countText, durationText } from "../../../src/base/text/quantities.js";
 import { type MemberView, shownName } from "../../../src/diagnosis/cluster-view.js";
 import { isSilent } from "../../../src/diagnosis/link-problems.js";
 import type { PolledValue } from "../api/polled.js";
-import { bytesText, countText, durationText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { Empty, Loaded, Meter, Notice } from "../parts/states.js";
 import type { History, Sample } from "./load-sample.js";
@@ -31,7 +31,7 @@ const latency = (title: string, kind: "reads" | "writes" | "syncs"): Chart => ({
   empty: "There were none",
   unit: 1_000,
 });
-const bytes = (title: string, of: Chart["of"]): Chart => ({ title, of, text: bytesText, unit: 1_024 });
+const bytes = (title: string, of: Chart["of"]): Chart => ({ title, of, text: bytesText, unit: 1_000 });
 
 const spaceTitle = "Live data";
 const charts: readonly Chart[] = [
@@ -62,7 +62,7 @@ const charts: readonly Chart[] = [
   {
     title: "Age of the last backup",
     of: ({ backupAgeSeconds }) => backupAgeSeconds,
-    text: ageText,
+    text: (seconds) => durationText(seconds * 1_000),
     empty: "No backups are saved: start the members with --backup-dir",
     unit: 60,
   },

@@ -9,8 +9,8 @@ export interface Point {
 /** Samples come every 10 seconds. After a longer pause the line begins again. */
 const gapMs = 25_000;
 
-/** How many of one unit are the next larger one: 60 for times, 1,024 for bytes. */
-export type Unit = 60 | 1_000 | 1_024;
+/** How many of one unit are the next larger one: 60 for times, otherwise 1,000. */
+export type Unit = 60 | 1_000;
 
 /** Round values from 0 up to `highest` or just above it. */
 export function ticksUpTo(highest: number, unit: Unit): readonly number[] {

@@ -103,7 +103,7 @@ const heightPx = 132;
 /** Half of the width of a time on the axis: the last one must fit too. */
 const halfTimePx = 16;
 /** Room for the axes. */
-const margin = { left: 52, right: 6, top: 8, bottom: 20 };
+const margin = { left: 66, right: 6, top: 8, bottom: 20 };
 
 function Drawing({ lines, text, unit, span }: Omit<PlotProps, "title" | "children" | "empty">) {
   const [element, widthPx] = useWidth();

@@ -1,7 +1,7 @@
 /** Machines that reboot one after the other, in groups. */
 
+import { durationText } from "../../../src/base/text/quantities.js";
 import { usePolled } from "../api/polled.js";
-import { secondsText } from "../numbers.js";
 import { AskFirst } from "../parts/dialog.js";
 import { Card, Page } from "../parts/page.js";
 import { Badge, Empty, Loaded, Notice } from "../parts/states.js";
@@ -60,7 +60,7 @@ function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
     state !== "waits" && <Free {...{ machine, onChanged }} group={name} />;
   const times =
     settings.windows.length === 0 ? "at any time" : `${settings.windows.join(", ")} (${settings.timeZone})`;
-  const pause = settings.pauseMs > 0 ? `, ${secondsText(settings.pauseMs / 1_000)} apart` : "";
+  const pause = settings.pauseMs > 0 ? `, ${durationText(settings.pauseMs)} apart` : "";
   return (
     <Card
       title={name}
@@ -92,7 +92,7 @@ function GroupCard({ group, machines, readOnly, onChanged }: GroupProps) {
 }
 
 function stateOf({ state, sinceMs, reason }: Machine) {
-  const time = sinceMs === undefined ? "" : ` for ${secondsText((Date.now() - sinceMs) / 1_000)}`;
+  const time = sinceMs === undefined ? "" : ` for ${durationText(Date.now() - sinceMs)}`;
   if (state === "overdue") return <Badge kind="bad">{`has not come back${time}`}</Badge>;
   if (state === "reboots") return <Badge kind="accent">{`reboots${time}`}</Badge>;
   return (

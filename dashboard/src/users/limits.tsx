@@ -1,8 +1,9 @@
 /** The most that a user or a prefix may use. */
+
 import { useState } from "preact/hooks";
+import { bytesText } from "../../../src/base/text/quantities.js";
 import { toBase64, utf8 } from "../api/bytes.js";
 import { usePolled } from "../api/polled.js";
-import { bytesText } from "../numbers.js";
 import { Choice } from "../parts/choice.js";
 import { AskFirst, Question } from "../parts/dialog.js";
 import { DialogButton } from "../parts/dialog-button.js";

@@ -61,25 +61,6 @@ export function jsonText(text: string): string {
   return JSON.stringify(text).replace(jsonUnsafe, escapeUnsafe);
 }
 
-const byteUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"] as const;
-
-/** Formats a size in bytes for humans, in powers of 1000: "25 kB", "2.1 GB". */
-export function humanBytes(signed: bigint): string {
-  // etcdctl shows the quota -1, which is none, as the largest number.
-  const size = BigInt.asUintN(64, signed);
-  if (size < 10n) return `${size} B`;
-  const exponent = Math.floor(Math.log(Number(size)) / Math.log(1000));
-  const value = Math.floor((Number(size) / 1000 ** exponent) * 10 + 0.5) / 10;
-  return `${value < 10 ? value.toFixed(1) : roundHalfEven(value)} ${byteUnits[exponent]}`;
-}
-
-/** Rounds like Go's %.0f, with halves to even: 20.5 becomes 20, and 21.5 becomes 22. */
-function roundHalfEven(value: number): number {
-  const whole = Math.floor(value);
-  const isHalf = value - whole === 0.5;
-  return isHalf ? whole + (whole % 2) : Math.round(value);
-}
-
 /** Formats a 64-bit id in hexadecimal, with leading zeros up to `digits`. */
 export function hexId(id: bigint, digits = 0): string {
   return BigInt.asUintN(64, id).toString(16).padStart(digits, "0");

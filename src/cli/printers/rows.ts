@@ -1,8 +1,9 @@
 /** Converts lists of members and endpoints to rows of text, for the formats table and simple. */
 
-import { hexId, humanBytes } from "../../base/go/format.js";
+import { hexId } from "../../base/go/format.js";
 import { formatDurationMs } from "../../base/go/values.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import { bytesText } from "../../base/text/quantities.js";
 import type { MemberListResponse } from "../../client/index.js";
 import type { Service } from "../../client/recipes/index.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
@@ -44,7 +45,7 @@ export function hashRows(items: readonly EndpointHash[]): Rows {
 export function snapshotRows({ hash, revision, totalKey, totalSize, version }: SnapshotStatus): Rows {
   return {
     header: ["hash", "revision", "total keys", "total size", "version"],
-    rows: [[hash.toString(16), String(revision), String(totalKey), humanBytes(BigInt(totalSize)), version]],
+    rows: [[hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version]],
   };
 }
 
@@ -125,10 +126,11 @@ function statusRow({ endpoint, response }: EndpointStatus): readonly string[] {
     hexId(memberId),
     response.version,
     response.storageVersion,
-    humanBytes(response.dbSize),
-    humanBytes(response.dbSizeInUse),
+    bytesText(response.dbSize),
+    bytesText(response.dbSizeInUse),
     `${100n - usedPercent}%`,
-    humanBytes(response.dbSizeQuota),
+    // etcdctl shows the quota -1, which is none, as the largest number.
+    bytesText(BigInt.asUintN(64, response.dbSizeQuota)),
     String(response.leader === memberId),
     String(response.isLearner),
     String(response.raftTerm),

@@ -2,7 +2,7 @@
  * What a new member says about itself on its peer port. The cluster does not know its name and its client URLs before it has all data,
  * which takes minutes for gigabytes.
  */
-import { humanBytes } from "../../base/go/format.js";
+import { bytesText } from "../../base/text/quantities.js";
 import { connectOptions, prepareTls } from "../../client/connection/tls-settings.js";
 import { singleRequest } from "../../http2/tls/client-tls.js";
 import { exchange } from "../../net/etcd-peer/exchange.js";
@@ -64,11 +64,11 @@ export class Transfer {
     if (bytes < this.mostBytes) return `${this.name} has the data, and catches up with the others.`;
     this.mostBytes = bytes;
     this.first ??= { bytes, atMs: nowMs };
-    const has = `${this.name} receives the data: ${humanBytes(BigInt(bytes))} of ${humanBytes(BigInt(totalBytes))}`;
+    const has = `${this.name} receives the data: ${bytesText(bytes)} of ${bytesText(totalBytes)}`;
     if (bytes >= totalBytes) return `${this.name} has received the data, and stores it.`;
     const perSecond = ((bytes - this.first.bytes) * 1_000) / (nowMs - this.first.atMs);
     if (!(perSecond > 0)) return `${has}.`;
     const leftSeconds = Math.ceil((totalBytes - bytes) / perSecond);
-    return `${has}, ${humanBytes(BigInt(Math.round(perSecond)))}/s, ${leftSeconds} s left.`;
+    return `${has}, ${bytesText(perSecond)}/s, ${leftSeconds} s left.`;
   }
 }

@@ -1,6 +1,7 @@
 /** The columns of the table of members, and how numbers are shown. */
+
 import { releaseText } from "../../base/etcd/version.js";
-import { humanBytes } from "../../base/go/format.js";
+import { bytesText, durationText } from "../../base/text/quantities.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { addCounts, type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
@@ -17,16 +18,6 @@ export interface Column {
 
 export function rateText(perSecond: number): string {
   return perSecond < 10 && perSecond > 0 ? perSecond.toFixed(1) : Math.round(perSecond).toLocaleString("en");
-}
-
-export function msText(ms: number | undefined): string {
-  if (ms === undefined) return "";
-  if (ms >= 10_000) return `${(ms / 1_000).toFixed(0)} s`;
-  return `${ms < 1 ? ms.toFixed(2) : ms < 100 ? ms.toFixed(1) : ms.toFixed(0)} ms`;
-}
-
-export function bytesText(bytes: number | bigint): string {
-  return humanBytes(BigInt(bytes));
 }
 
 export function roleOf({ status, isLearner, joining, name }: TopMember): string {
@@ -77,9 +68,9 @@ export const columns: readonly Column[] = [
   texts("role", 1, roleOf),
   numbers("reads/s", 2, ({ work }) => work && perSecond(work.reads, work), rateText),
   numbers("writes/s", 2, ({ work }) => work && perSecond(work.writes, work), rateText),
-  numbers("p50", 6, ({ work }) => work && p50Ms(requestsOf(work)), msText),
-  numbers("p99", 3, ({ work }) => work && p99Ms(requestsOf(work)), msText),
-  numbers("sync p99", 5, ({ work }) => work && p99Ms(work.syncs), msText),
+  numbers("p50", 6, ({ work }) => work && p50Ms(requestsOf(work)), durationText),
+  numbers("p99", 3, ({ work }) => work && p99Ms(requestsOf(work)), durationText),
+  numbers("sync p99", 5, ({ work }) => work && p99Ms(work.syncs), durationText),
   numbers("behind", 4, lagEntriesOf, (entries) => entries.toLocaleString("en")),
   numbers("data", 4, ({ status }) => status?.usedBytes, bytesText),
   numbers(

@@ -1,11 +1,13 @@
 /** All that `top` knows of one member. */
+
 import { releaseText } from "../../base/etcd/version.js";
 import { hexId, printableName } from "../../base/go/format.js";
+import { bytesText, durationText } from "../../base/text/quantities.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { bytesText, cpuPercent, lagEntriesOf, msText, rateText, roleOf } from "./columns.js";
+import { lagEntriesOf, cpuPercent, rateText, roleOf } from "./columns.js";
 import type { Line } from "./lines.js";
 
 const labelWidth = 12;
@@ -36,7 +38,7 @@ function loadRows(load: NonNullable<TopMember["load"]>): Rows {
   const disk = `${bytesText(load.diskFreeBytes)} free of ${bytesText(load.diskBytes)}`;
   return [
     ["release", `quorate ${releaseText(load.release, load.commit)}`],
-    ["up", timeText(Number(load.uptimeMs) / 1_000)],
+    ["up", durationText(Number(load.uptimeMs))],
     ["memory", bytesText(load.memoryBytes)],
     ["disk", load.diskBytes === 0n ? "unknown" : disk],
   ];
@@ -59,7 +61,7 @@ function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>,
 
 function workRows(work: LoadInterval): Rows {
   const row = (label: string, counts: readonly number[]): readonly [string, string] => {
-    const times = [p50Ms(counts), p99Ms(counts)].map(msText);
+    const times = [p50Ms(counts), p99Ms(counts)].map((ms) => (ms === undefined ? "" : durationText(ms)));
     const shown = times[0] === "" ? "" : `   p50 ${times[0]}   p99 ${times[1]}`;
     return [label, `${rateText(perSecond(counts, work))} a second${shown}`];
   };
@@ -69,24 +71,4 @@ function workRows(work: LoadInterval): Rows {
     row("writes", work.writes),
     row("disk syncs", work.syncs),
   ];
-}
-
-const units = [
-  [86_400, "d"],
-  [3_600, "h"],
-  [60, "min"],
-  [1, "s"],
-] as const;
-
-/** "3 d 4 h" */
-function timeText(seconds: number): string {
-  const largest = units.findIndex(([length]) => seconds >= length);
-  if (largest === -1) return "0 s";
-  let rest = seconds;
-  const parts = units.slice(largest, largest + 2).map(([length, unit]) => {
-    const count = Math.floor(rest / length);
-    rest -= count * length;
-    return `${count} ${unit}`;
-  });
-  return parts.join(" ");
 }

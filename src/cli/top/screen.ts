@@ -2,13 +2,14 @@
 
 import { printableName } from "../../base/go/format.js";
 import { escapeControls } from "../../base/text/printed-text.js";
+import { durationText } from "../../base/text/quantities.js";
 import { shownName } from "../../diagnosis/cluster-view.js";
 import { hasLeader } from "../../diagnosis/link-problems.js";
 import type { TopView } from "../../diagnosis/load-cluster.js";
 import { problemsOf } from "../../diagnosis/problems.js";
 import { addCounts, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { type Column, columns, msText, rateText, requestsOf, sortedMembers } from "./columns.js";
+import { type Column, columns, rateText, requestsOf, sortedMembers } from "./columns.js";
 import type { Line } from "./lines.js";
 import { memberPage } from "./member-page.js";
 import { memberTable } from "./table.js";
@@ -160,9 +161,8 @@ function totalsOf({ members }: TopView): Line {
   if (works.length === 0) return [["measuring …", "dim"]];
   const sum = (rates: readonly number[]): string => rateText(rates.reduce((total, rate) => total + rate, 0));
   const requests = addCounts(...works.map(requestsOf));
-  const times = requests.some((count) => count > 0)
-    ? `   p50 ${msText(p50Ms(requests))}   p99 ${msText(p99Ms(requests))}`
-    : "";
+  const [p50, p99] = [p50Ms(requests), p99Ms(requests)];
+  const times = p50 === undefined || p99 === undefined ? "" : `   p50 ${durationText(p50)}   p99 ${durationText(p99)}`;
   return [
     [sum(works.map((work) => perSecond(work.reads, work))), "bold"],
     " reads/s   ",

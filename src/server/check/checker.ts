@@ -1,8 +1,10 @@
 /** Collects the problems of a configuration, and judges the files and addresses that it names. Nothing here writes or connects. */
+
 import type { X509Certificate } from "node:crypto";
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { fileErrorText } from "../../base/file-error.js";
+import { timestampText } from "../../base/text/quantities.js";
 import { ConfigError } from "../flags/config-error.js";
 import { hasAddress } from "../network/has-address.js";
 import { watchBundle, watchPair } from "../tls/certificate-files.js";
@@ -114,7 +116,9 @@ function isValidNow(certificate: X509Certificate): boolean {
 
 function validityText(certificate: X509Certificate): string {
   const { startMs, endMs } = datedCertificate(certificate);
-  const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
-  const fault = Date.now() < startMs ? `is not valid before ${time(startMs)}` : `expired at ${time(endMs)}`;
-  return `${fault}, and this host's clock says ${time(Date.now())}`;
+  const fault =
+    Date.now() < startMs
+      ? `is not valid before ${timestampText(startMs)}`
+      : `expired at ${timestampText(endMs)}`;
+  return `${fault}, and this host's clock says ${timestampText(Date.now())}`;
 }

@@ -1,6 +1,6 @@
 /** Text formats of Go's standard library that etcdctl prints. The expected values come from Go. */
 import { describe, expect, test } from "vitest";
-import { hexId, humanBytes, jsonText, quoteBytes, quoteText } from "../../../src/base/go/format.js";
+import { hexId, jsonText, quoteBytes, quoteText } from "../../../src/base/go/format.js";
 import { formatDurationMs, parseBool, parseDurationMs, parseInteger } from "../../../src/base/go/values.js";
 
 describe("reading", () => {
@@ -113,19 +113,6 @@ describe("writing", () => {
     [-1_500, "-1.5s"],
   ])("duration of %d ms", (ms, text) => {
     expect(formatDurationMs(ms)).toBe(text);
-  });
-
-  test.each([
-    [0n, "0 B"],
-    [9n, "9 B"],
-    [999n, "999 B"],
-    [1_000n, "1.0 kB"],
-    [20_480n, "20 kB"],
-    [24_576n, "25 kB"],
-    [36_864n, "37 kB"],
-    [2_147_483_648n, "2.1 GB"],
-  ])("%d bytes for people", (size, text) => {
-    expect(humanBytes(size)).toBe(text);
   });
 
   test("ids are unsigned, and padded on request", () => {

@@ -8,8 +8,8 @@
 
 import { performance } from "node:perf_hooks";
 import { fileErrorText } from "../../../base/file-error.js";
-import { humanBytes } from "../../../base/go/format.js";
 import { formatDurationMs } from "../../../base/go/values.js";
+import { bytesText } from "../../../base/text/quantities.js";
 import { pause } from "../../../base/timers.js";
 import { GrpcCode, isClientError } from "../../../client/errors.js";
 import type { CallOptions, QuorateClient } from "../../../client/index.js";
@@ -65,7 +65,7 @@ async function save(
     await part.finish();
     log(host, "info", "fetched snapshot", {
       endpoint,
-      size: humanBytes(BigInt(part.receivedBytes)),
+      size: bytesText(part.receivedBytes),
       took: formatDurationMs(performance.now() - startedMs),
       "etcd-version": version,
     });
@@ -97,7 +97,7 @@ async function fetchWhole(
     } catch (error) {
       if (part.receivedBytes > receivedBytes) arrivedMs = performance.now();
       if (!part.canGoOn || !isBroken(error) || performance.now() - arrivedMs > awayMsMax) throw error;
-      const received = humanBytes(BigInt(part.receivedBytes));
+      const received = bytesText(part.receivedBytes);
       log(host, "warn", "the transfer broke off, waiting for the member", {
         error: failureText(error),
         received,

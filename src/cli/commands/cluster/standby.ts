@@ -1,5 +1,6 @@
 /** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
+import { bytesText } from "../../../base/text/quantities.js";
 import { writesAfter } from "../../../core/timelines/timelines.js";
 import type { StandbyStatusResponse } from "../../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../../command.js";
@@ -60,7 +61,7 @@ interface ShownStatus {
   readonly revision: number | undefined;
   readonly revisionsBehind: number | undefined;
   readonly secondsBehind: number | undefined;
-  /** Progress of a full resync: "40 of 1200 MB". */
+  /** Progress of a full resync: "40 MB of 1.2 GB". */
   readonly taken: string | undefined;
   readonly problem: string;
   readonly history: string;
@@ -97,15 +98,11 @@ function shownStatus(endpoint: string, status: StandbyStatusResponse): ShownStat
     revisionsBehind:
       isStandby && firstRevision > 0n ? Math.max(0, writesAfter(revision, primary).count) : undefined,
     secondsBehind: isStandby ? Number(ageMs) / 1_000 : undefined,
-    taken: taking && `${megabytes(taking.takenBytes)} of ${megabytes(taking.wholeBytes)} MB`,
+    taken: taking && `${bytesText(taking.takenBytes)} of ${bytesText(taking.wholeBytes)}`,
     problem: problems.filter((text) => text !== "").join("; "),
     history: status.histories.at(-1)?.id ?? "",
     givenUp: givenUp && { file: givenUp.file, writes: Number(givenUp.count) },
   };
-}
-
-function megabytes(bytes: bigint): string {
-  return String(Math.ceil(Number(bytes) / 1e6));
 }
 
 const promoteCommand: Subcommand = {

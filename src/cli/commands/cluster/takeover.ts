@@ -2,8 +2,8 @@
 
 import { listFlag, switchFlag, textFlag } from "../../../base/flags/flag-spec.js";
 import type { FlagValues } from "../../../base/flags/flag-values.js";
-import { humanBytes } from "../../../base/go/format.js";
 import { shell } from "../../../base/text/printed-text.js";
+import { bytesText } from "../../../base/text/quantities.js";
 import { pause } from "../../../base/timers.js";
 import { readPeerUrls } from "../../../core/membership/change.js";
 import type { CommandSpec } from "../../command.js";
@@ -99,7 +99,7 @@ function describe({ members, alarms, keys, withUsers }: Survey): string {
     const state =
       status === undefined
         ? problem
-        : `${status.program} ${status.version}, ${humanBytes(status.dbSizeBytes)}`;
+        : `${status.program} ${status.version}, ${bytesText(status.dbSizeBytes)}`;
     return `  ${titleOf(member)}: ${state}${role}`;
   });
   const users = withUsers ? "with users" : "without users";

@@ -2,6 +2,7 @@
 
 import { switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
+import { timestampText } from "../../../base/text/quantities.js";
 import { pause } from "../../../base/timers.js";
 import type { QuorateClient } from "../../../client/index.js";
 import { readMachineIds } from "../../../extensions/reboots/machine-ids.js";
@@ -223,7 +224,8 @@ function rowsOf({ name, kind, slots, free, machines }: GroupStatus, nowMs: numbe
   const start = [kind === "fleetlock" ? name : `locksmith ${name}`.trimEnd(), `${free} of ${slots}`];
   if (machines.length === 0) return [[...start, "-", "-", "-", "-", ""]];
   return machines.map(({ machine, state, sinceMs, reason }) => {
-    const times = sinceMs === undefined ? ["-", "-"] : [isoTime(sinceMs), roundedDuration(nowMs - sinceMs)];
+    const times =
+      sinceMs === undefined ? ["-", "-"] : [timestampText(sinceMs), roundedDuration(nowMs - sinceMs)];
     const why = reason === "" ? "gets a slot when it asks again" : (reason ?? "");
     return [...start, machine, state, ...times, why];
   });
@@ -256,18 +258,13 @@ const rebootHistoryCommand: Subcommand = {
       header: ["time", "group", "machine", "event"],
       rows: events.map(({ atMs, group, kind, subject }) =>
         kind === "slots"
-          ? [isoTime(atMs), group, "-", `may reboot at once: ${subject}`]
-          : [isoTime(atMs), group, subject, words[kind]],
+          ? [timestampText(atMs), group, "-", `may reboot at once: ${subject}`]
+          : [timestampText(atMs), group, subject, words[kind]],
       ),
       data: { events },
     });
   },
 };
-
-/** Formats a time in UTC, to the second. */
-function isoTime(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 19)}Z`;
-}
 
 export const rebootCommand: CommandSpec = {
   use: "reboot <subcommand>",

@@ -1,8 +1,9 @@
 /** `size`: what fills the store, folder by folder. */
 
 import { intFlag } from "../../../base/flags/flag-spec.js";
-import { humanBytes, printableName } from "../../../base/go/format.js";
+import { printableName } from "../../../base/go/format.js";
 import { argumentBytes } from "../../../base/text/argument-bytes.js";
+import { bytesText } from "../../../base/text/quantities.js";
 import { KeyListOrder } from "../../../gen/quorate.js";
 import type { CommandSpec } from "../../command.js";
 import { badArguments } from "../../failure.js";
@@ -46,8 +47,8 @@ $ quorate size /registry/`,
       rows: [...rows, { name: left > 0 ? `all, with ${left} more` : "all", ...all }].map((row) => [
         row.name,
         String(row.keys),
-        humanBytes(BigInt(row.bytes)),
-        humanBytes(BigInt(row.historyBytes)),
+        bytesText(row.bytes),
+        bytesText(row.historyBytes),
       ]),
       data: { entries: rows, all, store },
     });
