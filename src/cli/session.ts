@@ -94,7 +94,7 @@ export async function openSession(
       } catch (error) {
         if (error instanceof CliFailure) throw error;
         // etcdctl logs in while it connects, so this counts as a failed connection.
-        throw new CliFailure(ExitCode.BadConnection, failureText(error));
+        throw new CliFailure(ExitCode.BadConnection, failureText(error), { cause: error });
       }
     },
     startClock() {

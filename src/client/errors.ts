@@ -1,4 +1,5 @@
 /** The errors of the client: one class with the gRPC code and the server's message. */
+import { memoryShortageText, roleTexts } from "../base/etcd/refusal-texts.js";
 import { GrpcCode } from "../base/grpc-code.js";
 import type { ResponseHeader, WatchResponse } from "../gen/etcdserver.js";
 import { brandErrors } from "./error-brand.js";
@@ -209,30 +210,24 @@ export class ClosedError extends QuorateClientError {
 /** The message of a member without a vote, which serves few calls. It is new, or it is being rebuilt. */
 export const learnerText = "etcdserver: rpc not supported for learner";
 
-/** How the text of a member begins that was restored beside others, and waits for its repair. */
-export const noDataText = "etcdserver: this member serves no data";
-
-/** The role of a member that does not know yet whether its cluster accepts writes. */
-export const startingRole = "member has just started";
-const refusal = new RegExp(
-  `^etcdserver: this (cluster is a standby|cluster has handed over|${startingRole})`,
-);
-
 /** Returns the role of a cluster that refused a call because another one accepts the writes. The call had no effect. */
 export function refusingRole(message: string): string | undefined {
-  return refusal.exec(message)?.[1];
+  return Object.values(roleTexts).find((role) => message.startsWith(`etcdserver: ${role}`));
 }
 
 /**
  * A member that is short of memory refuses a request before it proposes it. Go's clientv3 gets the second text instead, so a proxy that
  * is built on it can pass that on. It always means that the call had no effect.
  */
-const shortage =
-  /^(?:etcdserver: too many requests for the memory of this member|there is no connection available$)/;
+function isShortageText(message: string): boolean {
+  return (
+    message.startsWith(`etcdserver: ${memoryShortageText}`) || message === "there is no connection available"
+  );
+}
 
 /** True for a refusal that will pass. With another code, it comes from a later step of the lock or the election service. */
 export function isShortage({ code, message }: { readonly code: number; readonly message: string }): boolean {
-  return code === GrpcCode.Unavailable && shortage.test(message);
+  return code === GrpcCode.Unavailable && isShortageText(message);
 }
 
 /** True if an overloaded member has refused a request. The code says nothing: ours is ResourceExhausted, and etcd's is Unknown. */

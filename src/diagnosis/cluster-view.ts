@@ -43,6 +43,8 @@ export interface BrokenLink {
   readonly reason: string;
   /** The other member is there, and the two do not belong together. */
   readonly isRefusal: boolean;
+  /** One of the two refuses the TLS connection, so the other member runs. */
+  readonly isTlsFailure: boolean;
   /** The member that relays their messages meanwhile. Absent or 0 for none. */
   readonly relay?: bigint | undefined;
 }

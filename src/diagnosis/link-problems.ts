@@ -2,7 +2,6 @@
 
 import { faultTolerance, quorumOf } from "../base/quorum.js";
 import { shell } from "../base/text/printed-text.js";
-import { isTlsFailure } from "../tls/tls-error.js";
 import { renewalAdvice } from "./certificate-problems.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart, lagsOnFullDisk } from "./trouble-problems.js";
@@ -97,7 +96,7 @@ function isKnownToRun(
 ): boolean {
   if (isStranger || showsExpiredCertificate) return true;
   const links = members.flatMap(({ brokenLinks }) => brokenLinks?.get(id) ?? []);
-  return links.some(({ reason, isRefusal }) => isRefusal || isTlsFailure(reason));
+  return links.some(({ isRefusal, isTlsFailure }) => isRefusal || isTlsFailure);
 }
 
 /** The members that answer while the leader does not reach them. What is written there waits. */

@@ -1,11 +1,18 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../base/text/printed-text.js";
 import { besideEtcdAdvice } from "../core/membership/own-program.js";
-import { cpuBoundArchive, lacksRecipients } from "../core/ports/backups.js";
 import type { Degraded, OtherPlace, Overload, Trouble } from "../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
 type TroubleKind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown" };
+
+interface ReportedTrouble {
+  readonly kind: TroubleKind;
+  /** Its text among the errors of the status. */
+  readonly words: string | undefined;
+  /** The member's own advice, which replaces the usual one. */
+  readonly advice: string | undefined;
+}
 
 export interface TroubleProblem extends Problem {
   readonly kind: TroubleKind["$case"];
@@ -18,12 +25,7 @@ const fullDiskAdvice =
 const peerUrlAdvice =
   "Stop no other member. If its peer flags have changed, as for TLS, restart it with the earlier ones: a new URL needs quorate member update first. Otherwise check DNS, which can lag for a minute, and the firewall";
 
-function backupAdvice(problem: string): string {
-  if (problem.includes(cpuBoundArchive)) return "Slow the writes down, or give the member more CPU time";
-  if (problem.includes(lacksRecipients))
-    return "Restart it with the --backup-recipients-file of the other members";
-  return "Look at --backup-dir and its disk or bucket. A new environment needs a restart";
-}
+const backupAdvice = "Look at --backup-dir and its disk or bucket. A new environment needs a restart";
 
 /** The problems from the members' statuses. Several reports about the same other cluster become one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
@@ -33,8 +35,9 @@ export function troubleProblems(members: readonly MemberView[]): readonly Troubl
   // Only the leader of a standby knows why it does not get on.
   const leaderFirst = members.toSorted((a, b) => Number(b.status?.isLeader) - Number(a.status?.isLeader));
   for (const member of leaderFirst)
-    for (const { kind, words } of troublesIn(member.status)) {
-      const { about, ...problem } = problemOf(kind, words, shownName(member), { own, isLed });
+    for (const trouble of troublesIn(member.status)) {
+      const { kind } = trouble;
+      const { about, ...problem } = problemOf(trouble, shownName(member), { own, isLed });
       const key = `${kind.$case} ${about}`;
       if (!found.has(key)) found.set(key, { ...problem, kind: kind.$case });
     }
@@ -63,21 +66,19 @@ export function lagsOnFullDisk(status: Pick<MemberStatus, "troubles"> | undefine
 }
 
 /** The last troubles have their words in the last errors. */
-function troublesIn(
-  status: MemberStatus | undefined,
-): readonly { kind: TroubleKind; words: string | undefined }[] {
+function troublesIn(status: MemberStatus | undefined): readonly ReportedTrouble[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;
-  return troubles.map(({ kind }, at) => ({
+  return troubles.map(({ kind, advice }, at) => ({
     kind: kind ?? { $case: "unknown" },
     words: errors.at(at - troubles.length),
+    advice,
   }));
 }
 
 /** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */
 function problemOf(
-  kind: TroubleKind,
-  words: string | undefined,
+  { kind, words, advice: ownAdvice }: ReportedTrouble,
   name: string,
   { own, isLed }: { readonly own: string; readonly isLed: boolean },
 ): Problem & { readonly about: string } {
@@ -105,19 +106,34 @@ function problemOf(
       return { about: member, text, advice: isLed ? rebuild : advice, page: "members" };
     }
     case "degraded":
-      return { about: name, ...degradedProblem(kind.value, name) };
+      return {
+        about: name,
+        text: `${name} is degraded: ${kind.value.reason}`,
+        advice: ownAdvice ?? degradedAdvice(kind.value),
+      };
     case "overload":
       return { about: name, ...overloadProblem(kind.value, name) };
     case "peerUrl":
       return { about: name, text: `${name} ${kind.value}`, advice: peerUrlAdvice, page: "members" };
     case "disk":
+      return {
+        about: name,
+        text: `${name} lacks disk space: ${kind.value}`,
+        advice: ownAdvice ?? fullDiskAdvice,
+        page: "space",
+      };
     case "memory":
-      return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
+      return {
+        about: name,
+        text: `${name} refuses new data: its memory is nearly full`,
+        advice: `It says: ${kind.value}`,
+        page: "space",
+      };
     case "backup":
       return {
         about: name,
         text: `${name} cannot save backups`,
-        advice: `${backupAdvice(kind.value)}. It says: ${kind.value}`,
+        advice: `${ownAdvice ?? backupAdvice}. It says: ${kind.value}`,
       };
     case "rival": {
       const other = kind.value.endpoints.join(",");
@@ -187,13 +203,10 @@ function problemOf(
   }
 }
 
-/** A member that knows better advice gives it after "; ". */
-function degradedProblem({ reason: said, isMitigated }: Degraded, name: string): Problem {
-  const usual = isMitigated
+function degradedAdvice({ isMitigated }: Degraded): string {
+  return isMitigated
     ? "The cluster does not wait for it, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
     : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member";
-  const [reason, advice = usual] = said.split("; ");
-  return { text: `${name} is degraded: ${reason}`, advice };
 }
 
 function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: string): Problem {
@@ -205,13 +218,6 @@ function overloadProblem({ address, user, waitMs, isRefusing }: Overload, name: 
     advice:
       "Lighter clients and keep-alives go first. Slow that client down, or give the members more CPU time or faster disks",
   };
-}
-
-function shortageProblem(kind: "disk" | "memory", said: string, name: string): Problem {
-  const [reason, ...advice] = said.split("; ");
-  if (kind === "disk")
-    return { text: `${name} lacks disk space: ${reason}`, advice: advice[0] ?? fullDiskAdvice };
-  return { text: `${name} refuses new data: ${reason}`, advice: `It says: ${advice.join("; ")}` };
 }
 
 /** What would make a failover or a failback fail. `name`: the member that reports it. */

@@ -360,6 +360,8 @@ export interface BrokenLink {
   isRefusal: boolean;
   /** The member that relays the messages meanwhile; 0 for none. */
   relay: bigint;
+  /** One of the two refuses the TLS connection, so the other member runs. */
+  isTlsFailure: boolean;
 }
 
 export interface ComparedClock {
@@ -3530,7 +3532,7 @@ export const Safeguards: MessageFns<Safeguards> = {
 };
 
 function createBaseBrokenLink(): BrokenLink {
-  return { member: 0n, reason: "", isRefusal: false, relay: 0n };
+  return { member: 0n, reason: "", isRefusal: false, relay: 0n, isTlsFailure: false };
 }
 
 export const BrokenLink: MessageFns<BrokenLink> = {
@@ -3552,6 +3554,9 @@ export const BrokenLink: MessageFns<BrokenLink> = {
         throw new globalThis.Error("value provided for field message.relay of type uint64 too large");
       }
       writer.uint32(32).uint64(message.relay);
+    }
+    if (message.isTlsFailure !== false) {
+      writer.uint32(40).bool(message.isTlsFailure);
     }
     return writer;
   },
@@ -3599,6 +3604,14 @@ export const BrokenLink: MessageFns<BrokenLink> = {
             }
 
             message.relay = reader.uint64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isTlsFailure = reader.bool();
             continue;
           }
         }

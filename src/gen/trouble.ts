@@ -53,7 +53,7 @@ export interface Trouble {
     /** The disk of the member is full, or nearly so. */
     { $case: "disk"; value: string }
     | //
-    /** Its memory for keys is nearly full: the reason, "; ", and what to do. */
+    /** Its memory for keys is nearly full: the text with which it refuses new data. */
     { $case: "memory"; value: string }
     | //
     /** This primary rejects writes, because it cannot ask whether its standby was promoted, for this reason. */
@@ -82,6 +82,8 @@ export interface Trouble {
     /** The cluster has stopped serving, because its backups show that a restored one has replaced it. */
     { $case: "replaced"; value: DataConflict }
     | undefined;
+  /** What to do, if the member knows better than the usual advice for a trouble of its backups, its disk or its speed. */
+  advice?: string | undefined;
 }
 
 export interface DataConflict {
@@ -146,7 +148,7 @@ export interface ReportedChange {
 }
 
 function createBaseTrouble(): Trouble {
-  return { kind: undefined };
+  return { kind: undefined, advice: undefined };
 }
 
 export const Trouble: MessageFns<Trouble> = {
@@ -221,6 +223,9 @@ export const Trouble: MessageFns<Trouble> = {
       case "replaced":
         DataConflict.encode(message.kind.value, writer.uint32(130).fork()).join();
         break;
+    }
+    if (message.advice !== undefined) {
+      writer.uint32(322).string(message.advice);
     }
     return writer;
   },
@@ -420,6 +425,14 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "replaced", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.advice = reader.string();
             continue;
           }
         }

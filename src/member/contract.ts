@@ -68,8 +68,10 @@ export interface MemberStatus {
   readonly apart: string | undefined;
   /** True while a snapshot replaces its store. */
   readonly isInstalling?: boolean;
-  /** Set while its disk is full, or nearly so. Where deleting keys does not help, "; " and what does follow. */
+  /** Set while its disk is full, or nearly so. */
   readonly diskProblem?: string | undefined;
+  /** What to do about the disk, if deleting keys does not help. */
+  readonly diskAdvice?: string | undefined;
   /** What writes wait for, if none has completed for as long as a request may take. */
   readonly stall?: string | undefined;
 }

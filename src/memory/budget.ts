@@ -10,8 +10,10 @@
  * Steps 2 and 3 need clients that hold something. Otherwise the memory is the member's own, that of an embedding program, or free
  * pages that malloc keeps, and a refusal would free nothing. Applying a committed entry never asks here.
  */
+
 import { assert } from "../base/assert.js";
 import { StoreError } from "../base/etcd/errors.js";
+import { memoryShortageText } from "../base/etcd/refusal-texts.js";
 import { limits } from "../base/limits.js";
 import { setTimeout } from "../base/timers.js";
 import { MemoryGauge, type MemorySource, Pressure } from "./gauge.js";
@@ -309,7 +311,7 @@ export class MemoryAccount {
 
   private get reason(): string {
     const mib = (this.heldBytes / 2 ** 20).toFixed(1);
-    return `etcdserver: too many requests for the memory of this member: this connection holds about ${mib} MiB`;
+    return `etcdserver: ${memoryShortageText}: this connection holds about ${mib} MiB`;
   }
 }
 

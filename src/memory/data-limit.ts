@@ -5,6 +5,7 @@
  * Example: Node.js takes 96 MiB of a container of 1 GiB, and the reserve a third of the remainder. That leaves 618 MiB for data: 11 million
  * keys with 27 bytes in the index and 32 for their deletion. Fewer fit only if the measured rest outgrows the reserve.
  */
+import { memoryShortageText } from "../base/etcd/refusal-texts.js";
 import { pressureParts } from "../base/limits.js";
 import { dividedBytesOf } from "./shares.js";
 
@@ -22,8 +23,7 @@ const kindParts = { manyRecords: 0.9, auth: 0.96, records: 0.98, keys: 1 } as co
 export type DataKind = keyof typeof kindParts;
 
 /** The one shortage that ends without a deletion: the data fits, but work in progress fills the container. */
-export const passingShortage =
-  "too many requests for the memory of this member: its container is nearly full";
+export const passingShortage = `${memoryShortageText}: its container is nearly full`;
 
 export interface CountedData {
   /** The pages of the key index, and the copies that other threads keep. */

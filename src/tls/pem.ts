@@ -14,6 +14,17 @@ export interface PemFile {
   readonly bytes: Buffer;
 }
 
+/** A file that cannot be read, or whose content cannot be used. */
+export class PemError extends Error {
+  constructor(
+    readonly path: string,
+    message: string,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
+
 export interface PemBlock {
   /** Such as "CERTIFICATE". */
   readonly label: string;
@@ -46,7 +57,7 @@ export async function loadPemInPool(path: string): Promise<PemFile> {
 }
 
 function openError(path: string, error: unknown): Error {
-  return new Error(`open ${path}: ${fileErrorText(error)}`, { cause: error });
+  return new PemError(path, `open ${path}: ${fileErrorText(error)}`, { cause: error });
 }
 
 /** Like Go, this skips blocks that are cut off or not in base64. */
@@ -72,7 +83,7 @@ export function readCertificates(file: PemFile): readonly X509Certificate[] {
     try {
       return new X509Certificate(der);
     } catch (error) {
-      throw new Error(`${file.name}: damaged certificate: ${(error as Error).message}`);
+      throw new PemError(file.name, `${file.name}: damaged certificate: ${(error as Error).message}`);
     }
   });
 }
@@ -82,7 +93,10 @@ export function readPrivateKey(file: PemFile): KeyObject {
   const block = pemBlocks(file.bytes).find(({ label }) => /(^| )PRIVATE KEY$/.test(label));
   if (block === undefined) throw missing("private key", file);
   if (block.isEncrypted) {
-    throw new Error(`${file.name}: the private key is encrypted; "openssl pkey" removes the passphrase`);
+    throw new PemError(
+      file.name,
+      `${file.name}: the private key is encrypted; "openssl pkey" removes the passphrase`,
+    );
   }
   // Like Go, do not trust the label: some programs write "PRIVATE KEY" above each format.
   for (const type of ["pkcs8", "pkcs1", "sec1"] as const) {
@@ -92,7 +106,7 @@ export function readPrivateKey(file: PemFile): KeyObject {
       // It may have the next format.
     }
   }
-  throw new Error(`${file.name}: damaged private key`);
+  throw new PemError(file.name, `${file.name}: damaged private key`);
 }
 
 /** Throws an Error if one of them cannot be used, or if they do not belong together. The last texts are those of Go. */
@@ -117,5 +131,5 @@ function missing(wanted: "certificate" | "private key", { name, bytes }: PemFile
     if (bytes[0] === 0x30 && bytes[1]! > 0x80) return "it is in DER, not in PEM";
     return decodeText(bytes).text.includes("-----BEGIN ") ? "it is cut off or damaged" : "it is not in PEM";
   };
-  return new Error(`${name}: no ${wanted}: ${reason()}`);
+  return new PemError(name, `${name}: no ${wanted}: ${reason()}`);
 }

@@ -44,18 +44,28 @@ const chainTexts: Readonly<Record<ChainFault, string>> = {
   REFUSED_BY_OPENSSL: "x509: OpenSSL refuses the chain; its RSA keys may need 2048 bits or more",
 };
 
-export function chainError(code: ChainFault): TlsSocketError {
-  return Object.assign(new Error(chainTexts[code]), { code });
+/** This side's verdict on the other side's certificate. The message is etcd's, where it has one. */
+export class RefusedCertificate extends Error {
+  constructor(
+    readonly code: ChainFault | typeof wrongHost | "MISSING" | "NOT_ALLOWED" | "REVOKED" | "WRONG_ADDRESS",
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export function chainError(code: ChainFault): RefusedCertificate {
+  return new RefusedCertificate(code, chainTexts[code]);
 }
 
 /** The error for a certificate with these alternative names that is not valid for `host`. */
 export function wrongHostError(
   { addresses, names }: { readonly addresses: readonly string[]; readonly names: readonly string[] },
   host: string,
-): TlsSocketError {
+): RefusedCertificate {
   const all = [...names.map((name) => `DNS:${name}`), ...addresses.map((address) => `IP Address:${address}`)];
   const text = `x509: certificate is valid for ${all.join(", ") || "no name"}, not ${host}`;
-  return Object.assign(new Error(text), { code: wrongHost });
+  return new RefusedCertificate(wrongHost, text);
 }
 
 const otherTexts: Readonly<Record<string, string>> = {
@@ -75,11 +85,14 @@ export function tlsErrorText(error: TlsSocketError): string {
 /** The text for a server that closes a connection after the handshake, without an answer. */
 export const closedAfterHandshake =
   "the server closed the connection after the TLS handshake; it may not accept the client certificate";
+export const closedAfterHandshakeCode = "CLOSED_AFTER_HANDSHAKE";
 
 /** The `code` of the client's process warning about a certificate that etcd's clients would refuse. */
 export const certificateWarningCode = "QUORATE_CERTIFICATE";
 
-/** Only a running program can fail a TLS handshake in these ways. */
-export function isTlsFailure(reason: string): boolean {
-  return /\b(x509:|tls:|remote error:|certificate\b)/.test(reason);
+/** The side that has refused a TLS connection, which proves that the other program runs. Undefined for any other failure. */
+export function refusingSide(error: TlsSocketError): "local" | "remote" | undefined {
+  const code = String(error.code);
+  if (code.includes("_ALERT_") || code === closedAfterHandshakeCode) return "remote";
+  return error instanceof RefusedCertificate || code in otherTexts ? "local" : undefined;
 }

@@ -1,7 +1,8 @@
 /** If these fail, a chart shows values or times that were not measured. */
-import { bytesText } from "../../src/base/text/quantities.js";
+
 import { expect, test } from "vitest";
 import { minutesBetween, pathOf, pointAt, ticksUpTo } from "../../dashboard/src/overview/plot-scale.js";
+import { bytesText } from "../../src/base/text/quantities.js";
 
 test.each([
   [3, 1_000, [0, 1, 2, 3]],

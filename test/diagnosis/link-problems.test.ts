@@ -13,6 +13,7 @@ interface Given {
   readonly isSilent?: boolean;
   readonly isWaiting?: boolean;
   readonly isRefusal?: boolean;
+  readonly isTlsFailure?: boolean;
   readonly relay?: bigint;
   /** Undefined: a member that does not report its links. */
   readonly brokenLinks?: Readonly<Record<string, string>>;
@@ -29,6 +30,7 @@ function problems(...given: readonly Given[]): readonly string[] {
         isLearner = false,
         isSilent = false,
         isRefusal = false,
+        isTlsFailure = false,
         relay,
         joining,
         appliedIndex = 9_000,
@@ -50,7 +52,9 @@ function problems(...given: readonly Given[]): readonly string[] {
           },
       brokenLinks:
         brokenLinks &&
-        new Map(Object.entries(brokenLinks).map(([id, reason]) => [id, { reason, isRefusal, relay }])),
+        new Map(
+          Object.entries(brokenLinks).map(([id, reason]) => [id, { reason, isRefusal, isTlsFailure, relay }]),
+        ),
     }),
   );
   const view = { members, alarms: [], revision: "1", newestIndex: 9_000 };
@@ -122,7 +126,9 @@ test("the network is not blamed for a new member that has published no client UR
 
 test("members that refuse each other's certificates are not called down, and the reason is given", () => {
   const reason = "x509: certificate signed by unknown authority";
-  expect(problems({ hasLeader: false, brokenLinks: { 2: reason } }, { isSilent: true })).toEqual([
+  expect(
+    problems({ hasLeader: false, isTlsFailure: true, brokenLinks: { 2: reason } }, { isSilent: true }),
+  ).toEqual([
     expect.stringMatching(/^No leader answers: writes wait\. A majority must reach each other/),
     `m2 runs, but its TLS connections to other members fail. Look at the peer certificates and --peer-trusted-ca-file. From m1 to m2: ${reason}`,
   ]);

@@ -2,7 +2,6 @@
 
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/protobuf/new-message.js";
-import { cpuBoundArchive, lacksRecipients } from "../../src/core/ports/backups.js";
 import type { MemberStatus, MemberView } from "../../src/diagnosis/cluster-view.js";
 import { problemsOf } from "../../src/diagnosis/problems.js";
 import { StatusResponse } from "../../src/gen/etcdserver.js";
@@ -26,9 +25,7 @@ const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: st
     "It was replaced",
     "Stop it",
   ],
-  [{ $case: "backup", value: lacksRecipients }, `backup failed: ${lacksRecipients}`, "of the other members"],
   [{ $case: "backup", value: "no space" }, "backup failed: no space", "--backup-dir"],
-  [{ $case: "backup", value: cpuBoundArchive }, `backup failed: ${cpuBoundArchive}`, "more CPU time"],
   [
     { $case: "rival", value: place },
     `split brain: ${urls} accepts writes too`,
@@ -81,10 +78,22 @@ function adviceFor(said: Partial<MemberStatus>): string {
 
 test("each trouble is known by its kind, whatever its words are, and etcd's clients read the same words as before", () => {
   for (const [kind, sentence, advice] of known) {
-    const { errors, troubles } = withTroubles(newMessage(StatusResponse, { errors: ["etcd's"] }), [kind]);
+    const { errors, troubles } = withTroubles(newMessage(StatusResponse, { errors: ["etcd's"] }), [{ kind }]);
     expect(errors).toEqual(["etcd's", sentence]);
     expect(adviceFor({ errors: ["etcd's", "other words"], troubles })).toContain(advice);
   }
+});
+
+test.for<readonly [TroubleKind, string]>([
+  [{ $case: "backup", value: "a; b" }, "--backup-dir"],
+  [{ $case: "disk", value: "a; b" }, "Delete the keys"],
+  [{ $case: "degraded", value: { reason: "a; b", isMitigated: true } }, "Repair its host"],
+])("a member's own advice replaces the usual one, and its words are shown whole: %j", ([kind, usual]) => {
+  const [advised, plain] = ["Wait", undefined].map((advice) => adviceFor({ troubles: [{ kind, advice }] }));
+  expect(advised).toContain(". Wait");
+  expect(advised).not.toContain(usual);
+  expect(plain).toContain(usual);
+  expect(plain).toContain("a; b");
 });
 
 test("a trouble that is no error is shown, and does not shift the words of the others", () => {

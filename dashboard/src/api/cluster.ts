@@ -24,7 +24,7 @@ interface JsonStatus {
   readonly dbSizeInUse?: string;
   readonly dbSizeQuota?: string;
   readonly errors?: readonly string[];
-  readonly troubles?: readonly object[];
+  readonly troubles?: readonly { readonly advice?: string }[];
   readonly membership?: MemberStatus["membership"];
 }
 
@@ -109,7 +109,9 @@ function viewOf(status: JsonStatus, id: string, release: string | undefined): Me
     quotaBytes: Number(status.dbSizeQuota ?? 0),
     errors: status.errors ?? [],
     membership: status.membership,
-    troubles: status.troubles?.map((trouble) => newMessage(Trouble, { kind: kindOf(trouble) })) ?? [],
+    troubles:
+      status.troubles?.map(({ advice, ...kind }) => newMessage(Trouble, { kind: kindOf(kind), advice })) ??
+      [],
   };
 }
 

@@ -41,6 +41,7 @@ interface JsonLoad {
     readonly member: string;
     readonly reason?: string;
     readonly is_refusal?: boolean;
+    readonly is_tls_failure?: boolean;
     readonly relay?: string;
   }[];
 }
@@ -107,10 +108,12 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
     peerExposure: load.peer_exposure || undefined,
     certificates: load.certificates && certificatesOf(load.certificates),
     brokenLinks: new Map(
-      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false, relay = 0 }) => [
-        member,
-        { reason, isRefusal, relay: BigInt(relay) },
-      ]),
+      load.broken_links?.map(
+        ({ member, reason = "", is_refusal = false, is_tls_failure = false, relay = 0 }) => [
+          member,
+          { reason, isRefusal: is_refusal, isTlsFailure: is_tls_failure, relay: BigInt(relay) },
+        ],
+      ),
     ),
     callers: [
       callersOf("prefix", load.busy_prefixes),

@@ -7,7 +7,7 @@ import { shownName } from "../../diagnosis/cluster-view.js";
 import type { TopMember, TopView } from "../../diagnosis/load-cluster.js";
 import { type LoadInterval, p50Ms, p99Ms, perSecond } from "../../diagnosis/rates.js";
 import { busyLines } from "./busy-lines.js";
-import { lagEntriesOf, cpuPercent, rateText, roleOf } from "./columns.js";
+import { cpuPercent, lagEntriesOf, rateText, roleOf } from "./columns.js";
 import type { Line } from "./lines.js";
 
 const labelWidth = 12;
@@ -48,7 +48,7 @@ function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>,
   const quota = status.quotaBytes > 0 ? ` of ${bytesText(status.quotaBytes)}` : "";
   // A degradation is among the errors only while the member cannot serve.
   const degraded = status.troubles.flatMap(({ kind }) =>
-    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason.split("; ")[0]}`] : [],
+    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason}`] : [],
   );
   const problems = new Set([...status.errors.map((error) => error.trim()), ...degraded]);
   return [

@@ -162,7 +162,8 @@ function totalsOf({ members }: TopView): Line {
   const sum = (rates: readonly number[]): string => rateText(rates.reduce((total, rate) => total + rate, 0));
   const requests = addCounts(...works.map(requestsOf));
   const [p50, p99] = [p50Ms(requests), p99Ms(requests)];
-  const times = p50 === undefined || p99 === undefined ? "" : `   p50 ${durationText(p50)}   p99 ${durationText(p99)}`;
+  const times =
+    p50 === undefined || p99 === undefined ? "" : `   p50 ${durationText(p50)}   p99 ${durationText(p99)}`;
   return [
     [sum(works.map((work) => perSecond(work.reads, work))), "bold"],
     " reads/s   ",

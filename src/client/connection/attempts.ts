@@ -2,9 +2,10 @@
  * The attempts of one call. With endpoints at two sites, it looks for the one that accepts writes: a cluster that follows another one, or
  * has handed over to it, refuses a call before it has any effect.
  */
+
 import { backoffMs } from "../../base/backoff.js";
+import { roleTexts } from "../../base/etcd/refusal-texts.js";
 import { pause } from "../../base/timers.js";
-import { startingRole } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { EndpointChannel } from "./endpoint-channel.js";
 
@@ -42,7 +43,7 @@ export class Attempts {
     this.roles.add(role);
     this.refusedBy.add(channel);
     // It knows soon who accepts the writes.
-    if (role === startingRole) return true;
+    if (role === roleTexts.starting) return true;
     // The server has sent the client away. Its name may resolve to another address by now.
     if (!channel.isReady) return true;
     // In a switchover, one cluster has handed over, and for a moment the other one has not taken over yet.

@@ -7,6 +7,7 @@
  */
 
 import { onAbort } from "../../base/async/on-abort.js";
+import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../gen/etcdserver.js";
 import {
   AuthError,
@@ -18,7 +19,6 @@ import {
   isShortage,
   isTokenProblem,
   learnerText,
-  noDataText,
   QuorateClientError,
   refusingRole,
   TlsError,
@@ -319,7 +319,7 @@ export class GrpcConnection implements Connection {
     const isLearner = isClientError(error, GrpcCode.FailedPrecondition, learnerText);
     if (error.code !== GrpcCode.Unavailable && !(isLearner && target.hasOthers)) return false;
     // Only an operator can help such a member.
-    if (error.message.startsWith(noDataText) && !target.hasOthers) return false;
+    if (error.message.startsWith(`etcdserver: ${noDataText}`) && !target.hasOthers) return false;
     this.leave(target.channel);
     if (method.repeatable) return true;
     return !error.mayHaveBeenApplied && (attempts.hasTimeLeft || !isShortage(error));

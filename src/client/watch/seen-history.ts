@@ -9,18 +9,12 @@
  *
  * Caveat: a restore goes unnoticed if the newest put that was seen is made again, with the same value and at the same revision.
  */
+import { roleTexts } from "../../base/etcd/refusal-texts.js";
 import { newMessage } from "../../base/protobuf/new-message.js";
 import { ResponseHeader, type WatchResponse } from "../../gen/etcdserver.js";
 import { Event_EventType } from "../../gen/kv.js";
 import { isTransient } from "../connection/reconnecting-stream.js";
-import {
-  compactedText,
-  GrpcCode,
-  isClientError,
-  QuorateClientError,
-  refusingRole,
-  startingRole,
-} from "../errors.js";
+import { compactedText, GrpcCode, isClientError, QuorateClientError, refusingRole } from "../errors.js";
 import { KeyStore } from "../live/key-store.js";
 import { KnownTimeline } from "../live/known-timeline.js";
 import type { LiveSource } from "../live/live-source.js";
@@ -125,7 +119,7 @@ function unlessRefused<Answer>(call: Promise<Answer>): Promise<Answer | undefine
   return call.catch((error: unknown) => {
     if (!(error instanceof QuorateClientError)) throw error;
     const role = refusingRole(error.message);
-    if (isTransient(error) && (role === undefined || role === startingRole)) throw error;
+    if (isTransient(error) && (role === undefined || role === roleTexts.starting)) throw error;
     return undefined;
   });
 }

@@ -1,6 +1,8 @@
 /** What `quorate why` says where the members of one list have the data of two clusters. Both sides use the same words. */
+
 import type { Index, MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
+import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { quorumOf } from "../../base/quorum.js";
 import { shell } from "../../base/text/printed-text.js";
 import type { Vitals } from "../health/vitals.js";
@@ -184,7 +186,7 @@ export function replacedConflict(member: MemberId, location: string, time: strin
 
 /** What the clients of a member get that has stopped serving. */
 export function stopError(reason: string): StoreError {
-  const text = `etcdserver: this member serves no data: ${reason}`;
+  const text = `etcdserver: ${noDataText}: ${reason}`;
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }
 

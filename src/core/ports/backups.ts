@@ -2,12 +2,6 @@
 import type { Index } from "../../base/brand.js";
 import type { BackupReport } from "./peer-rpcs.js";
 
-/** Part of a `problem` that is not the fault of the disk or the bucket. `why` chooses its advice by it. */
-export const cpuBoundArchive =
-  "writes arrive faster than this member's CPU encodes, compresses and encrypts them";
-/** Part of the `problem` of a member that refuses to save plaintext beside encrypted backups. */
-export const lacksRecipients = "this member has no --backup-recipients-file";
-
 export interface BackupStatus {
   /** Age of the newest snapshot of any member, in whole seconds; undefined if there is none. */
   readonly ageSeconds: number | undefined;
@@ -15,6 +9,8 @@ export interface BackupStatus {
   readonly logAgeSeconds?: number | undefined;
   /** Why this member cannot save backups; undefined if nothing is wrong. */
   readonly problem: string | undefined;
+  /** What to do about the problem, if the disk or the bucket is not at fault. */
+  readonly advice?: string | undefined;
   /** True if the problem has hit a backup, and not only a check of the access. */
   readonly hasFailed?: boolean;
 }

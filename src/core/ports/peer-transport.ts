@@ -31,6 +31,8 @@ export interface LinkProblem {
   readonly reason: string;
   /** The peer is there, and the two do not belong together. */
   readonly isRefusal: boolean;
+  /** One of the two refuses the TLS connection, so the peer runs. */
+  readonly isTlsFailure?: boolean;
 }
 
 export type PeerProgram = "etcd" | "quorate";

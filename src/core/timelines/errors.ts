@@ -1,5 +1,7 @@
 /** The errors of a cluster that is not the primary. */
+
 import { StoreError } from "../../base/etcd/errors.js";
+import { roleTexts } from "../../base/etcd/refusal-texts.js";
 
 /** A request with this error has had no effect, so it may be sent to the other cluster. */
 export class WritesElsewhereError extends StoreError {}
@@ -13,19 +15,22 @@ export function writesElsewhere({
   readonly follows: boolean;
 }): StoreError {
   const what = follows
-    ? "this cluster is a standby and takes no writes and linearizable reads; the primary is"
-    : "this cluster has handed over, and takes no writes and linearizable reads; the clients find the next one at";
+    ? `${roleTexts.standby} and takes no writes and linearizable reads; the primary is`
+    : `${roleTexts.demoted}, and takes no writes and linearizable reads; the clients find the next one at`;
   const text = `etcdserver: ${what} ${others.join(",") || "another one"}`;
   return new WritesElsewhereError({ code: "Other", status: "FailedPrecondition", text });
 }
 
+/** A standby knows by this text that its switchover must not be reported as aborted, so it never changes. */
+export const handedOverText = `${roleTexts.demoted} already`;
+
 export function otherSwitchover(isFinal: boolean): StoreError {
-  const what = isFinal ? "this cluster has handed over already" : "this hand-over has ended by itself";
+  const what = isFinal ? handedOverText : "this hand-over has ended by itself";
   return new StoreError({ code: "Other", status: "FailedPrecondition", text: `etcdserver: ${what}` });
 }
 
 /** `asked`: clusters that may have replaced this one. */
 export function primaryUndecidedError(asked: readonly string[]): StoreError {
-  const text = `etcdserver: this member has just started or had no leader, and asks ${asked.join(",")} who takes the writes`;
+  const text = `etcdserver: ${roleTexts.starting} or had no leader, and asks ${asked.join(",")} who takes the writes`;
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }

@@ -3,6 +3,7 @@
  * last member that works is gone, as at the end of a rolling upgrade. The check lists, writes, reads and deletes one small object, whose
  * name no release takes for a backup.
  */
+
 import { atMost } from "../../base/async/at-most.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import type { Logger } from "../../base/logger.js";
@@ -10,6 +11,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { checkSpace } from "./check-space.js";
 import { caller } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";
+import { type BackupProblem, problemOf } from "./problem.js";
 import type { Archive } from "./storage/archive.js";
 import { streamOf } from "./storage/object-store.js";
 
@@ -39,7 +41,7 @@ export class AccessCheck {
   /** Resolves when the last check has ended. */
   ended: Promise<unknown> = Promise.resolve();
   /** All times are those of the monotonic clock. */
-  private failure: { readonly text: string; readonly sinceMs: number } | undefined;
+  private failure: (BackupProblem & { readonly sinceMs: number }) | undefined;
   private dueMs = Number.NEGATIVE_INFINITY;
   private running: { readonly sinceMs: number; isWanted: boolean } | undefined;
   private written: { readonly name: string; wasRead: boolean } | undefined;
@@ -51,8 +53,8 @@ export class AccessCheck {
   ) {}
 
   /** Why this member could not save; undefined if nothing is known against it. */
-  get problem(): string | undefined {
-    return this.failure?.text;
+  get problem(): BackupProblem | undefined {
+    return this.failure;
   }
 
   /** Starts a check if one is due. Only one runs at a time, because one that hangs on a disk occupies a thread. */
@@ -73,7 +75,7 @@ export class AccessCheck {
     await atMost(proofMsMax, check(), this.deps.clock);
     if (result !== undefined) return result.error?.message;
     this.failAsSilent();
-    return this.problem;
+    return this.problem?.text;
   }
 
   /** A backup has failed, so earlier checks prove nothing. */
@@ -153,7 +155,7 @@ export class AccessCheck {
     if (this.failure?.text !== error.message)
       logger.error(caller, "this member cannot save backups", { error, "backup-dir": archive.location });
     const { sinceMs = nowMs } = this.failure ?? {};
-    this.failure = { text: error.message, sinceMs };
+    this.failure = { ...problemOf(error), sinceMs };
     this.hasPassed = false;
     this.dueMs = nowMs + Math.min(nowMs - sinceMs, retryMsMax);
   }

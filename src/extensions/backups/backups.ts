@@ -25,6 +25,7 @@ import { LogArchiver } from "./log-archiver.js";
 import { LogCheck } from "./log-check.js";
 import { PlaintextRefusal } from "./plaintext.js";
 import type { BackupOptions, BackupsDeps } from "./ports.js";
+import { type BackupProblem, problemOf } from "./problem.js";
 import { saveSnapshot } from "./save-snapshot.js";
 import { hasSnapshot, type Identity } from "./series.js";
 import { SnapshotAttempts } from "./snapshot-attempts.js";
@@ -55,7 +56,7 @@ export class Backups implements MemberBackups {
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
   /** The times of failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
-  private failure: { readonly text: string; readonly atMs: number } | undefined;
+  private failure: (BackupProblem & { readonly atMs: number }) | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
   /** The log is archived until then, as another member has last reported. At first, when this member became responsible. */
@@ -115,7 +116,7 @@ export class Backups implements MemberBackups {
 
   /** Tries the location now, whatever this member's role is. Returns why it cannot save backups; undefined if it can. */
   async check(): Promise<string | undefined> {
-    return (await this.access.prove()) ?? this.problem;
+    return (await this.access.prove()) ?? this.problem?.text;
   }
 
   report(): BackupReport {
@@ -140,11 +141,13 @@ export class Backups implements MemberBackups {
     const nowMs = this.deps.clock.nowMs();
     const times = [this.savedMs, ...this.reports().map(({ savedMs }) => savedMs)];
     const { problem } = this;
+    const shown = problem ?? this.access.problem;
     const untilMs = [this.archiver.archivedUntilMs, this.heardUntilMs];
     return {
       ageSeconds: secondsSinceNewest(times, nowMs),
       logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
-      problem: problem ?? this.access.problem,
+      problem: shown?.text,
+      advice: shown?.advice,
       hasFailed: problem !== undefined,
     };
   }
@@ -169,13 +172,14 @@ export class Backups implements MemberBackups {
   }
 
   /** What has gone wrong while this member saved. */
-  private get problem(): string | undefined {
+  private get problem(): BackupProblem | undefined {
     const { behindMs, lagCause } = this.archiver;
     if (behindMs > behindMsMax)
-      return `the archive is ${Math.round(behindMs / 1_000)} s behind${lagCause.text}`;
-    if (this.saves) return this.failure?.text ?? this.logCheck.problem;
+      return lagCause.explain(`the archive is ${Math.round(behindMs / 1_000)} s behind`);
+    const loss = this.logCheck.problem;
+    if (this.saves) return this.failure ?? (loss === undefined ? undefined : { text: loss });
     // A snapshot needs more than the check tries, such as free space for the whole store.
-    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure?.text;
+    return this.access.hasPassed && !this.attempts.hasFailed ? undefined : this.failure;
   }
 
   private get history(): History {
@@ -358,10 +362,10 @@ export class Backups implements MemberBackups {
     if (this.stopped) return;
     this.access.doubt();
     const atMs = this.deps.clock.monotonicMs();
-    const text = error instanceof Error ? error.message : String(error);
-    const isKnown = this.failure?.text === text && atMs - this.failure.atMs < retryMs;
+    const problem = problemOf(error);
+    const isKnown = this.failure?.text === problem.text && atMs - this.failure.atMs < retryMs;
     if (isKnown) return;
-    this.failure = { text, atMs };
+    this.failure = { ...problem, atMs };
     this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.deps.archive.location });
   }
 }

@@ -1,6 +1,7 @@
 /** Measures where the archiver's time has gone since it last kept up, so that a gap or a delay is blamed on the right thing. */
-import { cpuBoundArchive } from "../../core/ports/backups.js";
+
 import type { Clock } from "../../core/ports/clock.js";
+import type { BackupProblem } from "./problem.js";
 import type { WriteCost } from "./storage/archive-writer.js";
 
 export class LagCause {
@@ -12,15 +13,18 @@ export class LagCause {
 
   constructor(private readonly clock: Pick<Clock, "monotonicMs">) {}
 
-  /** The end of a sentence; "" if the archive has kept up. A write that hangs counts for the store. */
-  get text(): string {
+  /** Adds the cause to `symptom`, unless the archive has kept up. A write that hangs counts for the store. */
+  explain(symptom: string): BackupProblem {
     const storeMs = this.storeMs + this.writingMs;
-    if (this.encodingMs + storeMs === 0) return "";
+    if (this.encodingMs + storeMs === 0) return { text: symptom };
     const percent = (ms: number): string =>
       `${Math.round((100 * ms) / (this.encodingMs + storeMs))} % of the time`;
-    return this.encodingMs > storeMs
-      ? `: ${cpuBoundArchive}, which took ${percent(this.encodingMs)}`
-      : `: waiting for the backup disk or bucket took ${percent(storeMs)}`;
+    if (this.encodingMs <= storeMs)
+      return { text: `${symptom}: waiting for the backup disk or bucket took ${percent(storeMs)}` };
+    return {
+      text: `${symptom}: writes arrive faster than this member's CPU encodes, compresses and encrypts them, which took ${percent(this.encodingMs)}`,
+      advice: "Slow the writes down, or give the member more CPU time",
+    };
   }
 
   /** Counts the pause between two steps of encoding. It is long if requests keep the event loop busy. */

@@ -2,11 +2,13 @@
  * The part of the log that is not archived yet. A turn with a write only notes its time here. The entries are read later from the log in
  * memory, and encoded in small steps. Their times stay until they are stored, so after a failed write the same batches can be made again.
  */
+
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Entry } from "../../core/raft/types.js";
 import type { LagCause } from "./lag-cause.js";
 import { archiveLimits } from "./limits.js";
+import { AdvisedFailure } from "./problem.js";
 import type { LogChunk } from "./storage/archive-writer.js";
 import { type EntryId, encodeBatch, idOf } from "./storage/segment-format.js";
 
@@ -39,7 +41,7 @@ export class PendingLog {
 
   constructor(
     private readonly log: AppliedEntries,
-    private readonly lagCause: Pick<LagCause, "text">,
+    private readonly lagCause: Pick<LagCause, "explain">,
   ) {}
 
   get oldest(): TimePoint | undefined {
@@ -130,7 +132,10 @@ export class PendingLog {
     const entries = this.log.appliedEntries(after, last, bytesMax);
     if (entries !== undefined) return entries;
     // The archive is too slow, or this member has received a snapshot.
-    throw new Error(`the log after entry ${after} was dropped before it was archived${this.lagCause.text}`);
+    const { text, advice } = this.lagCause.explain(
+      `the log after entry ${after} was dropped before it was archived`,
+    );
+    throw new AdvisedFailure(text, advice);
   }
 }
 

@@ -1,10 +1,10 @@
 /** A member without --backup-recipients-file saves nothing beside encrypted backups: one forgotten flag would disclose every key. */
-import { lacksRecipients } from "../../core/ports/backups.js";
+import { AdvisedFailure } from "./problem.js";
 import { backupsIn, hasSnapshot, type Identity, isSameTimeline, type Series } from "./series.js";
 import type { Archive } from "./storage/archive.js";
 import { type BackupFiles, newestFirst } from "./storage/backup-files.js";
 
-export class PlaintextRefusal extends Error {}
+export class PlaintextRefusal extends AdvisedFailure {}
 
 export function isEncrypted({ summary }: BackupFiles): boolean {
   return summary !== undefined && summary.fingerprint !== "";
@@ -19,7 +19,8 @@ export function refusePlaintext(all: readonly Series[], own: Identity, { codec, 
   const newest = newestSnapshot(all.filter((series) => isSameTimeline(series, own))) ?? newestSnapshot(all);
   if (newest !== undefined && isEncrypted(newest))
     throw new PlaintextRefusal(
-      `the backups in ${location} are encrypted, and ${lacksRecipients}: set it, or use another --backup-dir for unencrypted backups`,
+      `the backups in ${location} are encrypted, and this member has no --backup-recipients-file: set it, or use another --backup-dir for unencrypted backups`,
+      "Restart it with the --backup-recipients-file of the other members",
     );
 }
 

@@ -76,8 +76,8 @@ function memberLoad(
         certificates: await certificates.report({ withClients }),
         brokenLinks: member.cluster.brokenLinks().map((id) => {
           const { relay = 0n, problem } = member.cluster.about(id);
-          const { reason = "", isRefusal = false } = problem ?? {};
-          return { member: id, reason, isRefusal, relay };
+          const { reason = "", isRefusal = false, isTlsFailure = false } = problem ?? {};
+          return { member: id, reason, isRefusal, isTlsFailure, relay };
         }),
         clocks: member.cluster.members().flatMap(({ id }) => {
           const aheadMs = member.cluster.about(id).clockAheadMs;

@@ -169,7 +169,10 @@ function reporting(method: ServiceMethod, troubles: () => readonly TroubleKind[]
     ...method,
     handle: async (...call: Parameters<typeof method.handle>) => {
       const response = (await method.handle(...call)) as StatusResponse;
-      return withTroubles(response, troubles());
+      return withTroubles(
+        response,
+        troubles().map((kind) => ({ kind })),
+      );
     },
   };
 }

@@ -11,7 +11,7 @@ import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError } from "../../client/errors.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { otherSwitchover } from "../../core/timelines/errors.js";
+import { handedOverText } from "../../core/timelines/errors.js";
 import { randomId } from "../../member/cluster/timelines.js";
 import type { Member } from "../../member/contract.js";
 import type { Conditions } from "./conditions.js";
@@ -73,7 +73,7 @@ export class Switchover {
         return true;
       } catch (error) {
         if (!member.access.standby.follows) return false;
-        if ((error as Error).message.includes(otherSwitchover(true).shown[1]))
+        if ((error as Error).message.includes(handedOverText))
           throw await this.demotedBefore(primary).catch(beforeAnyChange);
         if (!(await cancel(primary, id))) void this.cancelLater(source, id);
         const text =

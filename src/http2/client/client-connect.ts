@@ -14,8 +14,8 @@ import { type ClientTls, secureSocket } from "../tls/client-tls.js";
 export class HandshakeError extends RpcStatus {
   constructor(
     message: string,
-    /** "silent": the server ended the connection without a word of HTTP/2. */
-    readonly stage: "tls" | "silent" | "http2",
+    /** "silent": the server ended the connection without a word of HTTP/2. "after-tls": the same, after a TLS handshake. */
+    readonly stage: "tls" | "after-tls" | "silent" | "http2",
     /** The error of the TLS socket. */
     readonly tlsError?: TlsSocketError,
   ) {
@@ -102,5 +102,7 @@ export function settingsMissing(
   if (socket.bytesRead >= frameHeaderBytes)
     return new HandshakeError(`the server does not speak HTTP/2: ${reason}`, "http2");
   const isSecure = "alpnProtocol" in socket;
-  return new HandshakeError(isSecure ? closedAfterHandshake : "the connection was lost", "silent");
+  return isSecure
+    ? new HandshakeError(closedAfterHandshake, "after-tls")
+    : new HandshakeError("the connection was lost", "silent");
 }

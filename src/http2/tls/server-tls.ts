@@ -12,7 +12,7 @@ import {
 } from "../../base/runtime/tls-server.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { readCertificates } from "../../tls/pem.js";
-import { type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
+import { RefusedCertificate, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
 import { fairTimeout } from "../fair-timer.js";
 import { http2Limits } from "../limits.js";
 import { formatRemoteAddress } from "../server/remote-address.js";
@@ -90,7 +90,8 @@ export class ServerTls {
         refusal === undefined
           ? secure.getPeerX509Certificate()
           : verifyAgain(secure, refusal, trusted, "client");
-      if (certificate === undefined) throw new Error("tls: client didn't provide a certificate");
+      if (certificate === undefined)
+        throw new RefusedCertificate("MISSING", "tls: client didn't provide a certificate");
       await admit(secure, certificate);
     } catch (error) {
       this.refused(refusalFields(secure, address, certificate, error as TlsSocketError));

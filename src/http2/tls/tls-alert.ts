@@ -4,8 +4,9 @@
  *
  * An answer in HTTP/2 is no substitute. It must begin with SETTINGS, after which gRPC's clients take the endpoint for a working one.
  */
+
 import { type CipherGCMTypes, createCipheriv, createHmac } from "node:crypto";
-import { certificateFault, type TlsSocketError } from "../../tls/tls-error.js";
+import { certificateFault, RefusedCertificate, type TlsSocketError } from "../../tls/tls-error.js";
 
 /** RFC 8446, section 6. */
 const Alert = {
@@ -17,16 +18,15 @@ const Alert = {
   InternalError: 80,
 } as const;
 
-/** The alert for an error of the chain's verification or of `admit`, whose texts are etcd's. */
+/** The alert for an error of the chain's verification or of `admit`. */
 export function alertFor(error: TlsSocketError): number {
-  const { message } = error;
+  // Anything else is the server's fault, such as a revocation list that cannot be read. Clients keep trying then.
+  if (!(error instanceof RefusedCertificate)) return Alert.InternalError;
   const problem = certificateFault(error)?.problem;
   if (problem === "expired") return Alert.CertificateExpired;
   if (problem === "unknown-authority") return Alert.UnknownCa;
-  if (/^transport: certificate serial \S+ revoked/.test(message)) return Alert.CertificateRevoked;
-  if (message.startsWith("client certificate authentication failed")) return Alert.AccessDenied;
-  // Anything else is the server's fault, such as a revocation list that cannot be read. Clients keep trying then.
-  return /^(x509|tls): /.test(message) ? Alert.BadCertificate : Alert.InternalError;
+  if (error.code === "REVOKED") return Alert.CertificateRevoked;
+  return error.code === "NOT_ALLOWED" ? Alert.AccessDenied : Alert.BadCertificate;
 }
 
 const fatal = 2;

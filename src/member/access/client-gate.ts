@@ -13,6 +13,7 @@
 
 import { atMost } from "../../base/async/at-most.js";
 import { isTimeout, StoreError } from "../../base/etcd/errors.js";
+import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { RequestField, requestFieldOf } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { hasJoined } from "../../core/identity/origin.js";
@@ -84,7 +85,7 @@ export class ClientGate implements Gate {
     if (this.hold !== undefined || this.admits("stored") || !this.isOverdue) return this.hold;
     const { busy, apart } = this.deps.keeper;
     if (busy) return "applying a snapshot";
-    return `this member serves no data: ${apart ?? "it has not caught up with the users and permissions of its cluster yet"}`;
+    return `${noDataText}: ${apart ?? "it has not caught up with the users and permissions of its cluster yet"}`;
   }
 
   get knowsPermissions(): boolean {

@@ -9,6 +9,7 @@ import type { Index } from "../../base/brand.js";
 import type { KeySpan } from "../../base/collections/key-interval.js";
 import { DamageError, isStoreError, StoreError } from "../../base/etcd/errors.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
+import { noDataText } from "../../base/etcd/refusal-texts.js";
 import { limits } from "../../base/limits.js";
 import type { ReplicatedState } from "../../core/member/replicated-state.js";
 import { allTombstoneBytes, leasedTombstoneBytes, tombstonesOf } from "../../core/mvcc/tombstone-bytes.js";
@@ -118,7 +119,7 @@ export class StoreKeeper {
   checkJoined(): void {
     const { apart } = this;
     if (apart === undefined) return;
-    const text = `etcdserver: this member serves no data: ${apart}`;
+    const text = `etcdserver: ${noDataText}: ${apart}`;
     throw new StoreError({ code: "Other", status: "Unavailable", text });
   }
 

@@ -61,6 +61,7 @@ export class LocalUpkeep implements Upkeep {
       apart: keeper.apart,
       isInstalling: keeper.busy,
       diskProblem: intake.problem,
+      diskAdvice: intake.advice,
       stall: this.deps.stall.reason,
     };
   }

@@ -6,6 +6,7 @@
 import { assert } from "../../base/assert.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { noDataText } from "../../base/etcd/refusal-texts.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import {
@@ -240,9 +241,7 @@ function serve(method: ServiceMethod, deps: ServeDeps & CallRightDeps, versions:
   }
 }
 
-function notCaughtUp({
-  refusal = "this member serves no data: it has not caught up yet",
-}: Member["gate"]): Error {
+function notCaughtUp({ refusal = `${noDataText}: it has not caught up yet` }: Member["gate"]): Error {
   return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${refusal}` });
 }
 

@@ -99,7 +99,7 @@ export const removedText = "removed member";
 export const otherMemberText = "to field mismatch";
 export const clusterMismatchText = "cluster ID mismatch";
 
-/** The caller stops serving when it reads this. */
+/** The caller stops serving when it reads this, in every release. So it never changes. */
 export const twinText = "another process with the caller's data answers at its stored peer URL";
 
 export function tooOldText(member: string): string {

@@ -2,6 +2,7 @@
  * The link to one peer, in the protocol that it speaks. Members of quorate have the gRPC service. What a peer speaks shows when it is
  * called, and may change with each of its starts: a member of quorate can replace one of etcd, and back.
  */
+
 import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
@@ -20,7 +21,7 @@ import { clusterMismatchText } from "./peer-check.js";
 import { PeerClock } from "./peer-clock.js";
 import { PeerProcess } from "./peer-process.js";
 import { PeerSilence } from "./peer-silence.js";
-import { isPortClosed } from "./refusal-status.js";
+import { isPortClosed, isTlsFailure } from "./refusal-status.js";
 import { type RelayDeps, RoutedLink } from "./routed-link.js";
 
 const caller = "transport/peer";
@@ -290,7 +291,7 @@ export class PeerLink<Other extends Link> {
     const { message } = error;
     if (this.life === "up" && isPortClosed(error)) this.life = "refused";
     if (isRefusal) this.deps.refused(message);
-    if (!this.active) this.problem = { reason: message, isRefusal };
+    if (!this.active) this.problem = { reason: message, isRefusal, isTlsFailure: isTlsFailure(error) };
     if (!this.reasons.isNew(message)) return;
     const fields = { "peer-id": this.peer.id.toString(16), url, error: message };
     if (isRefusal) this.deps.logger.warn(caller, "peer refuses this member", fields);

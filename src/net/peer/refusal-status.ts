@@ -1,8 +1,10 @@
 /** Refusals as gRPC statuses. */
+
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
 import { LostStatus } from "../../http2/client/client-call.js";
 import { HandshakeError } from "../../http2/client/client-connect.js";
 import { type ErrorMapper, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import { refusingSide } from "../../tls/tls-error.js";
 import { Refusal, type RefusalKind, removedText } from "./peer-check.js";
 
 const codes: Readonly<Record<RefusalKind, StatusCode>> = {
@@ -34,6 +36,13 @@ export function saysRemoved(error: unknown): boolean {
 export function isPortClosed(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isPortClosed);
   return (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
+}
+
+/** True if one side has refused the TLS connection, at any address of the host. */
+export function isTlsFailure(error: Error): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isTlsFailure);
+  if (!(error instanceof HandshakeError)) return refusingSide(error) !== undefined;
+  return error.tlsError === undefined ? error.stage === "after-tls" : isTlsFailure(error.tlsError);
 }
 
 /** True if a server is there that does not have this service. A connection that just breaks says nothing. */

@@ -22,16 +22,18 @@ export interface KnownCluster {
   readonly own: MemberIdentity | undefined;
 }
 
+/** Its `cause` is the error without the advice. */
+class AdvisedDamage extends DamageError {}
+
 /** Adds the advice to a DamageError or a RolledBackError, and returns other errors unchanged. */
 export function withAdvice(error: unknown, known: KnownCluster): unknown {
   if (!(error instanceof DamageError || error instanceof RolledBackError)) return error;
-  return new DamageError(`${error.message}. ${adviceFor(known)}`, { cause: error });
+  return new AdvisedDamage(`${error.message}. ${adviceFor(known)}`, { cause: error });
 }
 
 /** Strips the advice from an error, for a member that needs no operator. */
 export function withoutAdvice(error: Error): Error {
-  const { cause } = error;
-  return cause instanceof Error && error.message.startsWith(cause.message) ? withoutAdvice(cause) : error;
+  return error instanceof AdvisedDamage ? withoutAdvice(error.cause as Error) : error;
 }
 
 function adviceFor({ members, own }: KnownCluster): string {

@@ -11,7 +11,12 @@ import { fairTimeout } from "../../http2/fair-timer.js";
 import { secureSocket } from "../../http2/tls/client-tls.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../net/peer/lane.js";
-import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../tls/tls-error.js";
+import {
+  closedAfterHandshake,
+  closedAfterHandshakeCode,
+  type TlsSocketError,
+  tlsErrorText,
+} from "../../tls/tls-error.js";
 import { trustedCas } from "../../tls/trusted-cas.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { certifiedName, parseServerUrl, type ServerUrl, socketAddress, usesTls } from "../flags/urls.js";
@@ -215,4 +220,5 @@ function explain(error: TlsSocketError, socket: Socket | null, url: ServerUrl, {
   // With TLS 1.3, a server checks the client's certificate after the client has finished the handshake.
   const isRefused = error.code === "ECONNRESET" && socket?.bytesRead === 0;
   error.message = isRefused ? closedAfterHandshake : sources.explain(url, tlsErrorText(error));
+  if (isRefused) Object.assign(error, { code: closedAfterHandshakeCode });
 }

@@ -4,6 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import { reverse } from "node:dns/promises";
 import { anyResolvesTrue } from "../../base/async/some-holds.js";
 import { alternativeNames, isValidForHost } from "../../http2/tls/certificate-name.js";
+import { RefusedCertificate } from "../../tls/tls-error.js";
 import { lookupAll } from "../start/discovery/host-resolver.js";
 import { namesInHostsFile } from "./hosts-file.js";
 
@@ -35,7 +36,10 @@ export async function checkAddress(
   if (addresses.length > 0) {
     if (isValidForHost(certificate, address, "etcd")) return;
     if (names.length === 0) {
-      throw new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
+      throw new RefusedCertificate(
+        "WRONG_ADDRESS",
+        `x509: certificate is valid for ${addresses.join(", ")}, not ${address}`,
+      );
     }
   }
   // All at once, because a DNS server may never answer one of them. One that fails counts as no match.
@@ -49,5 +53,8 @@ export async function checkAddress(
   ];
   if (await anyResolvesTrue(lookups)) return;
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");
-  throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
+  throw new RefusedCertificate(
+    "WRONG_ADDRESS",
+    `tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`,
+  );
 }

@@ -11,6 +11,7 @@ import type { Socket } from "node:net";
 import type { Logger } from "../../base/logger.js";
 import { commonNameOf, isValidForHost } from "../../http2/tls/certificate-name.js";
 import { sentChain } from "../../tls/certificate-chain.js";
+import { RefusedCertificate } from "../../tls/tls-error.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { checkAddress, type Resolver } from "./address-check.js";
 import { type FileState, failureOf } from "./certificate-files.js";
@@ -28,7 +29,11 @@ export function isAllowed(
   return allowedHostnames.some((name) => isValidForHost(certificate, name, "etcd"));
 }
 
-export const notAllowedText = "client certificate authentication failed";
+/** Errors: RefusedCertificate unless `certificate` is allowed. */
+export function checkAllowed(certificate: X509Certificate, tls: TlsConfig): void {
+  if (!isAllowed(certificate, tls))
+    throw new RefusedCertificate("NOT_ALLOWED", "client certificate authentication failed");
+}
 
 export class CertificateRules {
   private readonly revocations: Revocations | undefined;
@@ -60,7 +65,7 @@ export class CertificateRules {
   async admit(certificate: X509Certificate, socket: Socket): Promise<void> {
     // A closed socket has no address.
     const { remoteAddress = "" } = socket;
-    if (!isAllowed(certificate, this.tls)) throw new Error(notAllowedText);
+    checkAllowed(certificate, this.tls);
     if (this.revocations !== undefined) {
       await this.revocations.look();
       if (this.revocations.list.failure) throw this.revocations.list.failure.error;

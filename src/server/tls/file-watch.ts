@@ -1,13 +1,14 @@
 /** Files that are read again after they changed. Certificates are renewed while a member runs. */
+
 import { type BigIntStats, statSync } from "node:fs";
 import { lstat, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { readOrElse } from "../../base/async/one-at-a-time.js";
-import { loadPem, loadPemInPool, type PemFile } from "../../tls/pem.js";
+import { loadPem, loadPemInPool, PemError, type PemFile } from "../../tls/pem.js";
 
 /** Why the files on disk cannot be used. */
 export interface FileFailure {
-  /** The first of the files that `error` names. */
+  /** The file at fault, or the first one if the files fail together. */
   readonly path: string;
   readonly error: Error;
   /** The start of the failure. It comes from the times of the files, so it is also known if nobody has looked for hours. */
@@ -79,7 +80,7 @@ export class WatchedFiles<Value> {
       this.confirmedMs = beganMs;
     } catch (thrown) {
       const error = thrown as Error;
-      const path = this.paths.find((one) => error.message.includes(one)) ?? this.paths[0]!;
+      const path = error instanceof PemError ? error.path : this.paths[0]!;
       this.failure = { path, error, sinceMs: this.failure?.sinceMs ?? (await this.lastChangeMs()) };
     }
   }

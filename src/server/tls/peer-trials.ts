@@ -5,13 +5,14 @@
  *
  * Nothing happens unless somebody asks for a report.
  */
+
 import { readOrElse } from "../../base/async/one-at-a-time.js";
 import { limits } from "../../base/limits.js";
 import { formatId } from "../../member/cluster/ids.js";
 import type { Member } from "../../member/contract.js";
 import { answerTo, type OpenRequest } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
-import { closedAfterHandshake, isTlsFailure } from "../../tls/tls-error.js";
+import { refusingSide } from "../../tls/tls-error.js";
 import { parseServerUrl, usesTls } from "../flags/urls.js";
 import { renewalMsMax } from "./certificate-files.js";
 
@@ -44,6 +45,11 @@ interface TrialDeps {
   readonly nowMs: () => number;
 }
 
+interface Refusal {
+  readonly side: "local" | "remote";
+  readonly reason: string;
+}
+
 type TrialFiles = Readonly<Record<"certFile" | "clientCertFile" | "trustedCaFile", string>>;
 
 /** A broken link is reported as such, with its reason. A member that is down is therefore not tried. */
@@ -63,9 +69,11 @@ export function peerTrials(files: TrialFiles, deps: TrialDeps): PeerTrials {
   return async (changedMs) => {
     const peers = deps.linked().filter(({ urls }) => urls.every(hasTls));
     const keyOf = (peer: LinkedPeer): string => JSON.stringify(peer);
-    trials = new Map(peers.map((peer) => [keyOf(peer), trials.get(keyOf(peer)) ?? new Trial(peer, deps)]));
+    trials = new Map(
+      peers.map((peer) => [keyOf(peer), trials.get(keyOf(peer)) ?? new Trial(peer, files, deps)]),
+    );
     const found = await Promise.all([...trials.values()].map((trial) => trial.failure(changedMs)));
-    return found.flatMap((one) => (one ? { ...one, path: pathFor(one.reason, files) } : []));
+    return found.flatMap((one) => one ?? []);
   };
 }
 
@@ -78,15 +86,14 @@ function hasTls(url: string): boolean {
   }
 }
 
-function pathFor(reason: string, { certFile, clientCertFile, trustedCaFile }: TrialFiles): string {
+function pathFor(side: Refusal["side"], { certFile, clientCertFile, trustedCaFile }: TrialFiles): string {
   const own = clientCertFile || certFile;
-  const isRefused = reason === closedAfterHandshake || reason.startsWith("remote error");
-  return isRefused ? own || trustedCaFile : trustedCaFile || own;
+  return side === "remote" ? own || trustedCaFile : trustedCaFile || own;
 }
 
 /** The last handshake with one member. */
 class Trial {
-  private failed: Omit<FailedTrial, "path"> | undefined;
+  private failed: FailedTrial | undefined;
   private triedMs = Number.NEGATIVE_INFINITY;
   /** When the own files last changed: as last reported, and as of the last trial. */
   private changedMs = 0;
@@ -99,14 +106,19 @@ class Trial {
 
   constructor(
     private readonly peer: LinkedPeer,
+    private readonly files: TrialFiles,
     private readonly deps: TrialDeps,
   ) {}
 
-  async failure(changedMs: number): Promise<Omit<FailedTrial, "path"> | undefined> {
+  async failure(changedMs: number): Promise<FailedTrial | undefined> {
     this.changedMs = changedMs;
     await this.look();
     if (this.failed !== undefined || this.triedChangeMs === changedMs) return this.failed;
-    return { peer: this.peer.name, reason: "the handshake has not ended yet", sinceMs: this.deps.nowMs() };
+    return this.failedTrial({ side: "local", reason: "the handshake has not ended yet" }, this.deps.nowMs());
+  }
+
+  private failedTrial({ side, reason }: Refusal, sinceMs: number): FailedTrial {
+    return { peer: this.peer.name, path: pathFor(side, this.files), reason, sinceMs };
   }
 
   private async tryIfDue(): Promise<void> {
@@ -115,26 +127,27 @@ class Trial {
     const ageMs = Math.abs(deps.nowMs() - this.triedMs);
     if (ageMs < (this.failed ? failedTrialHoldsMs : trialHoldsMs) && changedMs === this.triedChangeMs) return;
     // A member that exits can close a connection just as one that refuses it does, but not twice.
-    const reason = (await this.refusal()) && (await this.refusal());
+    const refusal = (await this.refusal()) && (await this.refusal());
     const sinceMs = this.failed?.sinceMs ?? changedMs;
-    this.failed = reason === undefined ? undefined : { peer: this.peer.name, reason, sinceMs };
+    this.failed = refusal && this.failedTrial(refusal, sinceMs);
     this.triedMs = deps.nowMs();
     this.triedChangeMs = changedMs;
   }
 
   /** Undefined if one of the URLs works, or if no failure is one of TLS. */
-  private async refusal(): Promise<string | undefined> {
+  private async refusal(): Promise<Refusal | undefined> {
     const head = { method: "GET", path: etcdPaths.version, headers: {} } as const;
     const use = { silentMsMax: limits.peerSilentMsMax, isShared: false };
-    const reasons: string[] = [];
+    let first: Refusal | undefined;
     for (const url of this.peer.urls) {
       try {
         (await answerTo(this.deps.openRequest(url, head, use).end())).resume();
         return undefined;
       } catch (error) {
-        reasons.push((error as Error).message);
+        const side = refusingSide(error as Error);
+        first ??= side && { side, reason: (error as Error).message };
       }
     }
-    return reasons.find(isTlsFailure);
+    return first;
   }
 }

@@ -15,6 +15,7 @@ import { oncePerText } from "../../http2/tls/client-tls.js";
 import { processLoop } from "../../loop/process-loop.js";
 import { hasIssued } from "../../tls/certificate-chain.js";
 import type { PemFile } from "../../tls/pem.js";
+import { RefusedCertificate } from "../../tls/tls-error.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { type LoadedFile, watchBundle } from "./certificate-files.js";
 import { WatchedFiles, watchTogether } from "./file-watch.js";
@@ -64,7 +65,8 @@ export class Revocations {
     const all = new Set(chain);
     // The loop also visits the issuers that it adds.
     for (const certificate of all) {
-      if (this.isRevoked(certificate, chain, serials)) throw new Error(revokedText(certificate));
+      if (this.isRevoked(certificate, chain, serials))
+        throw new RefusedCertificate("REVOKED", revokedText(certificate));
       for (const authority of this.bundle?.inUse?.certificates ?? [])
         if (!authority.checkIssued(authority) && hasIssued(authority, certificate)) all.add(authority);
     }

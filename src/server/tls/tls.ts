@@ -13,7 +13,7 @@ import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import type { Resolver } from "./address-check.js";
 import { type CertificateSource, failureEffects, failureOf, watchPair } from "./certificate-files.js";
-import { CertificateRules, isAllowed, notAllowedText } from "./certificate-rules.js";
+import { CertificateRules, checkAllowed } from "./certificate-rules.js";
 import { ContextFiles } from "./context-files.js";
 import { watchTogether } from "./file-watch.js";
 import { revocationsForDialing } from "./revocations.js";
@@ -194,7 +194,7 @@ export function dialTls(
     const revocations = autoTls ? undefined : await latestRevocations();
     // The allowed names apply in both directions, like in etcd. So does the revocation list: a member sends its data to those it dials.
     const admit: ServerTrust["admit"] = (certificate, chain, socket) => {
-      if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
+      checkAllowed(certificate, tls);
       revocations?.admit(chain(), socket);
       verified?.(certificate);
     };

@@ -1,7 +1,6 @@
 /** If these fail, an import leaves a gap in compressed backups, or an operator replaces a disk that was not the cause. */
 import { stat } from "node:fs/promises";
 import { expect, test, vi } from "vitest";
-import { cpuBoundArchive } from "../../../src/core/ports/backups.js";
 import { archiveLimits } from "../../../src/extensions/backups/limits.js";
 import type { AppliedEntries } from "../../../src/extensions/backups/pending-log.js";
 import { BucketCluster } from "./bucket-cluster.js";
@@ -78,12 +77,17 @@ test("an archive encodes larger steps only while it is behind", async () => {
 });
 
 test.each([
-  { costs: slowCpu, cause: cpuBoundArchive },
-  { costs: slowLink, cause: "waiting for the backup disk or bucket" },
-])("a gap is blamed on what took the time: $cause", async ({ costs, cause }) => {
+  {
+    costs: slowCpu,
+    cause: "writes arrive faster than this member's CPU",
+    advice: expect.stringContaining("more CPU time"),
+  },
+  { costs: slowLink, cause: "waiting for the backup disk or bucket", advice: undefined },
+])("a gap is blamed on what took the time: $cause", async ({ costs, cause, advice }) => {
   const { cluster, write } = await loaded(costs, ({ log }) => {
     log.droppedIndex = log.applied;
   });
   await write(2);
   expect(cluster.backups.status().problem).toContain(`was dropped before it was archived: ${cause}`);
+  expect(cluster.backups.status().advice).toEqual(advice);
 });

@@ -1,8 +1,9 @@
 /** A member without --backup-recipients-file. If these fail, one forgotten flag discloses all keys, or backups stop for no reason. */
 import { expect, test } from "vitest";
-import { lacksRecipients } from "../../../src/core/ports/backups.js";
 import { makeAgeKey } from "../../support/certificates/age-keys.js";
 import { BucketCluster, hourMs, tempPath } from "./bucket-cluster.js";
+
+const lacksRecipients = "this member has no --backup-recipients-file";
 
 async function encrypting(isDirectory: boolean, directory?: string): Promise<BucketCluster> {
   const { recipientsFile } = await makeAgeKey(await tempPath(), "key");
@@ -18,6 +19,7 @@ test.each([false, true])(
     await (await cluster.start({ isDirectory })).write(2);
     expect(await cluster.paths(/./)).toEqual(before);
     expect(cluster.backups.status().problem).toContain(lacksRecipients);
+    expect(cluster.backups.status().advice).toContain("of the other members");
   },
 );
 
@@ -25,6 +27,7 @@ test("it says so while another member saves, and is not chosen", async () => {
   const cluster = await encrypting(false);
   await Object.assign(cluster, { other: { saves: true, isAble: true } }).start();
   expect(cluster.backups.status().problem).toContain(lacksRecipients);
+  expect(cluster.backups.status().advice).toContain("of the other members");
   expect(cluster.backups.report().isAble).toBe(false);
 });
 

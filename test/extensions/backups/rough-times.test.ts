@@ -60,7 +60,7 @@ test("times that were joined while the archive was slow are rough", () => {
     {
       appliedEntries: (_after, index) => [{ index, term: 1, type: 0, data: new Uint8Array() }],
     },
-    { text: "" },
+    { explain: (text) => ({ text }) },
   );
   const last = archiveLimits.timePointsMax + 2;
   for (let index = 1; index <= last; index++) {

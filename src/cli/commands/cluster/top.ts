@@ -3,6 +3,7 @@
 import { durationFlag, switchFlag } from "../../../base/flags/flag-spec.js";
 import { escapeControls } from "../../../base/text/printed-text.js";
 import { pause } from "../../../base/timers.js";
+import { GrpcCode, isClientError, TlsError } from "../../../client/errors.js";
 import { endText, firstRenewalNotes, renewalAdvice } from "../../../diagnosis/certificate-problems.js";
 import { checklistAdvice } from "../../../diagnosis/checklist-advice.js";
 import type { Problem } from "../../../diagnosis/cluster-view.js";
@@ -10,7 +11,6 @@ import { ClusterReader, type TopView } from "../../../diagnosis/load-cluster.js"
 import { automaticChanges } from "../../../diagnosis/membership.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import { readCertificates } from "../../../tls/pem.js";
-import { chainError } from "../../../tls/tls-error.js";
 import type { CommandContext, CommandSpec } from "../../command.js";
 import { badArguments, CliExit, CliFailure, ExitCode, failureText } from "../../failure.js";
 import type { Session } from "../../session.js";
@@ -145,7 +145,8 @@ function withExpiry(error: unknown, { tls }: Session): unknown {
   const endMs = Math.min(...own.map(({ validTo }) => Date.parse(validTo)));
   const leftMs = endMs - Date.now();
   const reasons = leftMs < 0 ? [`The client certificate of this command ${endText({ endMs, leftMs })}`] : [];
-  if (said.includes(chainError("CERT_HAS_EXPIRED").message))
+  const cause = error instanceof CliFailure ? error.cause : error;
+  if (cause instanceof TlsError && cause.problem === "expired")
     reasons.push("The member's certificate or its CA has expired, unless the clock of this host is wrong");
   if (reasons.length === 0) return error;
   const exitCode = error instanceof CliFailure ? error.exitCode : ExitCode.Error;
@@ -171,7 +172,7 @@ async function logIn(session: Session): Promise<void> {
   try {
     await session.logIn();
   } catch (error) {
-    if (!(error instanceof CliFailure && error.message.includes("deadline exceeded"))) throw error;
+    if (!(error instanceof CliFailure && isClientError(error.cause, GrpcCode.DeadlineExceeded))) throw error;
     const advice =
       "To log in, a majority of the members must run. A client certificate works without one, and the log of each member says what it waits for";
     throw new CliFailure(error.exitCode, `${error.message}. ${advice}`);

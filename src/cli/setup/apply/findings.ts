@@ -5,7 +5,6 @@ import { type ClusterView, type MemberView, shownName } from "../../../diagnosis
 import { ClusterReader } from "../../../diagnosis/load-cluster.js";
 import { problemsOf } from "../../../diagnosis/problems.js";
 import { isApart } from "../../../diagnosis/trouble-problems.js";
-import { isTlsFailure } from "../../../tls/tls-error.js";
 import { failureText } from "../../failure.js";
 import { type Host, urlOf } from "../plan.js";
 import type { Finding } from "./state.js";
@@ -113,7 +112,7 @@ function brokenLinksIn({ members }: ClusterView): readonly Finding[] {
     members.flatMap((to) => {
       const link = from.brokenLinks?.get(to.id);
       const hasStarted = to.status !== undefined && !isApart(to.status);
-      if (link === undefined || !(hasStarted || isTlsFailure(link.reason))) return [];
+      if (link === undefined || !(hasStarted || link.isTlsFailure)) return [];
       const names = [shownName(from), shownName(to)];
       return finding("peer", names, `${names.join(" does not reach ")}${link.reason && `: ${link.reason}`}`);
     }),

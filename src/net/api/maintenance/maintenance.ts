@@ -23,7 +23,7 @@ import { generatedHeader } from "../header.js";
 import { type ServiceMethod, unary } from "../service.js";
 import { degradationText } from "./degradation.js";
 import { snapshotMethod } from "./snapshot.js";
-import { type TroubleKind, withTroubles } from "./troubles.js";
+import { type KnownTrouble, withTroubles } from "./troubles.js";
 
 interface MaintenanceOptions {
   /** The version that clients see, "3.7.1". */
@@ -85,14 +85,14 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
   const errors = status.leader === 0n ? [errorText("NoLeader")] : [];
   for (const alarm of member.upkeep.alarms()) errors.push(`memberID:${alarm.memberId} alarm:${alarm.alarm} `);
   const { backup, apart } = status;
-  const kinds: TroubleKind[] = [];
-  const troubles: { kind: TroubleKind }[] = [];
-  if (apart !== undefined) kinds.push({ $case: "apart", value: apart });
+  const failures: KnownTrouble[] = [];
+  const troubles: KnownTrouble[] = [];
+  if (apart !== undefined) failures.push({ kind: { $case: "apart", value: apart } });
   for (const { kind: $case, member: id, ...words } of member.identity.conflicts()) {
     const kind = { $case, value: { member: id.toString(16), ...words } };
     // The data of a peer are no error of this member.
     if (member.identity.stopReason === undefined) troubles.push({ kind });
-    else kinds.push(kind);
+    else failures.push({ kind });
   }
   const reason = degradationText(member.health);
   // A member without a leader has said so above, and the links show why.
@@ -100,12 +100,13 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
     const kind = { $case: "degraded", value: { reason, isMitigated: member.health.mitigates } } as const;
     // Orchestrators replace a member that has errors.
     if (member.health.canServe) troubles.push({ kind });
-    else kinds.push(kind);
+    else failures.push({ kind });
   }
-  if (status.diskProblem !== undefined) troubles.push({ kind: { $case: "disk", value: status.diskProblem } });
+  if (status.diskProblem !== undefined)
+    troubles.push({ kind: { $case: "disk", value: status.diskProblem }, advice: status.diskAdvice });
   else if (status.stall !== undefined && reason === undefined && status.leader !== 0n) {
-    const value = { reason: `${status.stall}; ${stallAdvice}`, isMitigated: false };
-    troubles.push({ kind: { $case: "degraded", value } });
+    const value = { reason: status.stall, isMitigated: false };
+    troubles.push({ kind: { $case: "degraded", value }, advice: stallAdvice });
   }
   const { overload } = member.health;
   if (overload !== undefined) {
@@ -119,8 +120,8 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
     troubles.push({ kind: { $case: "memory", value: memory } });
   if (backup?.problem !== undefined) {
     const kind = { $case: "backup", value: backup.problem } as const;
-    if (backup.hasFailed) kinds.push(kind);
-    else troubles.push({ kind });
+    if (backup.hasFailed) failures.push({ kind, advice: backup.advice });
+    else troubles.push({ kind, advice: backup.advice });
   }
   const response = {
     header: generatedHeader(member),
@@ -143,7 +144,7 @@ function statusOf(member: Member, caller: Caller, { serverVersion }: Maintenance
     troubles,
     membership: member.selfManaged.report(),
   };
-  return withTroubles(response, kinds);
+  return withTroubles(response, failures);
 }
 
 function hashMethods(member: Member): readonly ServiceMethod[] {

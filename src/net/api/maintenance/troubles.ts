@@ -4,17 +4,21 @@ import type { Trouble } from "../../../gen/trouble.js";
 
 export type TroubleKind = NonNullable<Trouble["kind"]>;
 
+export interface KnownTrouble extends Trouble {
+  readonly kind: TroubleKind;
+}
+
 /** The last troubles correspond to the last errors. A trouble that is no error must come before them. */
-export function withTroubles(status: StatusResponse, kinds: readonly TroubleKind[]): StatusResponse {
+export function withTroubles(status: StatusResponse, troubles: readonly KnownTrouble[]): StatusResponse {
   return {
     ...status,
-    errors: [...status.errors, ...kinds.map(sentenceOf)],
-    troubles: [...status.troubles, ...kinds.map((kind) => ({ kind }))],
+    errors: [...status.errors, ...troubles.map(sentenceOf)],
+    troubles: [...status.troubles, ...troubles],
   };
 }
 
 /** Operators may have filters for these. */
-function sentenceOf(kind: TroubleKind): string {
+function sentenceOf({ kind }: KnownTrouble): string {
   switch (kind.$case) {
     case "apart":
       return `apart from the cluster: ${kind.value}`;
