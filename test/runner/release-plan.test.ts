@@ -12,8 +12,8 @@ import { releasePlan } from "./release-plan.js";
 
 const checks = releasePlan.flat();
 
-test("the usual times of the checks fit into four hours, and none is stopped at its usual time", () => {
-  expect(timeOf(releasePlan, ({ minutes }) => minutes)).toBeLessThanOrEqual(4 * 60);
+test("the usual times of the checks fit into 220 minutes, and none is stopped at its usual time", () => {
+  expect(timeOf(releasePlan, ({ minutes }) => minutes)).toBeLessThanOrEqual(220);
   expect(checks.filter(({ minutes, limitMinutes }) => limitMinutes <= minutes)).toEqual([]);
 });
 

@@ -45,8 +45,8 @@ const alone: readonly Check[] = [
     command: `npm run package-test -- ${daysFile}`,
     shows:
       "each day of a cluster's life works on hosts with systemd, and none without a disaster stops a client's writes for a second",
-    minutes: 8,
-    limitMinutes: 25,
+    minutes: 14,
+    limitMinutes: 30,
   },
   {
     name: "never-worse",
@@ -70,11 +70,12 @@ const alone: readonly Check[] = [
   ),
   mix("mix-self-managed", "--self-managed", "the guarantees hold while members rebuild wiped volumes"),
   {
-    name: `ci-node-${oldestNode}`,
-    command: `.ci/run-in-clone ${oldestNode}`,
-    shows: `CI passes in a fresh clone on Node.js ${oldestNode}, within 40 minutes`,
-    minutes: 28,
-    limitMinutes: 40,
+    name: `node-${oldestNode}`,
+    // The workflow runs all of CI there, for each commit.
+    command: `.ci/run-in-clone ${oldestNode} 'npm ci && npm test'`,
+    shows: `a newcomer's tests pass in a fresh clone on Node.js ${oldestNode}`,
+    minutes: 5,
+    limitMinutes: 10,
   },
   {
     name: "gate",
