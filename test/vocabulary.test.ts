@@ -96,3 +96,22 @@ test("help texts, messages and comments use the field's terms", () => {
   );
   expect(found).toEqual([]);
 });
+
+/**
+ * Returns the opening of each doc comment whose first sentence is a bare phrase, such as "For the log." After a comma or a colon, a main
+ * clause may follow, so "Without a leader, calls wait." passes.
+ */
+function findBarePhrases(text: string): readonly string[] {
+  const openings = [...text.matchAll(/\/\*\*[\s*]+([^\n]*)/g)].map(([, line]) => line!);
+  const phrase = /^(?:Of|For|By|In|From|With|Without|At(?! most| least)|To|As|Whether) [^,:]*?[.;](?: |$)/;
+  return openings.filter((line) => phrase.test(line));
+}
+
+test("a doc comment names its subject", () => {
+  expect(findBarePhrases("/** Of the log. */\n/** Without a leader, calls wait. */")).toEqual([
+    "Of the log. */",
+  ]);
+  const sources = ["src", "dashboard/src"].flatMap((folder) => filesIn(folder, /\.tsx?$/));
+  const found = sources.flatMap((file) => findBarePhrases(read(file)).map((line) => `${file}: ${line}`));
+  expect(found).toEqual([]);
+});

@@ -18,7 +18,7 @@ import { fileDescriptors } from "../../../src/gen/descriptors.js";
 import { LeaseTimeToLiveRequest, type MessageFns, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { type CallContext, type RequestStream, type RpcMethod, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import type { RefusalListener } from "../../../src/net/api/auth/caller-check.js";
+import type { OnRefusal } from "../../../src/net/api/auth/caller-check.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import { kvMethods } from "../../../src/net/api/kv/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
@@ -88,7 +88,7 @@ const audit = new Audit(
   { sink: { write: (line) => logged.push(JSON.parse(line)) }, timestamp: () => "" },
 );
 
-const refused: RefusalListener = (refusal, error) => audit.refused(refusal, error);
+const refused: OnRefusal = (refusal, error) => audit.refused(refusal, error);
 
 let passed = false;
 /** The status code of the last refusal. */
