@@ -23,7 +23,7 @@ function markOf(bytes: Uint8Array) {
 }
 
 export interface GivenText {
-  /** Without a byte-order mark. Each line ends with "\n". */
+  /** The text without a byte-order mark. Each line ends with "\n". */
   readonly text: string;
   /** True if the file has another encoding. U+FFFD then replaces the bytes that are not valid. */
   readonly isDamaged: boolean;
@@ -40,7 +40,7 @@ export function decodeText(file: Uint8Array): GivenText {
   }
 }
 
-/** For streams and for text with raw values. Converts to UTF-8 without a mark, part by part. Text without a mark stays as it is, byte for byte. */
+/** Converts streams and text with raw values to UTF-8 without a mark, part by part. Text without a mark stays as it is, byte for byte. */
 export class Utf8Converter {
   /** What came before it was clear if there is a mark. Undefined afterwards. */
   private start: Uint8Array | undefined = emptyBytes;

@@ -24,7 +24,7 @@ export function digestOf(bytes: Buffer | string): string {
   return createHash("sha256").update(bytes).digest("hex");
 }
 
-/** By the key of its first peer CA. So a host of 0.6.0, which has no history, shows it too. */
+/** Identifies a cluster by the key of its first peer CA. So a host of 0.6.0, which has no history, shows it too. */
 export function clusterIdOf(peerCa: X509Certificate): string {
   return digestOf(peerCa.publicKey.export({ type: "spki", format: "der" }));
 }

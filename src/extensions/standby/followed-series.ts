@@ -85,7 +85,7 @@ export function storedTimelines(
   });
 }
 
-/** For a store that release 0.3.0 or an earlier one has filled or fed. An empty restart begins after all that the standby has read. */
+/** Finds the series of a store that release 0.3.0 or an earlier one has filled or fed. An empty restart begins after all that the standby has read. */
 function possibleSources(
   { timelines, revision, logPosition: { timeMs } }: StandbyStore,
   all: readonly RestorableSeries[],

@@ -33,7 +33,7 @@ export function buildTls(values: MemberSettings, side: "client" | "peer") {
   return {
     certFile,
     keyFile,
-    /** For outgoing connections. "": use certFile and keyFile. */
+    /** The certificate for outgoing connections. "": use certFile and keyFile. */
     clientCertFile: values.text(`${prefix}client-cert-file`),
     clientKeyFile: values.text(`${prefix}client-key-file`),
     trustedCaFile: values.text(`${prefix}trusted-ca-file`),

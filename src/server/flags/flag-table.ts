@@ -33,7 +33,7 @@ const addedToEtcd = [
 ];
 
 export class FlagTable {
-  /** In the order of the help text. */
+  /** The groups in the order of the help text. */
   readonly groups: readonly FlagGroup[];
   /** All flags, also those that the help text omits. */
   readonly flags: readonly FlagSpec[];

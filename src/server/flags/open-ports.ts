@@ -9,7 +9,7 @@ import { isUnix, type ServerUrl, usesTls } from "./urls.js";
 
 type Side = "client" | "peer";
 
-/** Of one side, by their effect. */
+/** The TLS flags of one side, by their effect. */
 function tlsFlags(side: Side) {
   const prefix = side === "peer" ? "peer-" : "";
   return {

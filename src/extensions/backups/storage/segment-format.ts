@@ -47,7 +47,7 @@ export interface SegmentHead {
   readonly clusterId: ClusterId;
   /** The entry before the first one. */
   readonly previous: EntryId;
-  /** Of the timeline that the snapshot of this backup is on (core/timelines/timelines.ts). Earlier releases wrote none. */
+  /** The branch point of the timeline of this backup's snapshot (core/timelines/timelines.ts). Earlier releases wrote none. */
   readonly branchPoint: string;
   /** Releases up to 0.3.0 write none. */
   readonly origin: SeriesOrigin | undefined;
