@@ -22,14 +22,14 @@ import { PeerClock } from "./peer-clock.js";
 import { PeerProcess } from "./peer-process.js";
 import { PeerSilence } from "./peer-silence.js";
 import { isPortClosed, isTlsFailure } from "./refusal-status.js";
-import { type RelayDeps, RoutedLink } from "./routed-link.js";
+import { type Relays, RoutedLink } from "./routed-link.js";
 
 const caller = "transport/peer";
 
 export interface PeerLinkDeps<Other extends Link>
   extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
-  readonly relaying: RelayDeps;
+  readonly relaying: Relays;
   readonly openOther: OpenOtherLink<Other>;
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */

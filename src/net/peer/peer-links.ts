@@ -40,7 +40,7 @@ import { tooOldText, twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
-import type { RelayDeps } from "./routed-link.js";
+import type { Relays } from "./routed-link.js";
 import type { CalledLinks, CallingProcess } from "./service.js";
 
 const caller = "transport/peer";
@@ -76,9 +76,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly events: Omit<PeerEvents, "snapshot">;
 }
 
-export class PeerLinks<Other extends Link = Link>
-  implements PeerTransport, PeerAsker, CalledLinks, RelayDeps
-{
+export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relays {
   readonly relayedStreams = new OpenCalls();
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** The peers in the list of members. The others are visitors. */
@@ -258,10 +256,7 @@ export class PeerLinks<Other extends Link = Link>
     return this.toMembers.filter((link) => link.active).length;
   }
 
-  /**
-   * Asks all peers whether `id` is a member. Resolves to true if any of them says so, after all have answered or
-   * timed out.
-   */
+  /** Asks all peers whether `id` is a member. Once all have answered or timed out, resolves to true if any has said so. */
   async isKnown(id: MemberId): Promise<boolean> {
     const asked = this.toMembers.map((link) =>
       // No answer counts as "no": the caller tries again later.

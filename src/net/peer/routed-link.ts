@@ -21,7 +21,7 @@ const paddings = {
   large: Padding.encode({ padding: new Uint8Array(largeProbeBytes) }).finish(),
 };
 
-export interface RelayDeps extends RelayChannels {
+export interface Relays extends RelayChannels {
   readonly timers: RouteTimers;
   /** The members that can relay to `peer` now. */
   relaysTo(peer: MemberId): readonly MemberId[];
@@ -31,7 +31,7 @@ export interface RelayDeps extends RelayChannels {
 
 export interface RoutedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet" | "pool"> {
-  readonly relaying: RelayDeps;
+  readonly relaying: Relays;
   readonly direct: () => Carrier;
   /** True if the direct link carries entries. */
   readonly carriesEntries: () => boolean;
