@@ -56,9 +56,9 @@ export interface RelayLinks extends RelayChannels {
   noteRelaying(from: MemberId, to: MemberId): () => void;
 }
 
-type Relays = PeerCheckDeps & { readonly links: RelayLinks };
+type RelayDeps = PeerCheckDeps & { readonly links: RelayLinks };
 
-export function relayMethod(deps: Relays): BidiMethod<Uint8Array, readonly Uint8Array[]> {
+export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Uint8Array[]> {
   const callCounts = new Map<MemberId, number>();
   return {
     kind: "bidi",
@@ -92,7 +92,7 @@ interface RelayedCall {
   readonly sink: ResponseSink<readonly Uint8Array[]>;
 }
 
-function pass({ from, to, requests, call, sink }: RelayedCall, deps: Relays): Promise<void> {
+function pass({ from, to, requests, call, sink }: RelayedCall, deps: RelayDeps): Promise<void> {
   const { directory, links, memberId } = deps;
   const path = readRelayedPath(call);
   if (!relayedPaths.has(path)) throw new RpcStatus(StatusCode.InvalidArgument, "this call is not relayed");
