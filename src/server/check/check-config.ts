@@ -11,7 +11,6 @@ import { stateOfDataDir } from "../data-dir/data-dir.js";
 import { buildServerConfig } from "../flags/build-config.js";
 import { buildTls, buildTlsPolicy } from "../flags/build-tls.js";
 import { ConfigError } from "../flags/config-error.js";
-import { unknownKeyMessage } from "../flags/config-file.js";
 import { dataDirOf, separateWalDirOf } from "../flags/data-dir-flag.js";
 import { shadowedVariables } from "../flags/environment.js";
 import { FlagTable } from "../flags/flag-table.js";
@@ -56,8 +55,7 @@ async function findProblems(sources: LoadSources, problems: Set<string>): Promis
     problems.add(`both the variable ${variable} and its flag are set; remove one of them`);
   const notices: Notice[] = [];
   const values = await readSettings(given, environment, notices, ({ message }) => problems.add(message));
-  for (const notice of notices)
-    if (notice.message === unknownKeyMessage) problems.add(unknownKeyText(notice));
+  for (const notice of notices) if ("config-file-key" in notice.fields) problems.add(unknownKeyText(notice));
   for (const problem of strayVariables(environment, values)) problems.add(problem);
   for (const problem of await checkSettings(values, { ...sources, fromFile })) problems.add(problem);
 }

@@ -152,8 +152,6 @@ function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
   );
 }
 
-export const unknownKeyMessage = "ignoring an unknown setting in the configuration file";
-
 function unknownKey(path: string, keys: Keys, written: string): Notice {
   const prefix = path === "" ? "" : `${path}.`;
   const subsections = [...sections.keys()].filter((name) => name.startsWith(prefix));
@@ -163,7 +161,7 @@ function unknownKey(path: string, keys: Keys, written: string): Notice {
   ]);
   return {
     level: "warn",
-    message: unknownKeyMessage,
+    message: "ignoring an unknown setting in the configuration file",
     fields: { "config-file-key": `${prefix}${written}`, "did-you-mean": similar },
   };
 }
