@@ -349,7 +349,7 @@ export class Member {
         isSettled: true,
         switchedTo: "",
         backups: this.backups,
-        origin: this.links.origin.processId === undefined ? undefined : this.links.origin,
+        origin: this.links.origin.processId === "" ? undefined : this.links.origin,
       }),
       knows: (id) => this.members.has(id),
       join: () => ({ kind: "notLeader", leaderUrls: [] }),
