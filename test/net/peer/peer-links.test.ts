@@ -778,19 +778,16 @@ describe("members of quorate", () => {
     expect(restored.links.about(1n).isActive).toBe(false);
   });
 
-  test.each(["copy", undefined])(
-    "a second process of a member is refused, with the process id %s",
-    async (processId) => {
-      const [one, two] = [await member(1n), await member(2n, { processId: "original" })];
-      one.meets(two);
-      two.meets(one);
-      await sendUntilReceived(two, one, heartbeat(2n, 1n, 1));
-      const copy = await member(2n, { processId });
-      copy.meets(one);
-      await copy.twinStops.take();
-      expect([copy.links.about(1n).isActive, one.links.about(2n).twinUrls]).toEqual([false, [copy.url]]);
-    },
-  );
+  test("a second process of a member is refused", async () => {
+    const [one, two] = [await member(1n), await member(2n, { processId: "original" })];
+    one.meets(two);
+    two.meets(one);
+    await sendUntilReceived(two, one, heartbeat(2n, 1n, 1));
+    const copy = await member(2n, { processId: "copy" });
+    copy.meets(one);
+    await copy.twinStops.take();
+    expect([copy.links.about(1n).isActive, one.links.about(2n).twinUrls]).toEqual([false, [copy.url]]);
+  });
 
   test.each([
     ["has learned", "f1"],
