@@ -1,6 +1,6 @@
 /** Which callers may speak with this member. The protocol of the caller decides in which form it hears a refusal. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
-import { oldestPeerRelease } from "../../base/etcd/version.js";
+import { oldestFeatureVersion, oldestPeerRelease } from "../../base/etcd/version.js";
 import type { Lineage } from "../../core/identity/lineage.js";
 import type { Peer, PeerProgram } from "../../core/ports/peer-transport.js";
 import { noMember } from "../../core/raft/message.js";
@@ -101,6 +101,18 @@ export const clusterMismatchText = "cluster ID mismatch";
 
 /** The caller stops serving when it reads this, in every release. So it never changes. */
 export const twinText = "another process with the caller's data answers at its stored peer URL";
+
+/** Returns why a member of quorate with this feature version must not get a log that needs `neededByLog`. */
+export function releaseObjection(
+  peer: MemberId,
+  featureVersion: number,
+  neededByLog: number,
+): string | undefined {
+  const member = `member ${peer.toString(16)}`;
+  if (featureVersion < oldestFeatureVersion) return tooOldText(member);
+  if (featureVersion >= neededByLog) return undefined;
+  return `${member} has a release that does not know everything in the log of this cluster; update it`;
+}
 
 export function tooOldText(member: string): string {
   return `${member} runs a release of quorate that is too old for this one; upgrade all members to ${oldestPeerRelease} first`;

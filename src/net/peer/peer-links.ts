@@ -9,7 +9,6 @@
 
 import { OpenCalls } from "../../base/async/open-calls.js";
 import type { MemberId } from "../../base/brand.js";
-import { oldestFeatureVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
@@ -36,7 +35,7 @@ import type { Introduction } from "./introduction.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, OpenOtherLink } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
-import { tooOldText, twinText } from "./peer-check.js";
+import { releaseObjection, twinText } from "./peer-check.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { PiledInput } from "./piled-input.js";
@@ -300,12 +299,9 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   meet(peer: MemberId, lineage: Lineage | undefined, featureVersion: number): string | undefined {
     // etcd has no lineage. What it must not get is known elsewhere (`feedsEtcd`).
     if (lineage !== undefined) this.featureVersions.set(peer, featureVersion);
-    if (lineage !== undefined && featureVersion < oldestFeatureVersion)
-      return tooOldText(`member ${peer.toString(16)}`);
-    if (lineage !== undefined && featureVersion < this.deps.logFeatureVersion())
-      return `member ${peer.toString(16)} has a release that does not know everything in the log of this cluster; update it`;
+    const tooOld = lineage && releaseObjection(peer, featureVersion, this.deps.logFeatureVersion());
     const { knownPeers, member, hasQuorum } = this.deps;
-    return knownPeers.meet(peer, lineage, member(peer), hasQuorum());
+    return tooOld ?? knownPeers.meet(peer, lineage, member(peer), hasQuorum());
   }
 
   watermarkOf(peer: MemberId): Watermark | undefined {
